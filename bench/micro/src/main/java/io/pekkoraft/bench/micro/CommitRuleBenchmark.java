@@ -2,7 +2,9 @@ package io.pekkoraft.bench.micro;
 
 import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.log.RaftLog;
 import io.pekkoraft.internal.replication.CommitRule;
 import java.util.HashMap;
@@ -34,7 +36,8 @@ public class CommitRuleBenchmark {
   @Param({"3", "7"})
   public int voters;
 
-  private final RaftLog log = new RaftLog(Entries.batch(LOG_SIZE).entries());
+  private final RaftLog log =
+      new RaftLog(LogPosition.ORIGIN, EntryList.of(Entries.batch(LOG_SIZE).entries()));
   private final Map<PeerId, LogIndex> matched = new HashMap<>();
   private Configuration configuration;
 

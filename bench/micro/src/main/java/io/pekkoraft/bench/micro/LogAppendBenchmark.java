@@ -2,8 +2,8 @@ package io.pekkoraft.bench.micro;
 
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.internal.log.EntryBatch;
+import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.log.RaftLog;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -32,7 +32,7 @@ public class LogAppendBenchmark {
   @Benchmark
   @OperationsPerInvocation(BATCHES)
   public LogPosition append() {
-    var log = new RaftLog(List.of());
+    var log = new RaftLog(LogPosition.ORIGIN, new EntryList());
     for (var i = 0; i < BATCHES; i++) {
       log.append(log.last(), batch);
     }
