@@ -110,7 +110,7 @@ public record RaftSettings(
             config.getDuration("snapshots.retry-after"),
             read(SnapshotTransferLimits.class, config, "snapshots"),
             config.getBytes("snapshots.sync-size"),
-            config.getDouble("snapshots.rest"),
+            config.getDouble("snapshots.pause-factor"),
             config.getString("snapshots.dispatcher-id")),
         config.getInt("max-apply-batch"),
         read(Store.class, config, "store"),
@@ -341,8 +341,7 @@ public record RaftSettings(
    *     before
    * @param sending limits for sending a snapshot to a follower
    * @param syncBytes the number of bytes after which a snapshot file is synced
-   * @param rest the pause after each {@code syncBytes}, as a factor of the duration that writing
-   *     them took; from 0 to 100
+   * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for this factor times the time that the write took, at most 100 ms; from 0 to 100
    * @param dispatcher the id of the dispatcher for reading and writing snapshots, which blocks
    */
   public record Snapshots(
@@ -352,12 +351,12 @@ public record RaftSettings(
       Duration retryAfter,
       SnapshotTransferLimits sending,
       long syncBytes,
-      double rest,
+      double pauseFactor,
       String dispatcher) {
     public Snapshots {
       requirePositive("snapshots.sync-size", syncBytes);
-      if (!(rest >= 0 && rest <= 100)) {
-        throw illegal("snapshots.rest", rest, "must be from 0 to 100");
+      if (!(pauseFactor >= 0 && pauseFactor <= 100)) {
+        throw illegal("snapshots.pause-factor", pauseFactor, "must be from 0 to 100");
       }
       requirePositive("snapshots.retry-after", retryAfter);
       if (maxLogBytes < policy.maxBytes()) {
@@ -392,8 +391,8 @@ public record RaftSettings(
       return with(this, "syncBytes", syncBytes);
     }
 
-    public Snapshots withRest(double rest) {
-      return with(this, "rest", rest);
+    public Snapshots withPauseFactor(double pauseFactor) {
+      return with(this, "pauseFactor", pauseFactor);
     }
 
     public Snapshots withDispatcher(String dispatcher) {

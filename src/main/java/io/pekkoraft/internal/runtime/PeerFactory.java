@@ -186,7 +186,7 @@ public final class PeerFactory {
           var directory = snapshotDirectory(group, id, settings);
           var pause =
               new WriteThrottle.Pause(
-                  settings.snapshots().rest(), System::nanoTime, LockSupport::parkNanos);
+                  settings.snapshots().pauseFactor(), System::nanoTime, LockSupport::parkNanos);
           opened = FileSnapshotStore.open(directory, settings.snapshots().syncBytes(), pause);
         }
         return opened;
