@@ -19,7 +19,7 @@ data:
         private-key = "/secrets/tls/"${POD_NAME}".key"
         authority = "/secrets/tls/ca.crt"
       }
-      insight.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
+      monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
       journal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
     }
 ---

@@ -209,7 +209,7 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The peer has more than {@code pekko-raft.insight.lag} committed entries still to apply.
+   * The peer has more than {@code pekko-raft.monitoring.lag-threshold} committed entries still to apply.
    *
    * @param entries the number of these entries
    */
@@ -300,7 +300,7 @@ public sealed interface Diagnostic {
 
   /**
    * A follower and the leader have different states after the same entries ({@code
-   * pekko-raft.insight.state-check}).
+   * pekko-raft.monitoring.state-check}).
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0
    * @param differentAt the first index at which the states are known to differ
@@ -363,7 +363,7 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** A follower is more than {@code pekko-raft.insight.lag} entries behind the leader. */
+  /** A follower is more than {@code pekko-raft.monitoring.lag-threshold} entries behind the leader. */
   record FollowerLagging(PeerId follower, long entries, FollowerStatus.State state)
       implements Diagnostic {
     @Override

@@ -22,7 +22,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     /**
      * No operation. A leader appends it at the start of its term to commit the entries before it
      * (§8), and later to compare the states of the peers after it ({@code
-     * pekko-raft.insight.state-check}).
+     * pekko-raft.monitoring.state-check}).
      */
     NO_OP(0),
     /** A command for the state machine. */

@@ -330,7 +330,7 @@ public sealed interface RaftEvent {
 
   /**
    * A follower and the leader have different states after the same entries ({@code
-   * pekko-raft.insight.state-check}). Published by the leader. While the states differ, the
+   * pekko-raft.monitoring.state-check}). Published by the leader. While the states differ, the
    * leader's {@link Explanation} contains this finding and what to do about it.
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0
@@ -405,7 +405,7 @@ public sealed interface RaftEvent {
   /**
    * The leader has refused commands. For each reason, the first refusal is published at once. Later
    * ones are counted and published with the next refusal after {@code
-   * pekko-raft.insight.refusals-interval}.
+   * pekko-raft.monitoring.refusals-interval}.
    *
    * @param count the number of refused commands since the last such event
    */

@@ -8,7 +8,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * its own instance from its actor, so the methods must not block. Durations are in nanoseconds.
  * Methods that are not overridden do nothing.
  *
- * <p>{@code pekko-raft.insight.metrics} names the class of a {@link Factory}.
+ * <p>{@code pekko-raft.monitoring.metrics} names the class of a {@link Factory}.
  */
 public interface RaftMetrics {
   /** Ignores all measurements. */

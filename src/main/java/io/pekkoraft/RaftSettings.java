@@ -37,7 +37,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param client timeouts and limits of {@link RaftGroup} and {@link RaftClient}
  * @param restartBackoff how long a {@link RaftGroup} waits before it restarts a failed peer
  * @param leadership which peer should lead, and when a leader transfers leadership
- * @param insight settings of events and diagnostics
+ * @param monitoring settings of events and diagnostics
  * @param quiescence when an idle group becomes quiescent
  */
 public record RaftSettings(
@@ -55,7 +55,7 @@ public record RaftSettings(
     Client client,
     RestartBackoff restartBackoff,
     Leadership leadership,
-    Insight insight,
+    Monitoring monitoring,
     Quiescence quiescence) {
 
   /** The minimum number of heartbeats in the shortest election timeout, so that one may be lost. */
@@ -122,7 +122,7 @@ public record RaftSettings(
             durationOrOff(config, "leadership.return-leadership-after"),
             config.getDuration("leadership.transfer-timeout"),
             config.getDuration("leadership.disk-timeout")),
-        read(Insight.class, config, "insight"),
+        read(Monitoring.class, config, "monitoring"),
         read(Quiescence.class, config, "quiescence"));
   }
 
@@ -196,8 +196,8 @@ public record RaftSettings(
     return with(this, "leadership", leadership);
   }
 
-  public RaftSettings withInsight(Insight insight) {
-    return with(this, "insight", insight);
+  public RaftSettings withMonitoring(Monitoring monitoring) {
+    return with(this, "monitoring", monitoring);
   }
 
   public RaftSettings withQuiescence(Quiescence quiescence) {
@@ -562,24 +562,24 @@ public record RaftSettings(
    *
    * @param refusalsInterval the shortest time between two events that report refused commands, for
    *     each reason
-   * @param lag the number of entries that a peer may be behind before it is reported as lagging
+   * @param lagThreshold the number of entries that a peer may be behind before it is reported as lagging
    * @param stateCheck how the states of the peers are compared
    */
-  public record Insight(Duration refusalsInterval, long lag, StateCheck stateCheck) {
-    public Insight {
-      requirePositive("insight.refusals-interval", refusalsInterval);
-      requirePositive("insight.lag", lag);
+  public record Monitoring(Duration refusalsInterval, long lagThreshold, StateCheck stateCheck) {
+    public Monitoring {
+      requirePositive("monitoring.refusals-interval", refusalsInterval);
+      requirePositive("monitoring.lag-threshold", lagThreshold);
     }
 
-    public Insight withRefusalsInterval(Duration refusalsInterval) {
+    public Monitoring withRefusalsInterval(Duration refusalsInterval) {
       return with(this, "refusalsInterval", refusalsInterval);
     }
 
-    public Insight withLag(long lag) {
-      return with(this, "lag", lag);
+    public Monitoring withLagThreshold(long lagThreshold) {
+      return with(this, "lagThreshold", lagThreshold);
     }
 
-    public Insight withStateCheck(StateCheck stateCheck) {
+    public Monitoring withStateCheck(StateCheck stateCheck) {
       return with(this, "stateCheck", stateCheck);
     }
   }
@@ -592,8 +592,8 @@ public record RaftSettings(
    */
   public record StateCheck(Optional<Duration> interval, long maxBytes) {
     public StateCheck {
-      interval.ifPresent(every -> requirePositive("insight.state-check.interval", every));
-      requirePositive("insight.state-check.max-size", maxBytes);
+      interval.ifPresent(every -> requirePositive("monitoring.state-check.interval", every));
+      requirePositive("monitoring.state-check.max-size", maxBytes);
     }
 
     public StateCheck withInterval(Optional<Duration> interval) {

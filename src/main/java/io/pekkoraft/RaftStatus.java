@@ -21,7 +21,7 @@ import org.apache.pekko.annotation.InternalApi;
  * @param quiescent whether the group is idle, so that its leader sends heartbeats only every {@code
  *     pekko-raft.quiescence.heartbeat-interval}
  * @param catchUpTarget the index that the peer must apply to have caught up after its start, or
- *     after it had fallen behind by more than {@code pekko-raft.insight.lag}
+ *     after it had fallen behind by more than {@code pekko-raft.monitoring.lag-threshold}
  * @param groupId identifies the group independently of its name; {@link GroupId#NONE} if the peer
  *     does not belong to a group yet
  * @param groupProblem why the peer could not form or join a group with the other peers it was

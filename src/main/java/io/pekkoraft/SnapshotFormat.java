@@ -56,7 +56,7 @@ public interface SnapshotFormat<State> {
 
   /**
    * A digest of the state, by which peers detect that their states have diverged ({@code
-   * pekko-raft.insight.state-check}). Equal states must have the same digest on every peer and in
+   * pekko-raft.monitoring.state-check}). Equal states must have the same digest on every peer and in
    * every JVM, whether they come from a snapshot or from commands. Called on another thread, with
    * the object that {@link #freeze} has returned.
    *

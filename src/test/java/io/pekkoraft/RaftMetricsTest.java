@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class RaftMetricsTest {
   private static ActorTestKit kit(String metrics) {
     return ActorTestKit.create(
-        ConfigFactory.parseString("pekko-raft.insight.metrics = \"" + metrics + "\"")
+        ConfigFactory.parseString("pekko-raft.monitoring.metrics = \"" + metrics + "\"")
             .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
   }
 
@@ -53,7 +53,7 @@ class RaftMetricsTest {
       assertThatThrownBy(
               () -> RaftGroup.spawn(kit.system(), "uncounted", PeerId.setOf("p1"), SumMachine::new))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("pekko-raft.insight.metrics");
+          .hasMessageContaining("pekko-raft.monitoring.metrics");
     } finally {
       kit.shutdownTestKit();
     }

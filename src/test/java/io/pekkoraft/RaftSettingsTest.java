@@ -36,8 +36,8 @@ class RaftSettingsTest {
         SETTINGS.client(),
         SETTINGS.restartBackoff(),
         SETTINGS.leadership(),
-        SETTINGS.insight(),
-        SETTINGS.insight().stateCheck(),
+        SETTINGS.monitoring(),
+        SETTINGS.monitoring().stateCheck(),
         SETTINGS.quiescence(),
         ShardingSettings.create(ConfigFactory.load().getConfig("pekko-raft")));
   }

@@ -22,7 +22,7 @@ class StateCheckTest {
           ConfigFactory.parseString(
                   """
                   pekko-raft {
-                    insight.state-check.interval = 100 ms
+                    monitoring.state-check.interval = 100 ms
                     election-timeout { min = 1 s, max = 2 s }
                     client.timeout = 20 s
                   }

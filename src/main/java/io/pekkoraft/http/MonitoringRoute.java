@@ -68,7 +68,7 @@ final class MonitoringRoute extends AllDirectives {
             () ->
                 Problem.of(
                         StatusCodes.NOT_FOUND,
-                        "Metrics for Prometheus are disabled. Set pekko-raft.insight.metrics ="
+                        "Metrics for Prometheus are disabled. Set pekko-raft.monitoring.metrics ="
                             + " io.pekkoraft.metrics.MicrometerRaftMetrics and"
                             + " pekko-raft.metrics.registry = prometheus.")
                     .response());

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Records Raft metrics with Micrometer. Set it as {@code pekko-raft.insight.metrics}. */
+/** Records Raft metrics with Micrometer. Set it as {@code pekko-raft.monitoring.metrics}. */
 public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   /**
    * @throws IllegalStateException if Micrometer is missing

@@ -107,7 +107,7 @@ public final class MetersBenchmark {
                         "2s",
                         "pekko-raft.client.timeout",
                         "9s",
-                        "pekko-raft.insight.metrics",
+                        "pekko-raft.monitoring.metrics",
                         hasMeters ? MicrometerRaftMetrics.class.getName() : "",
                         "pekko-raft.journal.metrics",
                         hasMeters ? MicrometerJournalMetrics.class.getName() : ""))

@@ -165,7 +165,7 @@ class PackagedTest {
     try (var entities = application(Entities.class)) {
       entities.awaitLine(Pattern.compile("Entities need .*:pekko-cluster-sharding-typed_2.13"));
     }
-    var metrics = "-Dpekko-raft.insight.metrics=" + MicrometerRaftMetrics.class.getName();
+    var metrics = "-Dpekko-raft.monitoring.metrics=" + MicrometerRaftMetrics.class.getName();
     try (var measured = application(Counter.class, metrics)) {
       measured.awaitLine(Pattern.compile("Metrics need io.micrometer:micrometer-core"));
     }

@@ -45,7 +45,7 @@ class MonitoringRouteTest {
                     tls
                         + ", pekko-raft.http.probes-port = "
                         + probesPort
-                        + ", pekko-raft.insight.metrics ="
+                        + ", pekko-raft.monitoring.metrics ="
                         + " io.pekkoraft.metrics.MicrometerRaftMetrics")
                 .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
     RaftHttp.bind(kit.system(), "127.0.0.1", 0, Directives.complete("secret"), 1024)

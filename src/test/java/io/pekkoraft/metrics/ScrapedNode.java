@@ -45,7 +45,7 @@ public final class ScrapedNode implements AutoCloseable {
             """
             pekko-raft.journal.dir = "%s"
             pekko-raft.journal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
-            pekko-raft.insight.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
+            pekko-raft.monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
             pekko-raft.metrics.interval = 100ms
             # Long timeouts make elections rare on a busy machine.
             pekko-raft.election-timeout { min = 1s, max = 2s }

@@ -64,7 +64,7 @@ public final class Cluster {
     var config = overrides.withFallback(NodeConfig.WHOLE.getConfig("pekko-raft"));
     var settings = RaftSettings.create(config);
     settings
-        .insight()
+        .monitoring()
         .stateCheck()
         .interval()
         .ifPresent(

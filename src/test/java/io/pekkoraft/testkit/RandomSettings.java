@@ -13,7 +13,7 @@ final class RandomSettings {
         + (random.nextBoolean() ? "reads.lease = on\n" : "")
         + (random.nextInt(3) > 0 ? snapshots(random) : "")
         + (random.nextBoolean() ? sessions(random) : "")
-        + "insight.state-check.interval = %d ms\n".formatted(oneOf(random, 20, 500, 60000))
+        + "monitoring.state-check.interval = %d ms\n".formatted(oneOf(random, 20, 500, 60000))
         + (random.nextBoolean() || Boolean.getBoolean("sim.quiet") ? quiescence(random) : "");
   }
 

@@ -73,7 +73,7 @@ public final class Diagnosis {
       findings.add(new Diagnostic.PreparingToStop());
     }
     var toApply = entries(status.lastApplied(), status.commitIndex());
-    if (toApply > settings.insight().lag()) {
+    if (toApply > settings.monitoring().lagThreshold()) {
       findings.add(new Diagnostic.ApplyingBacklog(toApply));
     }
     facts.leaderless().ifPresent(since -> findings.add(new Diagnostic.NoLeader(since)));
@@ -139,7 +139,7 @@ public final class Diagnosis {
     var behind = entries(status.matchIndex(), facts.status().lastIndex());
     if (status.state() == State.SNAPSHOT) {
       findings.add(new Diagnostic.SendingSnapshot(follower, behind));
-    } else if (behind > settings.insight().lag()) {
+    } else if (behind > settings.monitoring().lagThreshold()) {
       findings.add(new Diagnostic.FollowerLagging(follower, behind, status.state()));
     }
   }

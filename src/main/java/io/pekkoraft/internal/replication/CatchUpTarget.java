@@ -7,15 +7,15 @@ import io.pekkoraft.LogIndex;
  * time when the peer first heard from a leader after its start, or when it had fallen far behind.
  */
 public final class CatchUpTarget {
-  private final long lag;
+  private final long lagThreshold;
   private LogIndex target = LogIndex.ZERO;
   private boolean heard;
 
   /**
-   * @param lag a peer that has to apply more committed entries than this has fallen far behind
+   * @param lagThreshold a peer that has to apply more committed entries than this has fallen far behind
    */
-  public CatchUpTarget(long lag) {
-    this.lag = lag;
+  public CatchUpTarget(long lagThreshold) {
+    this.lagThreshold = lagThreshold;
   }
 
   /**
@@ -24,7 +24,7 @@ public final class CatchUpTarget {
    * @param toApply the number of entries up to there that this peer has not applied
    */
   public void heard(LogIndex committed, long toApply) {
-    if (!heard || toApply > lag) {
+    if (!heard || toApply > lagThreshold) {
       heard = true;
       target = committed;
     }

@@ -31,7 +31,7 @@ final class ApplyLoop {
     this.state = peer.state();
     this.applier = peer.applier();
     this.format = format;
-    this.catchUpTarget = new CatchUpTarget(peer.settings().insight().lag());
+    this.catchUpTarget = new CatchUpTarget(peer.settings().monitoring().lagThreshold());
   }
 
   /** Records the leader's commit index. */

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.storage.SnapshotWriter;
 import org.slf4j.event.Level;
 
 /**
- * Computes digests of this peer's state ({@code pekko-raft.insight.state-check}), always after a
+ * Computes digests of this peer's state ({@code pekko-raft.monitoring.state-check}), always after a
  * no-op of a leader: all peers apply it at the same index, so their states after it must be equal.
  */
 final class ConsistencyCheck {
@@ -31,7 +31,7 @@ final class ConsistencyCheck {
     stateChanged = false;
     noOpPending = false;
     checkedAt = peer.nanoTime();
-    var settings = peer.settings().insight().stateCheck();
+    var settings = peer.settings().monitoring().stateCheck();
     if (settings.interval().isPresent() && !digesting && isRecent(index)) {
       digest(index, settings.maxBytes());
     }
@@ -69,7 +69,7 @@ final class ConsistencyCheck {
     return stateChanged
         && !noOpPending
         && peer.settings()
-            .insight()
+            .monitoring()
             .stateCheck()
             .interval()
             .filter(interval -> peer.nanoTime() - checkedAt >= interval.toNanos())

@@ -255,7 +255,7 @@ final class LeaderCommands {
 
   /**
    * Reports refused commands, for each reason at most once per {@code
-   * pekko-raft.insight.refusals-interval}.
+   * pekko-raft.monitoring.refusals-interval}.
    */
   static final class RefusalReporter {
     private final Peer peer;
@@ -275,7 +275,7 @@ final class LeaderCommands {
       peer.metrics().refused(reason);
       var now = peer.nanoTime();
       var before = unreported.get(reason);
-      var interval = peer.settings().insight().refusalsInterval().toNanos();
+      var interval = peer.settings().monitoring().refusalsInterval().toNanos();
       if (before != null && now - before.reportedAt() < interval) {
         unreported.put(reason, new Unreported(before.count() + 1, before.reportedAt()));
         return;

@@ -11,7 +11,7 @@ import org.apache.pekko.actor.typed.Extension;
 public final class MetricsExtension implements Extension {
   private static final ExtensionKey<MetricsExtension> ID =
       new ExtensionKey<>(MetricsExtension::new);
-  private static final String KEY = "pekko-raft.insight.metrics";
+  private static final String KEY = "pekko-raft.monitoring.metrics";
 
   private final ActorSystem<?> system;
   private final RaftMetrics.Factory factory;
@@ -27,7 +27,7 @@ public final class MetricsExtension implements Extension {
   /**
    * Checks the settings.
    *
-   * @throws IllegalArgumentException if {@code pekko-raft.insight.metrics} does not name a factory,
+   * @throws IllegalArgumentException if {@code pekko-raft.monitoring.metrics} does not name a factory,
    *     or a setting of the factory is invalid
    */
   static void require(ActorSystem<?> system) {

@@ -33,7 +33,7 @@ class DiagnosisTest {
   private static final Duration SHORT = Duration.ofMillis(40);
   private static final RaftSettings SETTINGS =
       RaftSettings.create(
-          ConfigFactory.parseString("insight.lag = 10, proposals.max-pending = 5")
+          ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
               .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")));
 
   private Configuration configuration = Configuration.of(PeerId.setOf("p1", "p2", "p3"));
