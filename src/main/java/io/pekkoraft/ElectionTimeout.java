@@ -10,19 +10,19 @@ import java.util.random.RandomGenerator;
  *
  * @param min the shortest timeout, inclusive
  * @param max the longest timeout, exclusive
- * @param stretch the maximum factor by which both limits are extended on a busy machine; 1 turns
+ * @param maxExtensionFactor the maximum factor by which both limits are extended on a busy machine; 1 turns
  *     this off
  */
-public record ElectionTimeout(Duration min, Duration max, int stretch) {
+public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
   /** A timeout that is not extended on a busy machine. */
   public ElectionTimeout(Duration min, Duration max) {
     this(min, max, 1);
   }
 
   public ElectionTimeout {
-    if (stretch < 1) {
+    if (maxExtensionFactor < 1) {
       throw new IllegalArgumentException(
-          "pekko-raft.election-timeout.stretch = " + stretch + ": it must be at least 1.");
+          "pekko-raft.election-timeout.max-extension-factor = " + maxExtensionFactor + ": it must be at least 1.");
     }
     if (min.isNegative() || min.isZero() || min.compareTo(max) >= 0) {
       throw new IllegalArgumentException(
@@ -63,20 +63,20 @@ public record ElectionTimeout(Duration min, Duration max, int stretch) {
 
   /**
    * The timeout after a running peer was silent for {@code silence}: {@code min} is extended to
-   * twice the silence, but at most by the factor {@code stretch}.
+   * twice the silence, but at most by the factor {@code maxExtensionFactor}.
    */
   public ElectionTimeout extendedFor(Duration silence) {
     var needed = needed(silence);
     if (needed.compareTo(min) <= 0) {
       return this; // The usual case. It has to be fast, because each message of a leader gets here.
     }
-    var longest = min.multipliedBy(stretch);
+    var longest = min.multipliedBy(maxExtensionFactor);
     return atLeast(needed.compareTo(longest) < 0 ? needed : longest);
   }
 
-  /** Whether {@code stretch} allows a timeout of twice {@code silence}. */
+  /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
   public boolean canExtendFor(Duration silence) {
-    return needed(silence).compareTo(min.multipliedBy(stretch)) <= 0;
+    return needed(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
   }
 
   /** The value of {@code min} for a running peer that was silent for {@code silence}. */
@@ -91,7 +91,7 @@ public record ElectionTimeout(Duration min, Duration max, int stretch) {
     }
     var factor = (double) least.toNanos() / min.toNanos();
     return new ElectionTimeout(
-        least, Duration.ofNanos((long) Math.ceil(max.toNanos() * factor)), stretch);
+        least, Duration.ofNanos((long) Math.ceil(max.toNanos() * factor)), maxExtensionFactor);
   }
 
   /** A random timeout between {@code min} and {@code max}. */

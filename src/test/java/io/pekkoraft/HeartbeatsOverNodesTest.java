@@ -32,7 +32,7 @@ class HeartbeatsOverNodesTest {
             heartbeat-interval = 200ms
             leadership.disk-timeout = 10s
             client.timeout = 20s
-            node.silence = 3s
+            node.unreachable-after = 3s
           }
           """;
 

@@ -33,7 +33,7 @@ class RaftGroupOverNodesTest {
       pekko-raft {
         election-timeout { min = 1s, max = 2s }
         leadership.disk-timeout = 10s
-        node.silence = 3s
+        node.unreachable-after = 3s
         client.timeout = 20s
       }
       """;

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param groups the number of Raft groups into which the entities of a type are hashed, from 1 to
  *     10000
  * @param replicas the number of peers of each group, from 1 to 9
- * @param maxLive the maximum number of entities of a group whose state is kept in memory as
+ * @param maxActiveEntities the maximum number of entities of a group whose state is kept in memory as
  *     objects; others are kept serialized
  * @param passivateIdleAfter the time without a command after which the node that leads the group
  *     passivates an entity
@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public record ShardingSettings(
     int groups,
     int replicas,
-    int maxLive,
+    int maxActiveEntities,
     Duration passivateIdleAfter,
     int maxInFlight,
     int maxWaiting,
@@ -38,7 +38,7 @@ public record ShardingSettings(
   public ShardingSettings {
     requireInRange("groups", groups, MAX_GROUPS);
     requireInRange("replicas", replicas, MAX_REPLICAS);
-    requireInRange("max-live", maxLive, Integer.MAX_VALUE);
+    requireInRange("max-active-entities", maxActiveEntities, Integer.MAX_VALUE);
     if (passivateIdleAfter.isNegative() || passivateIdleAfter.isZero()) {
       throw new IllegalArgumentException(
           "pekko-raft.sharding.passivate-idle-after = "
@@ -80,8 +80,8 @@ public record ShardingSettings(
     return with(this, "groups", groups);
   }
 
-  public ShardingSettings withMaxLive(int maxLive) {
-    return with(this, "maxLive", maxLive);
+  public ShardingSettings withMaxActiveEntities(int maxActiveEntities) {
+    return with(this, "maxActiveEntities", maxActiveEntities);
   }
 
   public ShardingSettings withPassivateIdleAfter(Duration passivateIdleAfter) {

@@ -168,7 +168,7 @@ final class ShardingNode {
             seeds(),
             "pekko-raft.journal.dir",
             args[2],
-            "pekko-raft.sharding.max-live",
+            "pekko-raft.sharding.max-active-entities",
             10,
             "pekko-raft.sharding.passivate-idle-after",
             "3s",

@@ -39,11 +39,11 @@ class GrowingClusterTest {
               Stream.of(DemoProcess.LONG_TIMEOUTS),
               Stream.of(
                   // When six processes start, a pause of seconds must not look like a failure.
-                  "-Dpekko-raft.node.silence=15s",
+                  "-Dpekko-raft.node.unreachable-after=15s",
                   "-Dpekko-raft.election-timeout.min=4s",
                   "-Dpekko-raft.election-timeout.max=8s",
                   "-Dpekko-raft.sharding.groups=" + GROUPS,
-                  "-Dpekko-raft.sharding.spread-leaders-after=3s"))
+                  "-Dpekko-raft.sharding.balance-leaders-after=3s"))
           .toArray(String[]::new);
 
   @TempDir private Path data;

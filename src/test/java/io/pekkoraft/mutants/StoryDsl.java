@@ -29,7 +29,7 @@ final class StoryDsl {
    * machines, because stories depend on the exact values.
    */
   static String elections(int heartbeatInterval, int minTimeout, int maxTimeout) {
-    return "heartbeat-interval = %d ms, election-timeout { min = %d ms, max = %d ms, stretch = 1 }"
+    return "heartbeat-interval = %d ms, election-timeout { min = %d ms, max = %d ms, max-extension-factor = 1 }"
         .formatted(heartbeatInterval, minTimeout, maxTimeout);
   }
 

@@ -47,7 +47,7 @@ class BusyStoriesTest {
   @DisplayName("a leader does not step down if its only running follower is as slow as before")
   void slowFollowerAlone() {
     simulation()
-        .settings("election-timeout { min = 150 ms, max = 300 ms, stretch = 8 }")
+        .settings("election-timeout { min = 150 ms, max = 300 ms, max-extension-factor = 8 }")
         .overSeeds(
             SEEDS,
             cluster -> {

@@ -190,7 +190,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    */
   private void limitProcessors() {
     var eldest = processors.values().iterator();
-    for (var left = processors.size() - settings.maxLive(); left > 0; left--) {
+    for (var left = processors.size() - settings.maxActiveEntities(); left > 0; left--) {
       if (eldest.next().isIdle()) {
         eldest.remove();
       }

@@ -14,8 +14,8 @@ import org.apache.pekko.actor.Address;
  * that a late pong does not make a node count as reachable. Not thread-safe.
  */
 final class NodeLiveness {
-  private final long silence;
-  private final long maxSilence;
+  private final long unreachableAfter;
+  private final long maxUnreachableAfter;
 
   private final RecentDelays responseTimes = new RecentDelays();
 
@@ -37,19 +37,19 @@ final class NodeLiveness {
   private record LastPong(long uid, long sentAt) {}
 
   /**
-   * @param silence the time without a reply after which a node counts as unreachable, in
+   * @param unreachableAfter the time without a reply after which a node counts as unreachable, in
    *     nanoseconds, while response times are short
-   * @param maxSilence the maximum of that time, which grows to twice the longest recent response
+   * @param maxUnreachableAfter the maximum of that time, which grows to twice the longest recent response
    *     time
    */
-  NodeLiveness(long silence, long maxSilence) {
-    this.silence = silence;
-    this.maxSilence = maxSilence;
+  NodeLiveness(long unreachableAfter, long maxUnreachableAfter) {
+    this.unreachableAfter = unreachableAfter;
+    this.maxUnreachableAfter = maxUnreachableAfter;
   }
 
   private boolean isUnreachable(LastPong lastPong, long now) {
     var needed = 2 * responseTimes.longest(now).toNanos();
-    return now - lastPong.sentAt() >= Math.min(Math.max(silence, needed), maxSilence);
+    return now - lastPong.sentAt() >= Math.min(Math.max(unreachableAfter, needed), maxUnreachableAfter);
   }
 
   /**
@@ -63,7 +63,7 @@ final class NodeLiveness {
     var known = nodes.get(node);
     var lastPong = new LastPong(uid, sentAt);
     // Longer response times are ignored: the node may have been paused or disconnected.
-    if (2 * (now - sentAt) <= maxSilence) {
+    if (2 * (now - sentAt) <= maxUnreachableAfter) {
       responseTimes.add(Duration.ofNanos(now - sentAt), now);
     }
     var isLate = isUnreachable(lastPong, now) || sentAt - now > 0;
@@ -122,7 +122,7 @@ final class NodeLiveness {
 
   /** Reports the nodes that have not answered for too long. */
   List<NodeEvent> tick(long now) {
-    pings.values().removeIf(last -> now - last >= maxSilence);
+    pings.values().removeIf(last -> now - last >= maxUnreachableAfter);
     var unreachable = new ArrayList<NodeEvent>();
     nodes
         .entrySet()

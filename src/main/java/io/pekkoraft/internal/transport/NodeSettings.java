@@ -10,9 +10,9 @@ import java.util.Optional;
  * SettingsReader}.
  *
  * @param pingInterval the time between two pings to a node
- * @param silence the time without a reply after which a node counts as unreachable
- * @param maxSilence the maximum of that time, which grows with the response times; never less than
- *     {@code silence}
+ * @param unreachableAfter the time without a reply after which a node counts as unreachable
+ * @param maxUnreachableAfter the maximum of that time, which grows with the response times; never less than
+ *     {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
  * @param maxPending the maximum number of requests in flight to other nodes, and of those from
  *     other nodes
@@ -22,8 +22,8 @@ import java.util.Optional;
  */
 public record NodeSettings(
     Duration pingInterval,
-    Duration silence,
-    Duration maxSilence,
+    Duration unreachableAfter,
+    Duration maxUnreachableAfter,
     Duration shutdownTimeout,
     int maxPending,
     boolean acceptNewcomers,
@@ -35,13 +35,13 @@ public record NodeSettings(
     if (pingInterval.isNegative() || pingInterval.isZero()) {
       throw illegal("ping-interval", pingInterval, "must be positive");
     }
-    if (silence.compareTo(pingInterval.multipliedBy(2)) < 0) {
+    if (unreachableAfter.compareTo(pingInterval.multipliedBy(2)) < 0) {
       throw illegal(
-          "silence",
-          silence,
+          "unreachable-after",
+          unreachableAfter,
           "must be at least twice ping-interval, which is " + SettingsReader.text(pingInterval));
     }
-    maxSilence = maxSilence.compareTo(silence) > 0 ? maxSilence : silence;
+    maxUnreachableAfter = maxUnreachableAfter.compareTo(unreachableAfter) > 0 ? maxUnreachableAfter : unreachableAfter;
     if (maxPending < 1) {
       throw illegal("max-pending", maxPending, "must be positive");
     }

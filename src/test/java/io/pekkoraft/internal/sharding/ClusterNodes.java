@@ -63,7 +63,7 @@ final class ClusterNodes implements AutoCloseable {
       pekko-raft {
         election-timeout { min = 1s, max = 2s }
         leadership.disk-timeout = 10s
-        node { silence = 3s, shutdown-timeout = 10s }
+        node { unreachable-after = 3s, shutdown-timeout = 10s }
       }
       """;
 

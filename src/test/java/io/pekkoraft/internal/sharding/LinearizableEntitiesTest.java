@@ -153,7 +153,7 @@ class LinearizableEntitiesTest {
     sharding
         .init(
             Entity.of(KEY, context -> new Account()),
-            ShardingSettings.create(kit.system()).withGroups(1).withMaxLive(1),
+            ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1),
             RaftSettings.create(kit.system()))
         .toCompletableFuture()
         .get(20, TimeUnit.SECONDS);

@@ -35,8 +35,8 @@ class ShardingOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final List<String> IDS = List.of("n1", "n2", "n3");
   private static final String FOUR_GROUPS =
-      "pekko-raft.sharding { groups = 4, max-live = 100, max-in-flight = 32, max-attempts = 100,"
-          + " spread-leaders-after = off }";
+      "pekko-raft.sharding { groups = 4, max-active-entities = 100, max-in-flight = 32, max-attempts = 100,"
+          + " balance-leaders-after = off }";
 
   @TempDir private Path directory;
 
@@ -123,7 +123,7 @@ class ShardingOverNodesTest {
   @Test
   @DisplayName("after a restart of a node, the leaders are evenly distributed again")
   void spreadsLeaders() throws Exception {
-    var settings = "pekko-raft.sharding { groups = 6, spread-leaders-after = 500ms }";
+    var settings = "pekko-raft.sharding { groups = 6, balance-leaders-after = 500ms }";
     try (var nodes = three(settings)) {
       untilSpread(nodes);
       nodes.stop("n1");

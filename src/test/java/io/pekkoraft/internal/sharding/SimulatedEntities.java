@@ -207,7 +207,7 @@ public final class SimulatedEntities {
       var settings =
           ShardingSettings.create(process.system())
               .withGroups(1)
-              .withMaxLive(2)
+              .withMaxActiveEntities(2)
               .withPassivateIdleAfter(Duration.ofMillis(500))
               .withMaxInFlight(4)
               .withMaxWaiting(100);

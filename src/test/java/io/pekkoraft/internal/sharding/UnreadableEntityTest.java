@@ -120,7 +120,7 @@ class UnreadableEntityTest {
   /** Starts one group, which keeps one entity in memory, so any other one has to be loaded. */
   private EntityTypeKey<Command> begin(String name) throws Exception {
     var key = EntityTypeKey.create(Command.class, name);
-    var settings = ShardingSettings.create(kit.system()).withGroups(1).withMaxLive(1);
+    var settings = ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1);
     await(
         sharding.init(
             Entity.of(key, context -> new Shop()), settings, RaftSettings.create(kit.system())));

@@ -48,7 +48,7 @@ class InboundMessageHandlerTest {
   private static final PeerId P3 = PeerId.of("p3");
 
   private final ConnectedNodes nodes =
-      new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.silence = 10s", "p1", "p2", "p3");
+      new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.unreachable-after = 10s", "p1", "p2", "p3");
   private final ConnectedNodes others = new ConnectedNodes(OVER_ARTERY, "p2");
   private final RaftNode here = RaftNode.get(nodes.system("p1"));
   private final RaftNode second = RaftNode.get(nodes.system("p2"));

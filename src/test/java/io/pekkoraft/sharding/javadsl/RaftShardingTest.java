@@ -172,7 +172,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("entities beyond the memory limit are serialized, and are unchanged afterwards")
   void passivates() throws Exception {
-    var key = start("Many", oneGroup.withGroups(2).withMaxLive(3));
+    var key = start("Many", oneGroup.withGroups(2).withMaxActiveEntities(3));
     for (var round = 1; round <= 3; round++) {
       var replies = new ArrayList<CompletionStage<Balance>>();
       for (var i = 0; i < 50; i++) {
@@ -241,7 +241,7 @@ class RaftShardingTest {
       "while leaders change, no acknowledged event is lost, applied twice or applied to another"
           + " state")
   void leaderChanges() throws Exception {
-    var key = start("Chaos", oneGroup.withGroups(2).withMaxLive(3));
+    var key = start("Chaos", oneGroup.withGroups(2).withMaxActiveEntities(3));
     var outcomes = new Outcomes();
     var replies = new ArrayList<CompletionStage<?>>();
 

@@ -303,10 +303,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   // Leaders.
 
   private void balanceLeaders(long now) {
-    if (setup.settings().spreadLeadersAfter().isEmpty() || table.get().paused()) {
+    if (setup.settings().balanceLeadersAfter().isEmpty() || table.get().paused()) {
       return;
     }
-    var ready = observer.presentFor(setup.settings().spreadLeadersAfter().get(), now);
+    var ready = observer.presentFor(setup.settings().balanceLeadersAfter().get(), now);
     new LeaderPlanner(table.get(), ready, observer.leaders(table.get(), directory(), now))
         .next(MAX_TRANSFERS_PER_TICK)
         .forEach(this::transfer);

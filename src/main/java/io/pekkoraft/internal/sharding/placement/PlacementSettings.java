@@ -18,7 +18,7 @@ record PlacementSettings(
     int capacity,
     Duration lostAfter,
     int movesPerStore,
-    Optional<Duration> spreadLeadersAfter) {
+    Optional<Duration> balanceLeadersAfter) {
   private static final int MAX_CAPACITY = 1_000_000;
   private static final int MAX_MOVES = 100;
 
@@ -26,7 +26,7 @@ record PlacementSettings(
     requireInRange("capacity", capacity, MAX_CAPACITY);
     requireInRange("moves-per-store", movesPerStore, MAX_MOVES);
     requirePositive("lost-after", lostAfter);
-    spreadLeadersAfter.ifPresent(wait -> requirePositive("spread-leaders-after", wait));
+    balanceLeadersAfter.ifPresent(wait -> requirePositive("balance-leaders-after", wait));
   }
 
   private static void requireInRange(String key, int value, int max) {
@@ -64,6 +64,6 @@ record PlacementSettings(
         config.getInt("capacity"),
         config.getDuration("lost-after"),
         config.getInt("moves-per-store"),
-        SettingsReader.durationOrOff(config, "spread-leaders-after"));
+        SettingsReader.durationOrOff(config, "balance-leaders-after"));
   }
 }
