@@ -115,11 +115,11 @@ public record Configuration(
 
   /** All peers that receive the log. */
   public SortedSet<PeerId> peers() {
-    return union(electorate(), learners);
+    return union(allVoters(), learners);
   }
 
   /** All peers that vote, including the outgoing voters of a joint configuration. */
-  public SortedSet<PeerId> electorate() {
+  public SortedSet<PeerId> allVoters() {
     return union(voters, outgoing);
   }
 
@@ -244,7 +244,7 @@ public record Configuration(
     var all = union(union(voters, newVoters), newLearners);
     if (all.size() > MAX_PEERS) {
       throw new ChangeRefused(
-          ChangeRefused.Reason.TOO_MANY,
+          ChangeRefused.Reason.TOO_MANY_PEERS,
           "During the change "
               + all.size()
               + " peers would receive the log; at most "

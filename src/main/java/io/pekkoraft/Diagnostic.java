@@ -196,7 +196,7 @@ public sealed interface Diagnostic {
    * The last snapshot of the peer failed, so its log grows. When it reaches {@code
    * pekko-raft.snapshots.max-log-size}, a leader refuses commands.
    */
-  record NoSnapshot(String reason) implements Diagnostic {
+  record SnapshotFailed(String reason) implements Diagnostic {
     @Override
     public String description() {
       return "could not take a snapshot, so its log grows: " + reason;

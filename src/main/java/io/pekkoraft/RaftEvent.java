@@ -282,7 +282,7 @@ public sealed interface RaftEvent {
    * @param length the size of the snapshot in bytes
    * @param percent how much of the snapshot the peer has on disk, rounded down to a multiple of 10
    */
-  record SnapshotReceived(String group, PeerId peer, LogPosition position, long length, int percent)
+  record ReceivingSnapshot(String group, PeerId peer, LogPosition position, long length, int percent)
       implements RaftEvent {
     @Override
     public String description() {

@@ -88,7 +88,7 @@ public abstract sealed class RaftException extends RuntimeException {
       /** The change would leave no voters. */
       NO_VOTER_LEFT,
       /** More peers would receive the log than a group may have. */
-      TOO_MANY
+      TOO_MANY_PEERS
     }
 
     public ChangeRefused(Reason reason, String message) {

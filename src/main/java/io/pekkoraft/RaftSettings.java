@@ -33,7 +33,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param maxApplyBatch the maximum number of entries that are applied before other messages are
  *     handled
  * @param store the journal plugin for the term, the vote and the log, and the size of its writes
- * @param dispatcher the id of the dispatcher for peers, their stores and clients
+ * @param dispatcherId the id of the dispatcher for peers, their stores and clients
  * @param client timeouts and limits of {@link RaftGroup} and {@link RaftClient}
  * @param restartBackoff how long a {@link RaftGroup} waits before it restarts a failed peer
  * @param leadership which peer should lead, and when a leader transfers leadership
@@ -51,7 +51,7 @@ public record RaftSettings(
     Snapshots snapshots,
     int maxApplyBatch,
     Store store,
-    String dispatcher,
+    String dispatcherId,
     Client client,
     RestartBackoff restartBackoff,
     Leadership leadership,
@@ -180,8 +180,8 @@ public record RaftSettings(
     return with(this, "store", store);
   }
 
-  public RaftSettings withDispatcher(String dispatcher) {
-    return with(this, "dispatcher", dispatcher);
+  public RaftSettings withDispatcherId(String dispatcherId) {
+    return with(this, "dispatcherId", dispatcherId);
   }
 
   public RaftSettings withClient(Client client) {
@@ -339,20 +339,20 @@ public record RaftSettings(
    *     snapshot allows it to discard entries
    * @param retryAfter the time after a failure until the next attempt, unless enough entries arrive
    *     before
-   * @param sending limits for sending a snapshot to a follower
+   * @param transferLimits limits for sending a snapshot to a follower
    * @param syncBytes the number of bytes after which a snapshot file is synced
    * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for this factor times the time that the write took, at most 100 ms; from 0 to 100
-   * @param dispatcher the id of the dispatcher for reading and writing snapshots, which blocks
+   * @param dispatcherId the id of the dispatcher for reading and writing snapshots, which blocks
    */
   public record Snapshots(
       String directory,
       SnapshotPolicy policy,
       long maxLogBytes,
       Duration retryAfter,
-      SnapshotTransferLimits sending,
+      SnapshotTransferLimits transferLimits,
       long syncBytes,
       double pauseFactor,
-      String dispatcher) {
+      String dispatcherId) {
     public Snapshots {
       requirePositive("snapshots.sync-size", syncBytes);
       if (!(pauseFactor >= 0 && pauseFactor <= 100)) {
@@ -383,8 +383,8 @@ public record RaftSettings(
       return with(this, "retryAfter", retryAfter);
     }
 
-    public Snapshots withSending(SnapshotTransferLimits sending) {
-      return with(this, "sending", sending);
+    public Snapshots withTransferLimits(SnapshotTransferLimits transferLimits) {
+      return with(this, "transferLimits", transferLimits);
     }
 
     public Snapshots withSyncBytes(long syncBytes) {
@@ -395,8 +395,8 @@ public record RaftSettings(
       return with(this, "pauseFactor", pauseFactor);
     }
 
-    public Snapshots withDispatcher(String dispatcher) {
-      return with(this, "dispatcher", dispatcher);
+    public Snapshots withDispatcherId(String dispatcherId) {
+      return with(this, "dispatcherId", dispatcherId);
     }
   }
 

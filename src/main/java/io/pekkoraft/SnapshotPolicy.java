@@ -47,14 +47,14 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * Whether a snapshot must be taken now.
    *
    * @param lastLength the size of the last snapshot in bytes; 0 if there is none
-   * @param mustMakeRoom whether the peer has to free memory
+   * @param mustFreeMemory whether the peer has to free memory
    */
   @InternalApi
-  public boolean isDue(AppliedEntries applied, long lastLength, boolean mustMakeRoom) {
-    if (applied.count() < (mustMakeRoom ? 1 : minEntries)) {
+  public boolean isDue(AppliedEntries applied, long lastLength, boolean mustFreeMemory) {
+    if (applied.count() < (mustFreeMemory ? 1 : minEntries)) {
       return false;
     }
-    return mustMakeRoom
+    return mustFreeMemory
         || applied.count() >= maxEntries
         || applied.bytes() >= Math.max(maxBytes, lastLength / SNAPSHOT_SIZE_DIVISOR);
   }

@@ -81,7 +81,7 @@ class ConfigurationTest {
   void demoted() {
     assertThat(JOINT.isVoter(B)).isTrue();
     assertThat(JOINT.isLearner(B)).isFalse();
-    assertThat(JOINT.electorate()).containsExactlyElementsOf(setOf("a", "b", "c", "d", "x"));
+    assertThat(JOINT.allVoters()).containsExactlyElementsOf(setOf("a", "b", "c", "d", "x"));
     var after = JOINT.leaveJoint();
     assertThat(after)
         .isEqualTo(Configuration.of(setOf("a", "c", "d")).withLearners(setOf("b", "e")));

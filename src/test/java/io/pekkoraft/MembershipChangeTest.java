@@ -80,8 +80,8 @@ class MembershipChangeTest {
     var names = new String[Configuration.MAX_PEERS];
     Arrays.setAll(names, i -> "p" + i);
     var full = Configuration.of(setOf(names));
-    refuses(full, CHANGE.addLearner("e"), Reason.TOO_MANY);
-    refuses(full, CHANGE.add("e").remove("p1"), Reason.TOO_MANY);
+    refuses(full, CHANGE.addLearner("e"), Reason.TOO_MANY_PEERS);
+    refuses(full, CHANGE.add("e").remove("p1"), Reason.TOO_MANY_PEERS);
     assertThat(full.changedBy(CHANGE.remove("p1")).isJoint()).isTrue();
   }
 

@@ -31,7 +31,7 @@ class RaftSettingsTest {
         SETTINGS.membership(),
         SETTINGS.snapshots(),
         SETTINGS.snapshots().policy(),
-        SETTINGS.snapshots().sending(),
+        SETTINGS.snapshots().transferLimits(),
         SETTINGS.store(),
         SETTINGS.client(),
         SETTINGS.restartBackoff(),

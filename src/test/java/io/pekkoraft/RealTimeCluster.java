@@ -136,7 +136,7 @@ final class RealTimeCluster {
         kit.<RaftMessage>spawn(
             PeerFactory.create(
                 group, id, Configuration.of(ids), new Recorder(id), settings, environment),
-            DispatcherSelector.fromConfig(settings.dispatcher()));
+            DispatcherSelector.fromConfig(settings.dispatcherId()));
     running.put(id, peer);
   }
 

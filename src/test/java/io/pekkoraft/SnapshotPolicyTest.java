@@ -35,9 +35,9 @@ class SnapshotPolicyTest {
     "1,    1,    20000, true,  true",
     "0,    0,    0,     true,  false",
   })
-  void due(long entries, long bytes, long lastLength, boolean mustMakeRoom, boolean due) {
+  void due(long entries, long bytes, long lastLength, boolean mustFreeMemory, boolean due) {
     var applied = new AppliedEntries(entries, bytes);
-    assertThat(POLICY.isDue(applied, lastLength, mustMakeRoom)).isEqualTo(due);
+    assertThat(POLICY.isDue(applied, lastLength, mustFreeMemory)).isEqualTo(due);
   }
 
   @ParameterizedTest(name = "a snapshot at {0}, transfers of [{1}]: through {2}")

@@ -235,7 +235,7 @@ public final class RaftAdmin {
         .thenCombine(
             status(),
             (members, all) -> {
-              var confirming = new TreeSet<>(members.configuration().electorate());
+              var confirming = new TreeSet<>(members.configuration().allVoters());
               confirming.removeAll(lost);
               confirming.forEach(peer -> requireNotApplied(peer, all.get(peer), index));
               return Done.done();

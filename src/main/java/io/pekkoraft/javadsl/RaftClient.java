@@ -88,7 +88,7 @@ public final class RaftClient {
         system.systemActorOf(
             RaftClient.create(group, peers, settings),
             "raft-client-" + group + "-" + SPAWNED.incrementAndGet(),
-            DispatcherSelector.fromConfig(settings.dispatcher()));
+            DispatcherSelector.fromConfig(settings.dispatcherId()));
     return new RaftClient(system, group, client, settings.client());
   }
 

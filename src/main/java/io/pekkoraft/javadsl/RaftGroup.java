@@ -248,7 +248,7 @@ public final class RaftGroup {
             GroupGuardian.create(name, own, founders, machine, settings),
             // The number makes the name unique: a stopped actor's name is not available at once.
             "raft-" + name + "-" + SPAWNED.incrementAndGet(),
-            DispatcherSelector.fromConfig(settings.dispatcher()));
+            DispatcherSelector.fromConfig(settings.dispatcherId()));
     return new RaftGroup(peers, own, settings, Optional.of(guardian));
   }
 

@@ -136,7 +136,7 @@ public final class IdleGroupsBenchmark {
           system.systemActorOf(
               Raft.create(group, id, PEERS, CommandCounter::new, settings),
               group + "-" + id,
-              DispatcherSelector.fromConfig(settings.dispatcher()));
+              DispatcherSelector.fromConfig(settings.dispatcherId()));
       if (id.equals(STOPPED)) {
         peersToStop.add(peer);
       }

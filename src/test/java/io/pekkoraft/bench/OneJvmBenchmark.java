@@ -118,7 +118,7 @@ public final class OneJvmBenchmark {
           system.systemActorOf(
               Raft.create("bench", id, ids, CommandCounter::new),
               id.value(),
-              DispatcherSelector.fromConfig(settings.dispatcher())));
+              DispatcherSelector.fromConfig(settings.dispatcherId())));
     }
     var group = RaftGroup.of(system, "bench", ids, settings);
     group.propose(COMMAND).toCompletableFuture().get(10, TimeUnit.SECONDS);

@@ -95,7 +95,7 @@ public final class SnapshotBenchmark {
       peers.put(
           id,
           system.systemActorOf(
-              peer, id.value(), DispatcherSelector.fromConfig(settings.dispatcher())));
+              peer, id.value(), DispatcherSelector.fromConfig(settings.dispatcherId())));
     }
     var group = RaftGroup.of(system, "bench", ids, settings);
     group.propose(FileState.FILL).toCompletableFuture().get(10, TimeUnit.SECONDS);

@@ -36,7 +36,7 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/role/PeerSnapshots.java",
-                    "state.discardThrough(mustMakeRoom() ? through"
+                    "state.discardThrough(mustFreeMemory() ? through"
                         + " : policy.lastDiscardable(through, needed));",
                     "state.discardThrough(state.log().committed());"))
             .from(4));
@@ -138,8 +138,8 @@ final class SnapshotMutants {
             "a full log does not cause a snapshot",
             "§7",
             Story.LOST_FOLLOWER,
-            edit("SnapshotPolicy.java", "(mustMakeRoom ? 1 : minEntries)", "minEntries"),
-            edit("SnapshotPolicy.java", "return mustMakeRoom || applied", "return applied")),
+            edit("SnapshotPolicy.java", "(mustFreeMemory ? 1 : minEntries)", "minEntries"),
+            edit("SnapshotPolicy.java", "return mustFreeMemory || applied", "return applied")),
         mutant(
             "time that the leader's disk takes counts as silence of the follower",
             "§7",

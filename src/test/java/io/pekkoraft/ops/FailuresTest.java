@@ -50,7 +50,7 @@ class FailuresTest {
           new Diagnostic.MemoryFull(8, 8),
           new Diagnostic.PreparingToStop(),
           new Diagnostic.ApplyFailing(LogIndex.of(9), "StackOverflowError", SECOND),
-          new Diagnostic.NoSnapshot("no space"),
+          new Diagnostic.SnapshotFailed("no space"),
           new Diagnostic.ApplyingBacklog(9),
           new Diagnostic.NoLeader(SECOND),
           new Diagnostic.ElectionUndecided(PeerId.setOf("p2")),

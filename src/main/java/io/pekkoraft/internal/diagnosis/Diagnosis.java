@@ -81,7 +81,7 @@ public final class Diagnosis {
         .votes()
         .ifPresent(
             votes -> {
-              var missing = new TreeSet<>(configuration().electorate());
+              var missing = new TreeSet<>(configuration().allVoters());
               missing.removeAll(votes);
               findings.add(new Diagnostic.ElectionUndecided(missing));
             });
@@ -124,7 +124,7 @@ public final class Diagnosis {
   }
 
   private void addSilentFollowers(SortedMap<PeerId, Duration> silent) {
-    var reachable = new TreeSet<>(configuration().electorate());
+    var reachable = new TreeSet<>(configuration().allVoters());
     reachable.removeAll(silent.keySet());
     if (configuration().isMajority(reachable)) {
       silent.forEach((peer, since) -> findings.add(new Diagnostic.FollowerSilent(peer, since)));

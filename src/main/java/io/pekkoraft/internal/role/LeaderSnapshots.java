@@ -60,7 +60,7 @@ final class LeaderSnapshots {
             meta -> {
               var transfer = new SnapshotTransfer(state.term(), ++transfers);
               var sender =
-                  new SnapshotSender(transfer, meta, peer.settings().snapshots().sending());
+                  new SnapshotSender(transfer, meta, peer.settings().snapshots().transferLimits());
               sending.put(follower, sender);
               advance(follower, sender);
             });

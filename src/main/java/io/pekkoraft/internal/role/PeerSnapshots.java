@@ -100,7 +100,7 @@ final class PeerSnapshots {
     var sinceSnapshot = new AppliedEntries(applied.value() - covered().value(), bytes);
     var lastLength = inEffect.map(SnapshotMeta::length).orElse(0L);
     var policy = peer.settings().snapshots().policy();
-    if (mayTry && policy.isDue(sinceSnapshot, lastLength, mustMakeRoom())) {
+    if (mayTry && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
       take();
     }
   }
@@ -196,7 +196,7 @@ final class PeerSnapshots {
       requester.ifPresent(replyTo -> replyTo.tell(StatusReply.success(taken.meta().position())));
     } else if (outcome instanceof NotTaken failed) {
       failedAt = Optional.of(peer.nanoTime());
-      failure = Optional.of(new Diagnostic.NoSnapshot(failed.reason()));
+      failure = Optional.of(new Diagnostic.SnapshotFailed(failed.reason()));
       bytes += bytesTaken;
       notBefore =
           peer.applier().lastApplied().plus(peer.settings().snapshots().policy().minEntries());
@@ -230,7 +230,7 @@ final class PeerSnapshots {
   private void discard(SnapshotMeta meta, Collection<LogIndex> needed) {
     var through = meta.position().index();
     var policy = peer.settings().snapshots().policy();
-    state.discardThrough(mustMakeRoom() ? through : policy.lastDiscardable(through, needed));
+    state.discardThrough(mustFreeMemory() ? through : policy.lastDiscardable(through, needed));
   }
 
   /**
@@ -253,7 +253,7 @@ final class PeerSnapshots {
    * refused.
    */
   void makeRoom() {
-    if (mustMakeRoom()) {
+    if (mustFreeMemory()) {
       discardLog(List.of());
       takeIfDue();
       if (!taking) {
@@ -262,7 +262,7 @@ final class PeerSnapshots {
     }
   }
 
-  private boolean mustMakeRoom() {
+  private boolean mustFreeMemory() {
     return isLogFull() || peer.memory().isAsked();
   }
 

@@ -144,7 +144,7 @@ final class PeerState {
 
   /** All other peers whose vote counts. */
   SortedSet<PeerId> otherVoters() {
-    var others = new TreeSet<>(configuration().electorate());
+    var others = new TreeSet<>(configuration().allVoters());
     others.remove(id());
     return others;
   }

@@ -60,7 +60,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     setup.environment().network().register(context.getSelf());
     try {
       this.store =
-          setup.store().spawn(context, context.getSelf().narrow(), setup.settings().dispatcher());
+          setup.store().spawn(context, context.getSelf().narrow(), setup.settings().dispatcherId());
       this.workers = SnapshotWorkers.spawn(context, setup);
     } catch (RuntimeException e) {
       setup.environment().network().unregister(); // There is no behavior yet that would do so.

@@ -412,7 +412,7 @@ final class Replicator {
   }
 
   private boolean isResponsive(PeerId follower) {
-    var heartbeats = peer.settings().snapshots().sending().resendAfterHeartbeats();
+    var heartbeats = peer.settings().snapshots().transferLimits().resendAfterHeartbeats();
     var atMost = peer.settings().heartbeatInterval().multipliedBy(heartbeats);
     return peer.clock().now() - heard.get(follower) <= atMost.toNanos();
   }

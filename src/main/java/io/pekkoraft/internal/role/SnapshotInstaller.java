@@ -110,7 +110,7 @@ final class SnapshotInstaller {
           .ifPresent(
               meta ->
                   peer.publish(
-                      new RaftEvent.SnapshotReceived(
+                      new RaftEvent.ReceivingSnapshot(
                           state.group(), state.id(), meta.position(), meta.length(), 10 * tenth)));
     }
   }

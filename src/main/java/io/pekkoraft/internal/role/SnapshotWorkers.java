@@ -23,7 +23,7 @@ record SnapshotWorkers(
     var cancellationFlag = new CancellationFlag();
     var self = context.getSelf();
     var store = setup.environment().snapshots();
-    var blocking = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcher());
+    var blocking = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
     @SuppressWarnings("unchecked") // The format is the state machine's own.
     var format = (SnapshotFormat<Object>) setup.format();
     var writer =

@@ -186,7 +186,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
             .spawn(
                 PeerFactory.create(group, peer, initial, machine, settings),
                 peer + "-" + ++spawned,
-                DispatcherSelector.fromConfig(settings.dispatcher()));
+                DispatcherSelector.fromConfig(settings.dispatcherId()));
     getContext().watch(ref);
     expectedPeers.add(new PeerKey(group, peer));
     running.put(ref, peer);

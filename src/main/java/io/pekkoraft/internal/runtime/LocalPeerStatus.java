@@ -79,7 +79,7 @@ public final class LocalPeerStatus {
   private static boolean hasQuorum(PeerRegistry registry, RaftStatus status) {
     var configuration = status.configuration().configuration();
     var reachable =
-        configuration.electorate().stream()
+        configuration.allVoters().stream()
             .filter(peer -> registry.isReachable(status.group(), peer))
             .collect(Collectors.toSet());
     return configuration.isMajority(reachable);

@@ -89,7 +89,7 @@ public final class PeerFactory {
         context
             .getSystem()
             .dispatchers()
-            .lookup(DispatcherSelector.fromConfig(settings.dispatcher()));
+            .lookup(DispatcherSelector.fromConfig(settings.dispatcherId()));
     if (!context.getExecutionContext().equals(own)) {
       context
           .getLog()
@@ -99,8 +99,8 @@ public final class PeerFactory {
                   + " DispatcherSelector.fromConfig(\"{}\").",
               group,
               id,
-              settings.dispatcher(),
-              settings.dispatcher());
+              settings.dispatcherId(),
+              settings.dispatcherId());
     }
   }
 
@@ -269,7 +269,7 @@ public final class PeerFactory {
           context.spawn(
               GroupGuardian.create(group, PeerId.sorted(Set.of(self)), founders, machine, settings),
               "guardian",
-              DispatcherSelector.fromConfig(settings.dispatcher()));
+              DispatcherSelector.fromConfig(settings.dispatcherId()));
           return Behaviors.empty();
         });
   }

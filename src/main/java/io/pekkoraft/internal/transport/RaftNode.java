@@ -364,6 +364,6 @@ public final class RaftNode implements Extension {
     frameLimits.requireRoomFor(
         "pekko-raft.replication.max-batch-size", group.replication().maxBatchBytes());
     frameLimits.requireRoomFor(
-        "pekko-raft.snapshots.chunk-size", group.snapshots().sending().chunkBytes());
+        "pekko-raft.snapshots.chunk-size", group.snapshots().transferLimits().chunkBytes());
   }
 }

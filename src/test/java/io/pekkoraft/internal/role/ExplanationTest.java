@@ -89,7 +89,7 @@ class ExplanationTest {
     follower.receives(append(1, P2, at(0, 0), 1, entry(1, "a")));
     follower.receives(new NotTaken(at(1, 1), "No space left on device"));
     assertThat(findings(follower))
-        .containsExactly(new Diagnostic.NoSnapshot("No space left on device"));
+        .containsExactly(new Diagnostic.SnapshotFailed("No space left on device"));
     follower.receives(append(1, P2, at(1, 1), 2, entry(1, "b")));
     follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
     assertThat(findings(follower)).isEmpty();

@@ -98,8 +98,8 @@ class SnapshotInstallerTest {
       var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
       follower.receives(new Opened(attempt, 0), new Appended(attempt, 0), new Appended(attempt, 2));
       follower.receives(new Appended(attempt, 2), new Appended(attempt, CONTENT.length()));
-      assertThat(follower.events(RaftEvent.SnapshotReceived.class))
-          .extracting(RaftEvent.SnapshotReceived::percent)
+      assertThat(follower.events(RaftEvent.ReceivingSnapshot.class))
+          .extracting(RaftEvent.ReceivingSnapshot::percent)
           .containsExactly(20, 100);
     }
 

@@ -191,7 +191,7 @@ class ClientMessageFormatTest {
             new Diagnostic.DiskStalled(duration),
             new Diagnostic.PreparingToStop(),
             new Diagnostic.ApplyFailing(LogIndex.of(7), "StackOverflowError", duration),
-            new Diagnostic.NoSnapshot("no space left"),
+            new Diagnostic.SnapshotFailed("no space left"),
             new Diagnostic.ApplyingBacklog(5),
             new Diagnostic.NoLeader(duration),
             new Diagnostic.ElectionUndecided(PeerId.setOf("p2")),

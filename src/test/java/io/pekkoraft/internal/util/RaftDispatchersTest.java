@@ -20,7 +20,7 @@ class RaftDispatchersTest {
     try {
       var settings = RaftSettings.create(kit.system()).snapshots();
       var snapshots =
-          kit.system().dispatchers().lookup(DispatcherSelector.fromConfig(settings.dispatcher()));
+          kit.system().dispatchers().lookup(DispatcherSelector.fromConfig(settings.dispatcherId()));
       for (var i = 0; i < 100; i++) {
         snapshots.execute(written::join);
       }
