@@ -46,8 +46,7 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Writes client requests and replies as CBOR, after a name for their type that does not depend on
- * the class name. Commands and results of the application are written with Pekko Serialization.
+ * Serializes client requests and replies as a type name followed by CBOR. The type name does not depend on the class name. Commands and results of the application are written with Pekko Serialization.
  * Thread-safe.
  */
 final class ClientMessageFormat {
@@ -55,7 +54,7 @@ final class ClientMessageFormat {
       Map.ofEntries(
           Map.entry("propose", Propose.class),
           Map.entry("read", Read.class),
-          Map.entry("read-answered", ReadWithIndex.class),
+          Map.entry("read-with-index", ReadWithIndex.class),
           Map.entry("open-session", ClientMessage.OpenSession.class),
           Map.entry("propose-once", ProposeOnce.class),
           Map.entry("keep-alive", ClientMessage.KeepAlive.class),
@@ -71,17 +70,17 @@ final class ClientMessageFormat {
   private static final Map<String, Class<?>> REPLIES =
       Map.ofEntries(
           Map.entry("result", Result.class),
-          Map.entry("answered", ResultWithIndex.class),
-          Map.entry("session", SessionId.class),
-          Map.entry("peer", PeerId.class),
-          Map.entry("position", LogPosition.class),
-          Map.entry("configuration", VersionedConfiguration.class),
-          Map.entry("failure", SerializedRaftException.class),
+          Map.entry("result-with-index", ResultWithIndex.class),
+          Map.entry("session-id", SessionId.class),
+          Map.entry("peer-id", PeerId.class),
+          Map.entry("log-position", LogPosition.class),
+          Map.entry("versioned-configuration", VersionedConfiguration.class),
+          Map.entry("raft-exception", SerializedRaftException.class),
           Map.entry("explanation", Explanation.class),
-          Map.entry("status", RaftStatus.class));
+          Map.entry("raft-status", RaftStatus.class));
 
   /** The names of replies that carry a state machine's result. */
-  private static final Set<String> RESULTS = Set.of("result", "answered");
+  private static final Set<String> RESULTS = Set.of("result", "result-with-index");
 
   private static final ObjectMapper CBOR = ClientMessageCbor.mapper();
 
@@ -132,11 +131,11 @@ final class ClientMessageFormat {
       return named(nameOf(REPLIES, reply), reply);
     }
     if (status.isError()) {
-      return named("failure", SerializedRaftException.of(status.getError()));
+      return named("raft-exception", SerializedRaftException.of(status.getError()));
     }
     var value = status.getValue();
     if (value instanceof IndexedResult<?> indexedResult) {
-      return named("answered", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
+      return named("result-with-index", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
     }
     return hasOwnFormat(value)
         ? named(nameOf(REPLIES, value), value)
@@ -290,7 +289,7 @@ final class ClientMessageFormat {
       return types;
     }
 
-    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "is")
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
     private interface ByName {}
 
     private interface WithCommand {

@@ -200,7 +200,7 @@ class OutboundRequestsTest {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var contents =
         List.of(
-            named("configuration", 1), named("from a newer version", 1), named("session", 0xf6));
+            named("versioned-configuration", 1), named("from a newer version", 1), named("session-id", 0xf6));
     for (var content : contents) {
       var reply = propose(outboundRequests);
       assertThat(replyTo(outboundRequests, outboundRequests.latest(), content)).isTrue();
