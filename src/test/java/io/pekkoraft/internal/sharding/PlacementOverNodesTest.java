@@ -312,7 +312,7 @@ class PlacementOverNodesTest {
       nodes.initAll();
       var copy = directory.resolve("copy");
       Files.createDirectories(copy.resolve("sharding"));
-      for (var file : new String[] {"sharding/disk", "sharding/placement"}) {
+      for (var file : new String[] {"sharding/store-id", "sharding/placement"}) {
         Files.copy(directory.resolve("n1").resolve(file), copy.resolve(file));
       }
       nodes.start("n4", copy);

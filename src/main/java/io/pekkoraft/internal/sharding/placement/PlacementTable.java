@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.sharding.placement;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.PeerId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -72,7 +71,7 @@ record PlacementTable(
    * @param capacity how many replicas it should have, relative to other stores
    */
   record Store(
-      @JsonProperty("disk") String id, String node, String zone, int capacity, StoreState state) {
+      String id, String node, String zone, int capacity, StoreState state) {
     Store withState(StoreState next) {
       return new Store(id, node, zone, capacity, next);
     }

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  * the node last knew it. They are written atomically, and synced before they are used.
  */
 final class StoreFiles {
-  private static final String DISK = "disk";
+  private static final String STORE_ID = "store-id";
   private static final String PLACEMENT = "placement";
   private static final String CHECK_DISK = ". Check the disk and the permissions.";
   private static final Pattern LEGAL_ID = Pattern.compile("[0-9a-f-]{8,64}");
@@ -75,7 +75,7 @@ final class StoreFiles {
    * @throws IllegalStateException when the file is damaged
    */
   String id() {
-    var file = directory.resolve(DISK);
+    var file = directory.resolve(STORE_ID);
     if (read(file).isEmpty()) {
       write(file, UUID.randomUUID().toString());
     }

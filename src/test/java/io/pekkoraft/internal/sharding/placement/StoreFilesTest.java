@@ -55,7 +55,7 @@ class StoreFilesTest {
         PlacementTable.create("t").withNewStore(new Store("d1", "n1", "", 100, StoreState.UP));
     files().save(new Saved(table, new TreeSet<>()));
     var file = directory.resolve("sharding/placement");
-    var newer = Files.readString(file).replace("{\"disk\"", "{\"added\":1,\"disk\"");
+    var newer = Files.readString(file).replace("{\"id\"", "{\"added\":1,\"id\"");
     assertThat(newer).contains("added");
     Files.writeString(file, newer);
     assertThat(files().saved().map(Saved::table)).contains(table);
@@ -69,9 +69,9 @@ class StoreFilesTest {
     assertThatThrownBy(() -> files().saved())
         .hasMessageContaining("is damaged")
         .hasMessageContaining("start this node with an empty data directory");
-    Files.writeString(directory.resolve("sharding/disk"), "?");
+    Files.writeString(directory.resolve("sharding/store-id"), "?");
     assertThatThrownBy(() -> files().id()).hasMessageContaining("is damaged");
-    Files.write(directory.resolve("sharding/disk"), new byte[] {(byte) 0xff});
+    Files.write(directory.resolve("sharding/store-id"), new byte[] {(byte) 0xff});
     assertThatThrownBy(() -> files().id()).hasMessageContaining("is damaged");
   }
 }
