@@ -4,12 +4,19 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * This peer's promise not to help another peer to become leader, on which a leader's lease relies
- * (thesis §6.4.1). The leader tells the length, because the settings of this peer may differ.
+ * The time during which this peer neither votes for another peer nor becomes a candidate, so that
+ * its leader can answer reads from a lease (thesis §6.4.1).
  *
- * <p>After a restart the end of an earlier promise is not known. The journal therefore contains the
- * longest promise that may be valid, and a peer that starts keeps a promise of that length.
- * Promises also run while the peer is busy.
+ * <p>The leader sends the length of its lease with its requests, because this peer may have other
+ * settings. Each such request extends the promise until that length after its arrival. A request
+ * never shortens the promise.
+ *
+ * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
+ * not survive a restart. The journal therefore stores the length of the longest promise that may
+ * still be valid. After a restart, the peer is bound for that whole length again.
+ *
+ * <p>The promise is measured in real time, like the leader's lease. The election timeout, in
+ * contrast, uses a {@code MailboxClock}, which stops while the peer is busy or paused.
  */
 final class LeasePromise {
   private final PeerState state;
