@@ -134,6 +134,11 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
     return port(node, (Integer) node.port().get());
   }
 
+  /** The same as {@link #port(Address)}, for log lines: a port out of range is returned as well. */
+  int uncheckedPort(Address node) {
+    return (Integer) node.port().get() + portOffset;
+  }
+
   private int port(Address node, int arteryPort) {
     var port = arteryPort + portOffset;
     if (port < 1 || port > 65_535) {

@@ -304,11 +304,12 @@ final class TcpTransport implements NodeTransport {
 
   private void warn(Address node, String reason) {
     LOG.warn(
-        "The peers on {} can't be reached. Messages between peers use another port than Artery. If"
-            + " that node is running, check that no firewall blocks this port, and that"
-            + " pekko-raft.node.transport, pekko-raft.node.tcp.port-offset and pekko-raft.tls match"
-            + " on both nodes: {}",
+        "Can't reach the peers on {} at port {}: {}. This port is the node's Artery port plus"
+            + " pekko-raft.node.tcp.port-offset. If the node is running, check that no firewall"
+            + " blocks the port, and that pekko-raft.node.transport,"
+            + " pekko-raft.node.tcp.port-offset and pekko-raft.tls match on both nodes.",
         node,
+        settings.uncheckedPort(node),
         reason);
   }
 
