@@ -178,7 +178,7 @@ public sealed interface ClientMessage extends RaftMessage {
    *
    * @param leaving the peers that will be stopped at the same time; leadership is not transferred
    *     to them
-   * @param replyTo receives {@link Done} when the peer no longer leads, or no successor takes over
+   * @param replyTo receives {@link Done} when the peer no longer leads, or when it has given up transferring leadership
    */
   record PrepareToStop(SortedSet<PeerId> leaving, ActorRef<Done> replyTo) implements ClientMessage {
     public PrepareToStop {
@@ -216,7 +216,7 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Asks the leader to let all peers skip a committed command that they cannot apply. {@link
+   * Asks the leader to make all peers skip a committed command that they cannot apply. {@link
    * RaftException.ChangeRefused} tells why this is not possible.
    *
    * @param index the index of the command

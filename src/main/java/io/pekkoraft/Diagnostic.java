@@ -122,7 +122,7 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The group knows the peer under another incarnation, because the peer has lost its disk or was
+   * The group has recorded a different incarnation for this peer, because the peer has lost its disk or was
    * started with another data directory. It neither votes nor leads.
    */
   record IncarnationMismatch() implements Diagnostic {

@@ -48,8 +48,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The wait of a peer that was told that its group has no leader. It leaves time for a message of
-   * a leader that is still running, and for the candidates before this one.
+   * How long a peer waits before it becomes a candidate, after it was told that its group has no leader. The wait gives a leader that is still running time to send a message, and gives the peers ahead of this one time to win an election.
    *
    * @param place the number of peers that become candidates before this one
    * @param adapted the timeout in use, which may be extended on a busy machine
@@ -62,7 +61,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The timeout after a running peer was silent for {@code silence}: {@code min} is extended to
+   * The timeout to use after another peer was silent for {@code silence} although it was running. {@code min} is extended to
    * twice the silence, but at most by the factor {@code maxExtensionFactor}.
    */
   public ElectionTimeout extendedFor(Duration silence) {

@@ -26,6 +26,6 @@ public record PeerDetails(
     tail = List.copyOf(tail);
   }
 
-  /** A timeout of the length {@code total}, which ends after {@code remaining}. */
+  /** A running timeout: the time that remains, and its total length. */
   public record Countdown(Duration remaining, Duration total) {}
 }

@@ -88,7 +88,7 @@ public sealed interface RaftEvent {
   /**
    * The peer had lost its quorum as a leader, and now knows a leader again.
    *
-   * @param after the time since a quorum last answered the peer as a leader
+   * @param after the time since a quorum last answered this peer while it was the leader
    */
   record QuorumRegained(String group, PeerId peer, Term term, PeerId leader, Duration after)
       implements RaftEvent {
@@ -215,7 +215,7 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer uses another configuration (§6), or has learned that the one it uses is committed.
+   * The peer has switched to a new configuration (§6), or has learned that its current configuration is committed.
    *
    * @param committed false if the configuration may still be rolled back
    */
@@ -238,9 +238,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The group knows the peer under another incarnation, because the peer has lost its disk or was
-   * started with another data directory. It neither votes nor leads until it has its former data
-   * again, or was removed from the group and added again.
+   * The group has recorded a different incarnation for this peer, because the peer has lost its disk or was
+   * started with another data directory. It neither votes nor leads until it is started with its former data, or is removed from the group and added again.
    *
    * @param by the peer that has reported the other incarnation
    */

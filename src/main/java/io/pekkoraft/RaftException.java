@@ -120,14 +120,14 @@ public abstract sealed class RaftException extends RuntimeException {
     /** Why the command was refused. */
     public enum Reason {
       /**
-       * It, or the events or state that result from it, are too large for {@code
+       * The command, or the events or state that result from it, are too large for {@code
        * pekko-raft.proposals.max-command-size} or for a message between nodes.
        */
       TOO_LARGE,
-      /** It, or an event or state that results from it, cannot be serialized or deserialized. */
+      /** The command, or an event or state that results from it, cannot be serialized or deserialized. */
       NOT_SERIALIZABLE,
       /**
-       * Its entity cannot be loaded. Other entities are not affected. An operator can repair or
+       * The entity of the command cannot be loaded. Other entities are not affected. An operator can repair or
        * delete the entity.
        */
       SET_ASIDE,

@@ -28,7 +28,7 @@ public final class RaftJson {
   }
 
   /**
-   * The status of a peer. That of a leader also contains {@code peers}, the replication progress of
+   * The status of a peer. The status of a leader also contains {@code peers}, the replication progress of
    * each follower by its id.
    */
   public static ObjectNode of(RaftStatus status) {

@@ -108,7 +108,7 @@ public final class RaftAdmin {
         settings.client().changeTimeout(), replyTo -> new ChangeMembership(change, replyTo));
   }
 
-  /** The peers of the group that the application has named, or that this actor system knows. */
+  /** The known peers of the group: those that the application passed to {@link RaftGroup}, and any others that this actor system has learned of. */
   public SortedSet<PeerId> peers() {
     return PeerId.sorted(peers.all());
   }
@@ -200,7 +200,7 @@ public final class RaftAdmin {
   // Snapshots and the log.
 
   /**
-   * Lets a peer take a snapshot of its state now, and discard log entries that the snapshot
+   * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
    * includes (§7). Peers do this automatically; call this method for example before a backup.
    *
    * @param timeout how long to wait for the snapshot. If this time is too short, the peer
@@ -216,7 +216,7 @@ public final class RaftAdmin {
   }
 
   /**
-   * Lets all peers skip a committed command that none of them can apply, for example because its
+   * Makes all peers skip a committed command that none of them can apply, for example because its
    * handler overflows the stack. {@link #explain} reports the index of the command. Its client gets
    * the error {@link RaftException.CommandFailed}, if it is still waiting.
    *

@@ -1,7 +1,5 @@
 /**
- * The public part of the embedded journal: its errors and the interface for its metrics. The
- * plugins are configured as {@code pekko-raft.journal} and {@code
- * pekko-raft.journal.snapshot-store}.
+ * The public part of the embedded journal: its errors and the interface for its metrics. The plugin is configured as {@code pekko-raft.journal}.
  *
  * <p>May depend on the JDK and on Pekko's actors.
  */

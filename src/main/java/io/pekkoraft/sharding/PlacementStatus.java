@@ -7,7 +7,7 @@ import java.util.Optional;
  * Where the replicas of all entities are.
  *
  * @param version increases with each change
- * @param paused whether no further replicas and leaders are moved
+ * @param paused whether moving replicas and leaders is paused
  * @param stores the stores of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
  * @param balanced whether nothing has to be moved

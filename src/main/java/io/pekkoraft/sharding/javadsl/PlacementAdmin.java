@@ -10,9 +10,7 @@ import org.apache.pekko.Done;
  * Shows and controls on which nodes the replicas of all entity types are. {@link
  * RaftSharding#placement} returns it. It can be used on every node. Thread-safe.
  *
- * <p>Replicas are moved to new nodes and away from lost ones without any call. The futures of
- * changes fail with a {@link io.pekkoraft.RaftException} if a majority of the placement's own group
- * does not answer, and with an {@link IllegalStateException} before an entity type has started on
+ * <p>Replicas move to new nodes and away from lost ones automatically. A change fails with a {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails with an {@link IllegalStateException} until an entity type has started on
  * enough nodes ({@code pekko-raft.sharding.replicas}).
  */
 public final class PlacementAdmin {
@@ -56,7 +54,7 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Moves no further replicas and leaders, on any node, until {@link #resume} is called. Moves that
+   * Stops moving replicas and leaders on all nodes, until {@link #resume} is called. Moves that
    * have begun are completed.
    */
   public CompletionStage<Done> pause() {
