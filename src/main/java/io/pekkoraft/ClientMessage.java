@@ -178,7 +178,8 @@ public sealed interface ClientMessage extends RaftMessage {
    *
    * @param leaving the peers that will be stopped at the same time; leadership is not transferred
    *     to them
-   * @param replyTo receives {@link Done} when the peer no longer leads, or when it has given up transferring leadership
+   * @param replyTo receives {@link Done} when the peer no longer leads, or when it has given up
+   *     transferring leadership
    */
   record PrepareToStop(SortedSet<PeerId> leaving, ActorRef<Done> replyTo) implements ClientMessage {
     public PrepareToStop {

@@ -93,7 +93,10 @@ public record Configuration(
         PeerId.sorted(peers), PeerId.setOf(), PeerId.setOf(), Collections.emptySortedMap());
   }
 
-  /** The joint configuration whose old voters are {@code outgoing} and whose new voters are those of this configuration (§6). */
+  /**
+   * The joint configuration whose old voters are {@code outgoing} and whose new voters are those of
+   * this configuration (§6).
+   */
   public Configuration withOutgoing(SortedSet<PeerId> outgoing) {
     return new Configuration(voters, outgoing, learners, incarnations);
   }
@@ -154,7 +157,10 @@ public record Configuration(
     return Optional.ofNullable(incarnations.get(peer));
   }
 
-  /** Whether {@code incarnation} is the known incarnation of {@code peer}, or no incarnation of that peer is known yet. */
+  /**
+   * Whether {@code incarnation} is the known incarnation of {@code peer}, or no incarnation of that
+   * peer is known yet.
+   */
   public boolean allows(PeerId peer, Incarnation incarnation) {
     return incarnationOf(peer).map(incarnation::equals).orElse(true);
   }
@@ -200,7 +206,9 @@ public record Configuration(
   // Changes.
 
   /**
-   * The configuration that a leader appends to the log to start {@code change}. It is a joint configuration if the voters change. Otherwise it is the final configuration, because all majorities stay the same.
+   * The configuration that a leader appends to the log to start {@code change}. It is a joint
+   * configuration if the voters change. Otherwise it is the final configuration, because all
+   * majorities stay the same.
    *
    * @throws ChangeRefused if the change is not possible. The version of {@code change} is not
    *     checked here

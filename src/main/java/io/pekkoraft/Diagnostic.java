@@ -122,8 +122,8 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The group has recorded a different incarnation for this peer, because the peer has lost its disk or was
-   * started with another data directory. It neither votes nor leads.
+   * The group has recorded a different incarnation for this peer, because the peer has lost its
+   * disk or was started with another data directory. It neither votes nor leads.
    */
   record IncarnationMismatch() implements Diagnostic {
     @Override
@@ -209,7 +209,8 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The peer has more than {@code pekko-raft.monitoring.lag-threshold} committed entries still to apply.
+   * The peer has more than {@code pekko-raft.monitoring.lag-threshold} committed entries still to
+   * apply.
    *
    * @param entries the number of these entries
    */
@@ -363,7 +364,9 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** A follower is more than {@code pekko-raft.monitoring.lag-threshold} entries behind the leader. */
+  /**
+   * A follower is more than {@code pekko-raft.monitoring.lag-threshold} entries behind the leader.
+   */
   record FollowerLagging(PeerId follower, long entries, FollowerStatus.State state)
       implements Diagnostic {
     @Override

@@ -10,8 +10,8 @@ import java.util.random.RandomGenerator;
  *
  * @param min the shortest timeout, inclusive
  * @param max the longest timeout, exclusive
- * @param maxExtensionFactor the maximum factor by which both limits are extended on a busy machine; 1 turns
- *     this off
+ * @param maxExtensionFactor the maximum factor by which both limits are extended on a busy machine;
+ *     1 turns this off
  */
 public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
   /** A timeout that is not extended on a busy machine. */
@@ -22,7 +22,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   public ElectionTimeout {
     if (maxExtensionFactor < 1) {
       throw new IllegalArgumentException(
-          "pekko-raft.election-timeout.max-extension-factor = " + maxExtensionFactor + ": it must be at least 1.");
+          "pekko-raft.election-timeout.max-extension-factor = "
+              + maxExtensionFactor
+              + ": it must be at least 1.");
     }
     if (min.isNegative() || min.isZero() || min.compareTo(max) >= 0) {
       throw new IllegalArgumentException(
@@ -48,7 +50,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * How long a peer waits before it becomes a candidate, after it was told that its group has no leader. The wait gives a leader that is still running time to send a message, and gives the peers ahead of this one time to win an election.
+   * How long a peer waits before it becomes a candidate, after it was told that its group has no
+   * leader. The wait gives a leader that is still running time to send a message, and gives the
+   * peers ahead of this one time to win an election.
    *
    * @param place the number of peers that become candidates before this one
    * @param adapted the timeout in use, which may be extended on a busy machine
@@ -61,8 +65,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The timeout to use after another peer was silent for {@code silence} although it was running. {@code min} is extended to
-   * twice the silence, but at most by the factor {@code maxExtensionFactor}.
+   * The timeout to use after another peer was silent for {@code silence} although it was running.
+   * {@code min} is extended to twice the silence, but at most by the factor {@code
+   * maxExtensionFactor}.
    */
   public ElectionTimeout extendedFor(Duration silence) {
     var needed = needed(silence);

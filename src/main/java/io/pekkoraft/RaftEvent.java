@@ -215,7 +215,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer has switched to a new configuration (§6), or has learned that its current configuration is committed.
+   * The peer has switched to a new configuration (§6), or has learned that its current
+   * configuration is committed.
    *
    * @param committed false if the configuration may still be rolled back
    */
@@ -238,8 +239,9 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The group has recorded a different incarnation for this peer, because the peer has lost its disk or was
-   * started with another data directory. It neither votes nor leads until it is started with its former data, or is removed from the group and added again.
+   * The group has recorded a different incarnation for this peer, because the peer has lost its
+   * disk or was started with another data directory. It neither votes nor leads until it is started
+   * with its former data, or is removed from the group and added again.
    *
    * @param by the peer that has reported the other incarnation
    */
@@ -281,7 +283,8 @@ public sealed interface RaftEvent {
    * @param length the size of the snapshot in bytes
    * @param percent how much of the snapshot the peer has on disk, rounded down to a multiple of 10
    */
-  record ReceivingSnapshot(String group, PeerId peer, LogPosition position, long length, int percent)
+  record ReceivingSnapshot(
+      String group, PeerId peer, LogPosition position, long length, int percent)
       implements RaftEvent {
     @Override
     public String description() {

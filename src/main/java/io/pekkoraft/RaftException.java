@@ -124,11 +124,14 @@ public abstract sealed class RaftException extends RuntimeException {
        * pekko-raft.proposals.max-command-size} or for a message between nodes.
        */
       TOO_LARGE,
-      /** The command, or an event or state that results from it, cannot be serialized or deserialized. */
+      /**
+       * The command, or an event or state that results from it, cannot be serialized or
+       * deserialized.
+       */
       NOT_SERIALIZABLE,
       /**
-       * The entity of the command cannot be loaded. Other entities are not affected. An operator can repair or
-       * delete the entity.
+       * The entity of the command cannot be loaded. Other entities are not affected. An operator
+       * can repair or delete the entity.
        */
       SET_ASIDE,
       /** The read requires an index that the group has not reached. */

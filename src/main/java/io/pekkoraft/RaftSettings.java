@@ -335,11 +335,14 @@ public record RaftSettings(
    *
    * @param directory the directory of the snapshot files; each peer uses a subdirectory
    * @param policy when a peer takes a snapshot, and how much of the log it keeps
-   * @param maxLogBytes the maximum size of the log in memory. Above it, a leader refuses commands until it has taken a snapshot and discarded entries
-   * @param retryAfter the wait after a failed snapshot; the next attempt starts earlier if {@link SnapshotPolicy#minEntries} more entries are applied
+   * @param maxLogBytes the maximum size of the log in memory. Above it, a leader refuses commands
+   *     until it has taken a snapshot and discarded entries
+   * @param retryAfter the wait after a failed snapshot; the next attempt starts earlier if {@link
+   *     SnapshotPolicy#minEntries} more entries are applied
    * @param transferLimits limits for sending a snapshot to a follower
    * @param syncBytes the number of bytes after which a snapshot file is synced
-   * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for this factor times the time that the write took, at most 100 ms; from 0 to 100
+   * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for this factor times
+   *     the time that the write took, at most 100 ms; from 0 to 100
    * @param dispatcherId the id of the dispatcher for reading and writing snapshots, which blocks
    */
   public record Snapshots(
@@ -423,10 +426,13 @@ public record RaftSettings(
    * Timeouts and limits of clients.
    *
    * @param timeout how long a request of a {@link RaftGroup} or a {@link RaftClient} may take
-   * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a {@link RaftGroup} has spawned its peers and before it knows its first leader
+   * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a
+   *     {@link RaftGroup} has spawned its peers and before it knows its first leader
    * @param changeTimeout how long a membership change of a {@link RaftGroup} may take
    * @param retryBackoff the wait between two attempts while there is no leader
-   * @param resendAfter how long a {@link RaftClient} waits for a reply before it sends a request again; also how long a {@link RaftClient} or a {@link RaftGroup} waits for each peer while it searches for the leader
+   * @param resendAfter how long a {@link RaftClient} waits for a reply before it sends a request
+   *     again; also how long a {@link RaftClient} or a {@link RaftGroup} waits for each peer while
+   *     it searches for the leader
    * @param maxInFlight the maximum number of commands of a {@link RaftClient} in flight, counted
    *     from the first one without a reply
    * @param maxPending the maximum number of requests of a {@link RaftClient} without a reply
@@ -555,8 +561,10 @@ public record RaftSettings(
   /**
    * Settings of events and diagnostics.
    *
-   * @param refusalsInterval the minimum time between two {@link RaftEvent.ProposalsRefused} events with the same reason
-   * @param lagThreshold the number of entries that a peer may be behind before it is reported as lagging
+   * @param refusalsInterval the minimum time between two {@link RaftEvent.ProposalsRefused} events
+   *     with the same reason
+   * @param lagThreshold the number of entries that a peer may be behind before it is reported as
+   *     lagging
    * @param stateCheck how the states of the peers are compared
    */
   public record Monitoring(Duration refusalsInterval, long lagThreshold, StateCheck stateCheck) {

@@ -16,11 +16,13 @@ import org.apache.pekko.annotation.InternalApi;
  * @param followers the progress of each follower; empty unless this peer leads
  * @param configuration the latest configuration that this peer knows; it is committed if its
  *     version is not after {@code commitIndex}
- * @param incarnationMismatch whether the group has recorded a different incarnation for this peer. Such a
- *     peer neither votes nor leads
+ * @param incarnationMismatch whether the group has recorded a different incarnation for this peer.
+ *     Such a peer neither votes nor leads
  * @param quiescent whether the group is idle, so that its leader sends heartbeats only every {@code
  *     pekko-raft.quiescence.heartbeat-interval}
- * @param catchUpTarget the peer counts as caught up when it has applied this index. The target is set after the peer starts, and again when the peer falls behind by more than {@code pekko-raft.monitoring.lag-threshold}
+ * @param catchUpTarget the peer counts as caught up when it has applied this index. The target is
+ *     set after the peer starts, and again when the peer falls behind by more than {@code
+ *     pekko-raft.monitoring.lag-threshold}
  * @param groupId identifies the group independently of its name; {@link GroupId#NONE} if the peer
  *     does not belong to a group yet
  * @param groupProblem why the peer could not form or join a group with the other peers it was

@@ -42,7 +42,10 @@ public record SessionLimits(
     requireInRange("max-in-flight", maxInFlight, MAX_IN_FLIGHT);
   }
 
-  /** Creates the limits from the values in the log or in a snapshot, where the time is in milliseconds. */
+  /**
+   * Creates the limits from the values in the log or in a snapshot, where the time is in
+   * milliseconds.
+   */
   @InternalApi
   public SessionLimits(
       long expireAfterMillis, int maxSessions, long maxTotalReplyBytes, int maxInFlight) {

@@ -9,7 +9,8 @@ import org.apache.pekko.annotation.InternalApi;
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken
- * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. If a quarter of the last snapshot's size is more, that amount applies instead
+ * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. If a
+ *     quarter of the last snapshot's size is more, that amount applies instead
  * @param minEntries the number of applied entries below which no snapshot is due, unless the peer
  *     has to free memory
  * @param keepEntries the number of entries before the snapshot that stay in the log, so that
@@ -62,7 +63,9 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * The last entry that can be discarded from the log.
    *
    * @param snapshot the last entry that a durable snapshot includes
-   * @param needed for each follower that is installing a snapshot, the last index that this snapshot includes. Later entries are kept, so that the follower does not need another snapshot
+   * @param needed for each follower that is installing a snapshot, the last index that this
+   *     snapshot includes. Later entries are kept, so that the follower does not need another
+   *     snapshot
    */
   @InternalApi
   public LogIndex lastDiscardable(LogIndex snapshot, Collection<LogIndex> needed) {

@@ -23,7 +23,8 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
   }
 
   /**
-   * The report of the readiness check. It is healthy if each peer that should run here is running, has caught up, and knows its leader.
+   * The report of the readiness check. It is healthy if each peer that should run here is running,
+   * has caught up, and knows its leader.
    *
    * @param nodeProblems problems that do not concern a peer
    */
@@ -32,14 +33,19 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
     return of(reports, problems(reports, nodeProblems));
   }
 
-  /** The report of the startup check. It is like {@link #ofReadiness}, but ignores problems that only other nodes or an operator can solve. */
+  /**
+   * The report of the startup check. It is like {@link #ofReadiness}, but ignores problems that
+   * only other nodes or an operator can solve.
+   */
   static HealthReport ofStart(
       List<LocalPeerStatus.PeerReport> reports, List<ReadinessProblem> nodeProblems) {
     return of(reports, problems(reports, nodeProblems).filter(problem -> !problem.isElsewhere()));
   }
 
   /**
-   * The report of the liveness check. It is healthy if each peer answers, except for peers that have failed. Other problems are ignored, because other nodes may cause them and a restart would not help.
+   * The report of the liveness check. It is healthy if each peer answers, except for peers that
+   * have failed. Other problems are ignored, because other nodes may cause them and a restart would
+   * not help.
    */
   static HealthReport ofLiveness(List<LocalPeerStatus.PeerReport> reports) {
     return of(

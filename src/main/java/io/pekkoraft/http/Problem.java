@@ -50,7 +50,8 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
   }
 
   /**
-   * Converts a failed request to a problem; empty if the failure has no HTTP status of its own, such as an error in the application.
+   * Converts a failed request to a problem; empty if the failure has no HTTP status of its own,
+   * such as an error in the application.
    */
   public static Optional<Problem> of(RaftException failure) {
     if (failure instanceof NotLeader) {

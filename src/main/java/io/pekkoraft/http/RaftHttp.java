@@ -58,10 +58,12 @@ public final class RaftHttp {
   private RaftHttp() {}
 
   /**
-   * Starts a server with the settings of {@code pekko.http.server}, but overrides those that the routes depend on. {@code pekko-raft.tls} configures TLS with client certificates; {@code pekko-raft.http}
-   * configures the admin token and, without a token, the allowed host names. The server also has
-   * the routes {@code /health} and {@code /metrics}. If {@code pekko-raft.http.probes-port} is set,
-   * a second server on that port has only these routes, without TLS.
+   * Starts a server with the settings of {@code pekko.http.server}, but overrides those that the
+   * routes depend on. {@code pekko-raft.tls} configures TLS with client certificates; {@code
+   * pekko-raft.http} configures the admin token and, without a token, the allowed host names. The
+   * server also has the routes {@code /health} and {@code /metrics}. If {@code
+   * pekko-raft.http.probes-port} is set, a second server on that port has only these routes,
+   * without TLS.
    *
    * @param host the name or address on which the server listens
    * @param port 0 for any free port

@@ -28,8 +28,8 @@ public final class RaftJson {
   }
 
   /**
-   * The status of a peer. The status of a leader also contains {@code peers}, the replication progress of
-   * each follower by its id.
+   * The status of a peer. The status of a leader also contains {@code peers}, the replication
+   * progress of each follower by its id.
    */
   public static ObjectNode of(RaftStatus status) {
     var json =

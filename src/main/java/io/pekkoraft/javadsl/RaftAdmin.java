@@ -108,7 +108,10 @@ public final class RaftAdmin {
         settings.client().changeTimeout(), replyTo -> new ChangeMembership(change, replyTo));
   }
 
-  /** The known peers of the group: those that the application passed to {@link RaftGroup}, and any others that this actor system has learned of. */
+  /**
+   * The known peers of the group: those that the application passed to {@link RaftGroup}, and any
+   * others that this actor system has learned of.
+   */
   public SortedSet<PeerId> peers() {
     return PeerId.sorted(peers.all());
   }

@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  * taken effect ({@link RaftException.OutcomeUnknown}). The client does not send the command again
  * after that.
  *
- * <p>The at-most-once guarantee holds only within one client: a new client does not know which commands the previous one
- * has sent.
+ * <p>The at-most-once guarantee holds only within one client: a new client does not know which
+ * commands the previous one has sent.
  *
  * <p>The methods return futures and are thread-safe. {@link #create} provides the same client as an
  * actor.

@@ -303,8 +303,9 @@ public final class RaftGroup {
 
   /**
    * The same group, for callers whose callbacks never block, such as {@code
-   * ActorContext.pipeToSelf}. A peer's thread may complete the futures of its requests, which saves a thread switch to {@code pekko-raft.client-dispatcher}. A callback that blocks could therefore stop
-   * peers.
+   * ActorContext.pipeToSelf}. A peer's thread may complete the futures of its requests, which saves
+   * a thread switch to {@code pekko-raft.client-dispatcher}. A callback that blocks could therefore
+   * stop peers.
    */
   public RaftGroup withDirectCallbacks() {
     return new RaftGroup(leader, admin, true);

@@ -14,7 +14,9 @@ public final class PrometheusExposition {
   public static Optional<String> of(ActorSystem<?> system) {
     var config = system.settings().config();
     var isEnabled =
-        config.getString("pekko-raft.monitoring.metrics").equals(MicrometerRaftMetrics.class.getName())
+        config
+                .getString("pekko-raft.monitoring.metrics")
+                .equals(MicrometerRaftMetrics.class.getName())
             || config
                 .getString("pekko-raft.journal.metrics")
                 .equals(MicrometerJournalMetrics.class.getName());

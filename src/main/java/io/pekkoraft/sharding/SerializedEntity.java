@@ -8,7 +8,8 @@ import java.util.List;
  * RaftSharding#serializedEntity} exports it; {@link RaftSharding#replaceEntity} replaces the entity
  * by a changed one.
  *
- * @param version the version at the export. A replacement fails if the entity has changed since then
+ * @param version the version at the export. A replacement fails if the entity has changed since
+ *     then
  * @param state the serialized state: the serializer's id (4 bytes), the length of the manifest (2
  *     bytes), the manifest, and the serializer's output; no bytes for the empty state
  * @param events the events after that state, serialized in the same way

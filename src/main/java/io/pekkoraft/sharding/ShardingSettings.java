@@ -14,7 +14,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param groups the number of Raft groups into which the entities of a type are hashed, from 1 to
  *     10000
  * @param replicas the number of peers of each group, from 1 to 9
- * @param maxActiveEntities the maximum number of active entities of a group, whose state is kept in memory as objects; other entities are kept serialized
+ * @param maxActiveEntities the maximum number of active entities of a group, whose state is kept in
+ *     memory as objects; other entities are kept serialized
  * @param passivateIdleAfter the time without a command after which the node that leads the group
  *     passivates an entity
  * @param maxInFlight the maximum number of commands of an entity that are processed but not

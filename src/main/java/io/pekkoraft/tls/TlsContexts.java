@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The current TLS context of a node's certificate. The first new connection after {@code reload-after} causes the files to be read again, so that certificates can be replaced while
- * the node runs. If they can't be read, the previous context stays in use and a warning is logged.
+ * The current TLS context of a node's certificate. The first new connection after {@code
+ * reload-after} causes the files to be read again, so that certificates can be replaced while the
+ * node runs. If they can't be read, the previous context stays in use and a warning is logged.
  */
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);

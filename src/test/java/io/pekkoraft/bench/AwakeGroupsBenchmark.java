@@ -92,7 +92,9 @@ public final class AwakeGroupsBenchmark {
                         + "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }\n"
                         + "pekko-raft {\n"
                         + ("  journal.dir = \"" + directory + "\"\n")
-                        + ("  node { heartbeat-wait = " + heartbeatWait + ", unreachable-after = 3s }\n")
+                        + ("  node { heartbeat-wait = "
+                            + heartbeatWait
+                            + ", unreachable-after = 3s }\n")
                         + ("  heartbeat-interval = " + intervalMillis + "ms\n")
                         + ("  election-timeout.min = " + 10 * intervalMillis + "ms\n")
                         + ("  election-timeout.max = " + 20 * intervalMillis + "ms\n")

@@ -12,7 +12,8 @@ public final class CatchUpTarget {
   private boolean heard;
 
   /**
-   * @param lagThreshold a peer that has to apply more committed entries than this has fallen far behind
+   * @param lagThreshold a peer that has to apply more committed entries than this has fallen far
+   *     behind
    */
   public CatchUpTarget(long lagThreshold) {
     this.lagThreshold = lagThreshold;

@@ -27,8 +27,8 @@ public final class MetricsExtension implements Extension {
   /**
    * Checks the settings.
    *
-   * @throws IllegalArgumentException if {@code pekko-raft.monitoring.metrics} does not name a factory,
-   *     or a setting of the factory is invalid
+   * @throws IllegalArgumentException if {@code pekko-raft.monitoring.metrics} does not name a
+   *     factory, or a setting of the factory is invalid
    */
   static void require(ActorSystem<?> system) {
     ID.apply(system);

@@ -46,8 +46,9 @@ import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Serializes client requests and replies as a type name followed by CBOR. The type name does not depend on the class name. Commands and results of the application are written with Pekko Serialization.
- * Thread-safe.
+ * Serializes client requests and replies as a type name followed by CBOR. The type name does not
+ * depend on the class name. Commands and results of the application are written with Pekko
+ * Serialization. Thread-safe.
  */
 final class ClientMessageFormat {
   private static final Map<String, Class<?>> REQUESTS =
@@ -135,7 +136,8 @@ final class ClientMessageFormat {
     }
     var value = status.getValue();
     if (value instanceof IndexedResult<?> indexedResult) {
-      return named("result-with-index", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
+      return named(
+          "result-with-index", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
     }
     return hasOwnFormat(value)
         ? named(nameOf(REPLIES, value), value)

@@ -59,7 +59,9 @@ final class NodeFailureDetector {
     this.clock = new MailboxClock(nanoTime, interval.dividedBy(4));
     this.nodeTransport = nodeTransport;
     this.peerAddresses = peerAddresses;
-    this.liveness = new NodeLiveness(settings.unreachableAfter().toNanos(), settings.maxUnreachableAfter().toNanos());
+    this.liveness =
+        new NodeLiveness(
+            settings.unreachableAfter().toNanos(), settings.maxUnreachableAfter().toNanos());
   }
 
   void subscribe(Consumer<NodeEvent> listener) {

@@ -39,8 +39,8 @@ final class NodeLiveness {
   /**
    * @param unreachableAfter the time without a reply after which a node counts as unreachable, in
    *     nanoseconds, while response times are short
-   * @param maxUnreachableAfter the maximum of that time, which grows to twice the longest recent response
-   *     time
+   * @param maxUnreachableAfter the maximum of that time, which grows to twice the longest recent
+   *     response time
    */
   NodeLiveness(long unreachableAfter, long maxUnreachableAfter) {
     this.unreachableAfter = unreachableAfter;
@@ -49,7 +49,8 @@ final class NodeLiveness {
 
   private boolean isUnreachable(LastPong lastPong, long now) {
     var needed = 2 * responseTimes.longest(now).toNanos();
-    return now - lastPong.sentAt() >= Math.min(Math.max(unreachableAfter, needed), maxUnreachableAfter);
+    return now - lastPong.sentAt()
+        >= Math.min(Math.max(unreachableAfter, needed), maxUnreachableAfter);
   }
 
   /**

@@ -11,8 +11,8 @@ import java.util.Optional;
  *
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
- * @param maxUnreachableAfter the maximum of that time, which grows with the response times; never less than
- *     {@code unreachableAfter}
+ * @param maxUnreachableAfter the maximum of that time, which grows with the response times; never
+ *     less than {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
  * @param maxPending the maximum number of requests in flight to other nodes, and of those from
  *     other nodes
@@ -41,7 +41,10 @@ public record NodeSettings(
           unreachableAfter,
           "must be at least twice ping-interval, which is " + SettingsReader.text(pingInterval));
     }
-    maxUnreachableAfter = maxUnreachableAfter.compareTo(unreachableAfter) > 0 ? maxUnreachableAfter : unreachableAfter;
+    maxUnreachableAfter =
+        maxUnreachableAfter.compareTo(unreachableAfter) > 0
+            ? maxUnreachableAfter
+            : unreachableAfter;
     if (maxPending < 1) {
       throw illegal("max-pending", maxPending, "must be positive");
     }

@@ -10,8 +10,10 @@ import org.apache.pekko.Done;
  * Shows and controls on which nodes the replicas of all entity types are. {@link
  * RaftSharding#placement} returns it. It can be used on every node. Thread-safe.
  *
- * <p>Replicas move to new nodes and away from lost ones automatically. A change fails with a {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails with an {@link IllegalStateException} until an entity type has started on
- * enough nodes ({@code pekko-raft.sharding.replicas}).
+ * <p>Replicas move to new nodes and away from lost ones automatically. A change fails with a {@link
+ * io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails
+ * with an {@link IllegalStateException} until an entity type has started on enough nodes ({@code
+ * pekko-raft.sharding.replicas}).
  */
 public final class PlacementAdmin {
   private final PlacementOperations operations;

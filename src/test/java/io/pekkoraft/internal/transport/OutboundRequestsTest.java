@@ -200,7 +200,9 @@ class OutboundRequestsTest {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var contents =
         List.of(
-            named("versioned-configuration", 1), named("from a newer version", 1), named("session-id", 0xf6));
+            named("versioned-configuration", 1),
+            named("from a newer version", 1),
+            named("session-id", 0xf6));
     for (var content : contents) {
       var reply = propose(outboundRequests);
       assertThat(replyTo(outboundRequests, outboundRequests.latest(), content)).isTrue();

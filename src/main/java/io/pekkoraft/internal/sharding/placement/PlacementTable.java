@@ -70,8 +70,7 @@ record PlacementTable(
    * @param zone the failure domain of its node; may be empty
    * @param capacity how many replicas it should have, relative to other stores
    */
-  record Store(
-      String id, String node, String zone, int capacity, StoreState state) {
+  record Store(String id, String node, String zone, int capacity, StoreState state) {
     Store withState(StoreState next) {
       return new Store(id, node, zone, capacity, next);
     }
