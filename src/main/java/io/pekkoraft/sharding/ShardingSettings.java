@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param maxInFlight the maximum number of commands of an entity that are processed but not
  *     committed
  * @param maxWaiting the maximum number of commands of an entity that wait to be processed
- * @param maxAttempts how often a command is processed again after conflicts with another writer,
+ * @param maxRetries how often a command is processed again after conflicts with another writer,
  *     before it is refused
  */
 public record ShardingSettings(
@@ -31,7 +31,7 @@ public record ShardingSettings(
     Duration passivateIdleAfter,
     int maxInFlight,
     int maxWaiting,
-    int maxAttempts) {
+    int maxRetries) {
   private static final int MAX_GROUPS = 10_000;
   private static final int MAX_REPLICAS = 9;
 
@@ -47,7 +47,7 @@ public record ShardingSettings(
     }
     requireInRange("max-in-flight", maxInFlight, Integer.MAX_VALUE);
     requireInRange("max-waiting", maxWaiting, Integer.MAX_VALUE);
-    requireInRange("max-attempts", maxAttempts, Integer.MAX_VALUE);
+    requireInRange("max-retries", maxRetries, Integer.MAX_VALUE);
   }
 
   private static void requireInRange(String key, int value, int max) {
@@ -96,7 +96,7 @@ public record ShardingSettings(
     return with(this, "maxWaiting", maxWaiting);
   }
 
-  public ShardingSettings withMaxAttempts(int maxAttempts) {
-    return with(this, "maxAttempts", maxAttempts);
+  public ShardingSettings withMaxRetries(int maxRetries) {
+    return with(this, "maxRetries", maxRetries);
   }
 }

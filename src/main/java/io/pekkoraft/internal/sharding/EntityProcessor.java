@@ -503,7 +503,7 @@ final class EntityProcessor<Command, Event, State> {
     var delivery = command.delivery;
     var hasFailed = command.outcome == Outcome.FAILED;
     if (hasFailed && !mayWait(delivery, command.failure)
-        || isConflict && delivery.retries() >= settings.maxAttempts()) {
+        || isConflict && delivery.retries() >= settings.maxRetries()) {
       delivery.fail(hasFailed ? command.failure : tooManyAttempts());
       return Optional.empty();
     }
@@ -514,7 +514,7 @@ final class EntityProcessor<Command, Event, State> {
   private Overloaded tooManyAttempts() {
     return new Overloaded(
         "The command had no effect in "
-            + (settings.maxAttempts() + 1)
+            + (settings.maxRetries() + 1)
             + " attempts, because other writers changed entity "
             + id
             + ". Send it again later.");

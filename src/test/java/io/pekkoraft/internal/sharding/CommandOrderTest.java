@@ -30,7 +30,7 @@ class CommandOrderTest {
   private static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Sequence");
   private static final List<String> IDS = List.of("n1", "n2", "n3");
   private static final String SETTINGS =
-      "pekko-raft.sharding { groups = 1, max-waiting = 100000, max-attempts = 1000 }";
+      "pekko-raft.sharding { groups = 1, max-waiting = 100000, max-retries = 1000 }";
   private static final int TRANSFERS = 20;
   private static final int MIN_COMMANDS_PER_TRANSFER = 50;
   private static final int MAX_IN_FLIGHT = 100;

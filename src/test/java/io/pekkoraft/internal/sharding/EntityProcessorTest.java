@@ -78,7 +78,7 @@ class EntityProcessorTest {
         ShardingSettings.create(kit.system())
             .withMaxInFlight(10)
             .withMaxWaiting(3)
-            .withMaxAttempts(5),
+            .withMaxRetries(5),
         MAX_COMMAND_BYTES);
   }
 
@@ -395,8 +395,8 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "a command that loses to other writers at each attempt is refused after max-attempts")
-  void maxAttempts() {
+      "a command that loses to other writers at each attempt is refused after max-retries")
+  void maxRetries() {
     deposit(processor, 1);
     for (var i = 0; i < 100 && !group.requests().isEmpty(); i++) {
       if (group.requests().get(0).command() instanceof Write) {

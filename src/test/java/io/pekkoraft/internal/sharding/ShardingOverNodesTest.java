@@ -36,7 +36,7 @@ class ShardingOverNodesTest {
   private static final List<String> IDS = List.of("n1", "n2", "n3");
   private static final String FOUR_GROUPS =
       "pekko-raft.sharding { groups = 4, max-active-entities = 100, max-in-flight = 32,"
-          + " max-attempts = 100, balance-leaders-after = off }";
+          + " max-retries = 100, balance-leaders-after = off }";
 
   @TempDir private Path directory;
 
