@@ -63,9 +63,8 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * The last entry that can be discarded from the log.
    *
    * @param snapshot the last entry that a durable snapshot includes
-   * @param needed for each follower that is installing a snapshot, the last index that this
-   *     snapshot includes. Later entries are kept, so that the follower does not need another
-   *     snapshot
+   * @param needed for each follower that is installing a snapshot, the index after which it needs
+   *     the log. Later entries are kept, so that the follower does not need another snapshot
    */
   @InternalApi
   public LogIndex lastDiscardable(LogIndex snapshot, Collection<LogIndex> needed) {

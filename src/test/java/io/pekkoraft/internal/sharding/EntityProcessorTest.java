@@ -394,8 +394,7 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName(
-      "a command that loses to other writers at each attempt is refused after max-retries")
+  @DisplayName("a command that loses to other writers at each attempt is refused after max-retries")
   void maxRetries() {
     deposit(processor, 1);
     for (var i = 0; i < 100 && !group.requests().isEmpty(); i++) {
