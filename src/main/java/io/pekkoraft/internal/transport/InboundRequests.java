@@ -44,7 +44,7 @@ final class InboundRequests {
   /** The maximum size of the replies that wait to be sent again; a larger one waits alone. */
   static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 
-  /** The number of nodes whose requests are remembered, which takes 8 KiB for each. */
+  /** The number of nodes whose requests are remembered, which takes up to 16 KiB for each. */
   static final int MAX_NODES = 1000;
 
   private final Scheduler scheduler;
@@ -260,59 +260,76 @@ final class InboundRequests {
   }
 
   /**
-   * Recognizes duplicates of one node's requests. Requests arrive nearly in order, so the last
-   * {@link #WINDOW} numbers are remembered and older ones count as duplicates. Requests with a
-   * remembered former uid also count as duplicates, because their requesters are gone.
+   * Recognizes duplicates of one node's requests. Each process of the node has a uid and numbers
+   * its requests. Uids have no order, and a request of an old process may arrive after those of the
+   * restarted one, so the last two uids each have a window. Requests with a remembered earlier uid
+   * count as duplicates, because their requesters are gone.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
 
-    /** The number of previous uids that are remembered. */
+    /** The number of uids without a window that are remembered. */
     static final int MAX_FORMER = 16;
 
-    private final BitSet recent = new BitSet(WINDOW);
+    private static final int MAX_WINDOWS = 2;
+
+    /** By uid, in the order of their first requests. */
+    private final Map<Long, Window> windows = new LinkedHashMap<>();
+
     private final Deque<Long> former = new ArrayDeque<>();
-    private long requesterUid;
-    private long highest;
 
     /** Records a request and returns whether it has not arrived before. */
     boolean recordIfNew(RequestId id) {
       var uid = id.requesterUid();
-      var number = id.number();
-      if (uid != requesterUid) {
+      if (!windows.containsKey(uid)) {
         if (former.contains(uid)) {
           return false;
         }
         begin(uid);
       }
-      if (number <= 0 || number <= highest - WINDOW) {
-        return false;
-      }
-      if (number - highest >= WINDOW) {
-        recent.clear();
-      } else {
-        for (var skipped = highest + 1; skipped <= number; skipped++) {
-          recent.clear(slot(skipped));
-        }
-      }
-      highest = Math.max(highest, number);
-      var isNew = !recent.get(slot(number));
-      recent.set(slot(number));
-      return isNew;
+      return windows.get(uid).recordIfNew(id.number());
     }
 
     private void begin(long uid) {
-      former.addLast(requesterUid);
+      windows.put(uid, new Window());
+      if (windows.size() > MAX_WINDOWS) {
+        var oldest = windows.keySet().iterator().next();
+        windows.remove(oldest);
+        former.addLast(oldest);
+      }
       if (former.size() > MAX_FORMER) {
         former.removeFirst();
       }
-      requesterUid = uid;
-      highest = 0;
-      recent.clear();
     }
 
-    private static int slot(long number) {
-      return (int) (number % WINDOW);
+    /**
+     * The requests of one process. They arrive nearly in order, so the last {@link #WINDOW} numbers
+     * are remembered and older ones count as duplicates.
+     */
+    private static final class Window {
+      private final BitSet recent = new BitSet(WINDOW);
+      private long highest;
+
+      boolean recordIfNew(long number) {
+        if (number <= 0 || number <= highest - WINDOW) {
+          return false;
+        }
+        if (number - highest >= WINDOW) {
+          recent.clear();
+        } else {
+          for (var skipped = highest + 1; skipped <= number; skipped++) {
+            recent.clear(slot(skipped));
+          }
+        }
+        highest = Math.max(highest, number);
+        var isNew = !recent.get(slot(number));
+        recent.set(slot(number));
+        return isNew;
+      }
+
+      private static int slot(long number) {
+        return (int) (number % WINDOW);
+      }
     }
   }
 }

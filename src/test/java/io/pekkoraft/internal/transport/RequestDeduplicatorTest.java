@@ -42,12 +42,23 @@ class RequestDeduplicatorTest {
     assertThat(recordIfNew(1, 1)).isTrue();
     assertThat(recordIfNew(2, 1)).isTrue();
     assertThat(recordIfNew(1, 1)).isFalse();
-    assertThat(recordIfNew(1, 2)).isFalse();
     assertThat(recordIfNew(2, 1)).isFalse();
     assertThat(recordIfNew(3, 1)).isTrue();
-    assertThat(recordIfNew(1, 3)).isFalse();
-    assertThat(recordIfNew(2, 2)).isFalse();
+    assertThat(recordIfNew(1, 1)).isFalse();
+    assertThat(recordIfNew(2, 1)).isFalse();
     assertThat(recordIfNew(3, 2)).isTrue();
+  }
+
+  @Test
+  @DisplayName("a late first request of the old process does not block the restarted one")
+  void oldProcessArrivesSecond() {
+    var old = 1;
+    var restarted = 2;
+    assertThat(recordIfNew(restarted, 1)).isTrue();
+    assertThat(recordIfNew(old, 7)).isTrue();
+    assertThat(recordIfNew(restarted, 2)).isTrue();
+    assertThat(recordIfNew(restarted, 1)).isFalse();
+    assertThat(recordIfNew(old, 7)).isFalse();
   }
 
   @Test
@@ -55,8 +66,8 @@ class RequestDeduplicatorTest {
   void boundedStarts() {
     for (var start = 1; start <= 1000; start++) {
       assertThat(recordIfNew(start, 1)).isTrue();
-      for (var earlier = Math.max(1, start - RequestDeduplicator.MAX_FORMER);
-          earlier < start;
+      for (var earlier = Math.max(1, start - 1 - RequestDeduplicator.MAX_FORMER);
+          earlier < start - 1;
           earlier++) {
         assertThat(recordIfNew(earlier, 2)).isFalse();
       }
