@@ -161,7 +161,7 @@ public sealed interface ClientMessage extends RaftMessage {
    * election timeout, it is aborted.
    *
    * @param to the successor; empty if the leader chooses it
-   * @param replyTo receives the successor, which may not lead yet
+   * @param replyTo receives the successor when it has won the election
    */
   record TransferLeadership(Optional<PeerId> to, ActorRef<StatusReply<PeerId>> replyTo)
       implements Request<PeerId> {

@@ -131,9 +131,9 @@ public final class RaftAdmin {
   /**
    * Transfers leadership to a voter of the leader's choice (thesis §3.10).
    *
-   * @return the successor, when the old leader no longer leads. {@link RaftException.ChangeRefused}
-   *     tells why leadership was not transferred. After {@link RaftException.OutcomeUnknown} the
-   *     successor may still win the election
+   * @return the successor, when it has won the election. {@link RaftException.ChangeRefused} tells
+   *     why leadership was not transferred. After {@link RaftException.OutcomeUnknown} another peer
+   *     may lead, or the successor may still win the election
    */
   public CompletionStage<PeerId> transferLeadership() {
     return transferTo(Optional.empty());

@@ -76,11 +76,20 @@ final class LeadershipTransfer {
                 + state.configuration().voters()
                 + ".");
       } else {
-        begin(to, Cause.REQUESTED).whenOver(request.replyTo()::tell);
+        begin(to, Cause.REQUESTED).whenOver(ended -> reply(request, ended));
         transferIfReady();
       }
     } catch (RaftException refusal) {
       request.replyTo().tell(StatusReply.error(refusal));
+    }
+  }
+
+  /** Replies with an error at once, and with the successor only when it has won the election. */
+  private void reply(TransferLeadership request, StatusReply<PeerId> ended) {
+    if (ended.isSuccess()) {
+      peer.transferReply().awaitElection(ended.getValue(), request.replyTo());
+    } else {
+      request.replyTo().tell(ended);
     }
   }
 

@@ -48,6 +48,7 @@ final class Peer {
   private final ApplyLoop applyLoop;
   private final PeerSnapshots snapshots;
   private final ConsistencyCheck consistencyCheck;
+  private final TransferReply transferReply = new TransferReply();
   private long lastNumber;
   private boolean flushRequested;
 
@@ -176,6 +177,10 @@ final class Peer {
 
   LeasePromise leasePromise() {
     return leasePromise;
+  }
+
+  TransferReply transferReply() {
+    return transferReply;
   }
 
   boolean mayCampaign() {

@@ -95,6 +95,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
       ended = true;
       peer.end();
       stop();
+      peer.transferReply().abandon();
     }
     return this;
   }
@@ -343,7 +344,11 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   // Messages of the peer to itself.
 
   Role onElectionTimeout() {
-    return peer.electionTimer().handleTimerMessage() ? onSilence() : this;
+    if (!peer.electionTimer().handleTimerMessage()) {
+      return this;
+    }
+    peer.transferReply().abandon();
+    return onSilence();
   }
 
   /** Handles an election timeout without a message of a leader (§5.2). */

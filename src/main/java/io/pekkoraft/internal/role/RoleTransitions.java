@@ -170,6 +170,7 @@ final class RoleTransitions {
   }
 
   private void leaderFound(PeerId leader) {
+    peer.transferReply().leaderFound(leader);
     quorumLostAt.ifPresent(
         since -> {
           var after = Duration.ofNanos(peer.nanoTime() - since);

@@ -19,6 +19,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import java.time.Duration;
 import java.util.Optional;
+import org.apache.pekko.actor.typed.PostStop;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +34,41 @@ class LeadershipTransferTest {
     assertThat(leader.sentTo(P2, TimeoutNow.class)).hasSize(1);
     leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
+    leader.receives(append(2, P2, at(1, 1)));
     assertThat(reply.receiveMessage().getValue()).isEqualTo(P2);
+  }
+
+  @Test
+  @DisplayName("a transfer fails if another peer than the successor wins the election")
+  void anotherPeerWins() {
+    var leader = given().replicatingLeader();
+    var reply = leader.receivesTransferTo(P2);
+    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.receives(append(3, P3, at(1, 1)));
+    assertThat(reply.receiveMessage().getError())
+        .isInstanceOf(OutcomeUnknown.class)
+        .hasMessageContaining("p3 was elected");
+    assertThat(reply.hasMessages()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a former leader that hears of no new leader in time reports an unknown outcome")
+  void noPeerWins() {
+    var leader = given().replicatingLeader();
+    var reply = leader.receivesTransferTo(P2);
+    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.electionTimerExpires();
+    assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
+  }
+
+  @Test
+  @DisplayName("a former leader that stops during the election reports an unknown outcome")
+  void stopsDuringTheElection() {
+    var leader = given().replicatingLeader();
+    var reply = leader.receivesTransferTo(P2);
+    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.kit().signal(PostStop.instance());
+    assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }
 
   @Test
