@@ -17,6 +17,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -131,7 +132,7 @@ final class MovePlanner {
             });
     underWay.stream()
         .filter(move -> leaderless.contains(move.group()))
-        .filter(move -> stores.get(move.from()).store.state() == StoreState.LOST)
+        .filter(move -> stores.get(move.from()).store.state().isLost())
         .forEach(move -> countMove(move, -1));
     return this;
   }
@@ -202,8 +203,8 @@ final class MovePlanner {
   }
 
   private Optional<Move> nextMove() {
-    return leaveStores(StoreState.LOST)
-        .or(() -> leaveStores(StoreState.DRAINING))
+    return leaveStores(StoreState::isLost)
+        .or(() -> leaveStores(StoreState.DRAINING::equals))
         .or(this::spreadOverZones)
         .or(this::balance);
   }
@@ -214,7 +215,7 @@ final class MovePlanner {
 
   private boolean canMove(String group, StoreLoad from) {
     return !fixedGroups.contains(group)
-        && (from.store.state() == StoreState.LOST
+        && (from.store.state().isLost()
             || !leaderless.contains(group)
                 && members.get(group).stream().allMatch(store -> store.isAvailable));
   }
@@ -223,10 +224,10 @@ final class MovePlanner {
     return new Move(group, from.number, to.number);
   }
 
-  private Optional<Move> leaveStores(StoreState state) {
+  private Optional<Move> leaveStores(Predicate<StoreState> mustLeave) {
     return stores.values().stream()
-        .filter(from -> from.store.state() == state)
-        .filter(from -> state == StoreState.LOST || hasRoomForMove(from))
+        .filter(from -> mustLeave.test(from.store.state()))
+        .filter(from -> from.store.state().isLost() || hasRoomForMove(from))
         .flatMap(from -> from.groups.stream().flatMap(group -> moveAway(group, from).stream()))
         .findFirst();
   }

@@ -6,7 +6,6 @@ import io.pekkoraft.internal.sharding.placement.PlacementMessage.GetReport;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.TableChanged;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import io.pekkoraft.internal.sharding.placement.ThrottledLog.Topic;
 import io.pekkoraft.internal.util.Causes;
 import java.time.Duration;
@@ -272,7 +271,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private void continueMove(Move move) {
     if (runningMoves.add(move)) {
       var target = table.get().stores().get(move.to());
-      var isLost = target == null || target.state() == StoreState.LOST;
+      var isLost = target == null || target.state().isLost();
       getContext()
           .pipeToSelf(
               new ReplicaMove(setup.groups(), move, isLost).step(),

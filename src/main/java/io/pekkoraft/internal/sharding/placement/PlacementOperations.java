@@ -151,7 +151,7 @@ public final class PlacementOperations {
 
   private static State stateOf(Store store, boolean isEmpty, boolean answers) {
     return switch (store.state()) {
-      case LOST -> State.LOST;
+      case LOST, LOST_WHILE_DRAINING -> State.LOST;
       case DRAINING -> isEmpty ? State.DRAINED : State.DRAINING;
       case UP -> answers ? State.UP : State.AWAY;
     };
@@ -194,9 +194,7 @@ public final class PlacementOperations {
     var stores =
         table.stores().entrySet().stream()
             .filter(
-                store ->
-                    store.getValue().node().equals(node)
-                        && store.getValue().state() != StoreState.LOST)
+                store -> store.getValue().node().equals(node) && !store.getValue().state().isLost())
             .map(Map.Entry::getKey)
             .toList();
     if (stores.isEmpty()) {
@@ -205,7 +203,7 @@ public final class PlacementOperations {
               + node
               + ", or its store is lost. Choose one of "
               + table.stores().values().stream()
-                  .filter(store -> store.state() != StoreState.LOST)
+                  .filter(store -> !store.state().isLost())
                   .map(Store::node)
                   .sorted()
                   .distinct()

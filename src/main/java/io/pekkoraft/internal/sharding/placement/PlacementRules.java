@@ -104,7 +104,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     return stores.stream().sorted(Comparator.comparing(Store::node)).toList();
   }
 
-  /** Adds new stores. A lost store that has returned can be used again. */
+  /** Adds new stores. A lost store that has returned can be used again, unless it was draining. */
   private static PlacementTable withPresent(PlacementTable table, Collection<Store> stores) {
     var next = table;
     for (var store : byName(stores)) {
@@ -112,11 +112,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
       next =
           number.isEmpty()
               ? next.withNewStore(store)
-              : next.withStore(
-                  number.get(),
-                  known ->
-                      store.withState(
-                          known.state() == StoreState.LOST ? StoreState.UP : known.state()));
+              : next.withStore(number.get(), known -> store.withState(known.state().whenPresent()));
     }
     return next;
   }
@@ -140,7 +136,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     var next = table;
     for (var store : away.entrySet()) {
       if (store.getValue().compareTo(lostAfter) >= 0) {
-        next = next.withStore(store.getKey(), known -> known.withState(StoreState.LOST));
+        next = next.withStore(store.getKey(), known -> known.withState(known.state().whenLost()));
       }
     }
     return next;
@@ -148,8 +144,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
 
   /** Whether more than half of the stores that are not lost are present. */
   static boolean areMostPresent(PlacementTable table, int present) {
-    var counted =
-        table.stores().values().stream().filter(store -> store.state() != StoreState.LOST).count();
+    var counted = table.stores().values().stream().filter(store -> !store.state().isLost()).count();
     return 2L * present > counted;
   }
 

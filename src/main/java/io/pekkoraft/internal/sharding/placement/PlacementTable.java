@@ -59,7 +59,29 @@ record PlacementTable(
     /** Its replicas are moved to other stores, and it gets no new ones. */
     DRAINING,
     /** Its node has been away for too long, so its replicas are created anew on other stores. */
-    LOST
+    LOST,
+    /** Lost while it was draining. It is draining again if it returns. */
+    LOST_WHILE_DRAINING;
+
+    boolean isLost() {
+      return this == LOST || this == LOST_WHILE_DRAINING;
+    }
+
+    /** The state after the store has been away for too long. */
+    StoreState whenLost() {
+      return switch (this) {
+        case UP, LOST -> LOST;
+        case DRAINING, LOST_WHILE_DRAINING -> LOST_WHILE_DRAINING;
+      };
+    }
+
+    /** The state while the store is present. */
+    StoreState whenPresent() {
+      return switch (this) {
+        case UP, LOST -> UP;
+        case DRAINING, LOST_WHILE_DRAINING -> DRAINING;
+      };
+    }
   }
 
   /**

@@ -63,6 +63,19 @@ class PlacementRulesTest {
   }
 
   @Test
+  @DisplayName("a draining store that was lost is still draining when it returns")
+  void lostWhileDraining() {
+    var draining = fourStores().withStore(1, store -> store.withState(StoreState.DRAINING));
+
+    var lost = next(draining, stores(2, 3, 4), Map.of(1, LOST_AFTER));
+    assertThat(lost.moves()).isNotEmpty().allMatch(move -> move.from() == 1);
+
+    var stillLost = next(lost, stores(2, 3, 4), Map.of(1, LOST_AFTER.plusSeconds(1)));
+    var returned = next(stillLost, stores(1, 2, 3, 4), Map.of());
+    assertThat(returned.stores().get(1).state()).isEqualTo(StoreState.DRAINING);
+  }
+
+  @Test
   @DisplayName("a placement is balanced only if it uses all present stores, and no other ones")
   void balanced() {
     var table = fourStores();

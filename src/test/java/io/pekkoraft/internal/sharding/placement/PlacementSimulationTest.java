@@ -98,7 +98,7 @@ class PlacementSimulationTest {
           table = table.withCompleted(move);
           moved += isOfEntities(move.group()) ? 1 : 0;
           completionSteps.remove(move);
-        } else if (target.state() == StoreState.LOST) {
+        } else if (target.state().isLost()) {
           table = table.withCancelled(move);
           completionSteps.remove(move);
         }
@@ -118,7 +118,7 @@ class PlacementSimulationTest {
   /** A move begins only while all stores of the group run, except a lost one that it replaces. */
   private void requireSafe(Move move) {
     var required = new HashSet<>(table.groups().get(move.group()));
-    if (table.stores().get(move.from()).state() == StoreState.LOST) {
+    if (table.stores().get(move.from()).state().isLost()) {
       required.remove(move.from());
     }
     assertThat(required).as("stores that must run during %s", move).allMatch(this::isRunning);
