@@ -92,7 +92,7 @@ public final class Demo {
     try {
       return RaftHttp.bind(system, host, port, route, maxBodyBytes).toCompletableFuture().join();
     } catch (CompletionException e) {
-      throw new StartupException(
+      throw StartupException.ofHttpServer(
           "it can't listen on "
               + host
               + ":"

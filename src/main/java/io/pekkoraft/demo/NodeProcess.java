@@ -178,7 +178,7 @@ public final class NodeProcess {
           .toCompletableFuture()
           .join();
     } catch (CompletionException e) {
-      throw new StartupException(
+      throw StartupException.ofHttpServer(
           "it can't start the HTTP server on "
               + http
               + " for clients ("

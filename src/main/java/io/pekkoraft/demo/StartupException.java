@@ -1,5 +1,6 @@
 package io.pekkoraft.demo;
 
+import io.pekkoraft.http.RaftHttp.ProbesBindException;
 import io.pekkoraft.internal.util.Causes;
 
 /** The reason why a program of the demos can't start. */
@@ -8,6 +9,19 @@ public final class StartupException extends Exception {
 
   StartupException(String message, Throwable cause) {
     super(message, cause);
+  }
+
+  /**
+   * The failure of an HTTP server to listen on one of its ports.
+   *
+   * @param aboutMainPort the message, unless the probes port is the cause
+   */
+  static StartupException ofHttpServer(String aboutMainPort, Throwable failure) {
+    return new StartupException(
+        Causes.root(failure) instanceof ProbesBindException probes
+            ? probes.getMessage() + "."
+            : aboutMainPort,
+        failure);
   }
 
   /** The message of the root cause, without the address that may precede it. */

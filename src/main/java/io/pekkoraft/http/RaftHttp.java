@@ -57,6 +57,19 @@ public final class RaftHttp {
 
   private RaftHttp() {}
 
+  /** The server can't listen on {@code pekko-raft.http.probes-port}. */
+  public static final class ProbesBindException extends BindException {
+    private static final long serialVersionUID = 1L;
+
+    private ProbesBindException(int port, String reason) {
+      super(
+          "pekko-raft.http.probes-port = "
+              + port
+              + " can't be used; choose another port: "
+              + reason);
+    }
+  }
+
   /**
    * Starts a server with the settings of {@code pekko.http.server}, but overrides those that the
    * routes depend on. {@code pekko-raft.tls} configures TLS with client certificates; {@code
@@ -69,7 +82,7 @@ public final class RaftHttp {
    * @param port 0 for any free port
    * @param maxBodyBytes the maximum size of a request body in bytes; 413 for larger ones
    * @return the binding; fails when the server can't listen on one of its ports. The root cause
-   *     tells why
+   *     tells why; for the probes port, it is a {@link ProbesBindException}
    * @throws IllegalArgumentException when a setting is invalid, or when other machines can reach
    *     {@code host} and there is no admin token
    */
@@ -107,11 +120,7 @@ public final class RaftHttp {
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(
-                    new BindException(
-                        "pekko-raft.http.probes-port = "
-                            + port
-                            + " can't be used; choose another port: "
-                            + Causes.root(failure).getMessage())));
+                    new ProbesBindException(port, Causes.root(failure).getMessage())));
   }
 
   private static ServerBuilder server(ActorSystem<?> system, String host, int port) {
