@@ -24,7 +24,11 @@ public record Explanation(
             .toList();
   }
 
-  /** Whether there is no obstacle. */
+  /**
+   * Whether the peer works correctly: no finding {@linkplain Diagnostic#isObstacle is an obstacle}.
+   * False does not imply that the group has stopped: it still commits while its {@linkplain
+   * Diagnostic.StateDiverged states differ}, but its results may be wrong.
+   */
   public boolean isProgressing() {
     return findings.stream().noneMatch(Diagnostic::isObstacle);
   }

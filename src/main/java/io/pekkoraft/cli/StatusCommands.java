@@ -119,7 +119,8 @@ final class StatusCommands {
   @Command(
       name = "explain",
       description = {
-        "Explains why peers make no progress. The exit code is 1 if no leader makes progress."
+        "Explains why peers make no progress. The exit code is 1 if no leader makes progress, or if"
+            + " states differ."
       })
   static final class Explain extends CtlCommand.Subcommand {
     @Override

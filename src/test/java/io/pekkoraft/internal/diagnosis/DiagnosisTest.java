@@ -16,6 +16,7 @@ import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
 import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.apply.StateDigestComparison.Difference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,7 @@ class DiagnosisTest {
   private Duration silence3 = SHORT;
   private int pending;
   private Optional<PeerId> successor = Optional.empty();
+  private List<Difference> differing = List.of();
 
   private static FollowerStatus follower(long match, State state) {
     return new FollowerStatus(LogIndex.of(match), LogIndex.of(match + 1), state);
@@ -62,7 +64,7 @@ class DiagnosisTest {
     return explained(
         Role.LEADER,
         Optional.of(
-            new PeerFacts.LeaderFacts(silent, LogIndex.of(90), pending, successor, List.of())));
+            new PeerFacts.LeaderFacts(silent, LogIndex.of(90), pending, successor, differing)));
   }
 
   private Explanation notLeading(Role role) {
@@ -218,6 +220,13 @@ class DiagnosisTest {
         notLeading(Role.FOLLOWER),
         new Diagnostic.PreparingToStop(),
         new Diagnostic.ApplyingBacklog(50));
+  }
+
+  @Test
+  @DisplayName("differing states are an obstacle, although the group commits")
+  void statesDiffer() {
+    differing = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
+    assertBlocked(leader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
   }
 
   @Test
