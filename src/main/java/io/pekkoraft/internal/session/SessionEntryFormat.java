@@ -4,7 +4,6 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.SerialNumber;
 import io.pekkoraft.SessionId;
-import io.pekkoraft.SessionLimits;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
@@ -106,7 +105,7 @@ final class SessionEntryFormat {
       case OPEN_SESSION ->
           new SessionEntry.Open(
               SessionId.of(in.getLong()),
-              new SessionLimits(in.getLong(), in.getInt(), in.getLong(), in.getInt()),
+              SessionLimitsFormat.read(in, problem -> malformed(kind, problem)),
               stamp);
       case SESSION_COMMAND -> {
         var session = SessionId.of(in.getLong());

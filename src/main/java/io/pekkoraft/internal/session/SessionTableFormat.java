@@ -79,7 +79,7 @@ final class SessionTableFormat {
         VERSION);
     var clock = in.getLong();
     check(clock >= 0, "has a negative clock: %s", clock);
-    var limits = new SessionLimits(in.getLong(), in.getInt(), in.getLong(), in.getInt());
+    var limits = SessionLimitsFormat.read(in, SessionTableFormat::malformed);
     var sessions = new SessionTable(clock, limits);
     var count = in.getInt();
     check(
@@ -147,8 +147,11 @@ final class SessionTableFormat {
 
   private static void check(boolean isValid, String problem, Object... values) {
     if (!isValid) {
-      throw new IllegalArgumentException(
-          "The session table " + String.format(Locale.ROOT, problem, values) + ".");
+      throw malformed(String.format(Locale.ROOT, problem, values));
     }
+  }
+
+  private static IllegalArgumentException malformed(String problem) {
+    return new IllegalArgumentException("The session table " + problem + ".");
   }
 }

@@ -100,6 +100,18 @@ class SessionEntryFormatTest {
     assertRejected(LogEntry.Kind.COMMAND, payload("01 0000000000000001"), "not about a session");
   }
 
+  @Test
+  @DisplayName("invalid limits are reported as damage of the entry, not as a wrong setting")
+  void invalidLimits() {
+    assertRejected(
+        LogEntry.Kind.OPEN_SESSION,
+        payload(
+            "01 0000000000000001 0000000000000003"
+                + " 0000000000000001 00000000 0000000000000002 00000003"),
+        "An entry of kind OPEN_SESSION has invalid limits: expiry after 1 ms, 0 sessions, 2 bytes"
+            + " of replies, 3 commands in flight.");
+  }
+
   private static byte[] payload(String hex) {
     return HexFormat.of().parseHex(hex.replace(" ", ""));
   }

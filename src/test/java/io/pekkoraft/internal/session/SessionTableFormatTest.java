@@ -10,6 +10,7 @@ import io.pekkoraft.SessionLimits;
 import io.pekkoraft.internal.session.SessionTable.SessionDecision;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -104,7 +105,6 @@ class SessionTableFormatTest {
     assertRejected(with(VERSION, (byte) 2), "format version 2, but this peer supports only 1");
     assertRejected(withLong(CLOCK, -1), "has a negative clock: -1.");
     assertRejected(withLong(CLOCK, 39), "out of order");
-    assertRejected(withLong(EXPIRE_AFTER, 0), "expire-after must be at least 1ms");
     assertRejected(withInt(SESSION_COUNT, -1), "number of sessions: -1");
     assertRejected(withInt(SESSION_COUNT, 6), "number of sessions: 6");
     assertRejected(
@@ -121,6 +121,22 @@ class SessionTableFormatTest {
     assertRejected(withInt(REPLY_OFFSET, 1 << 16), "invalid offset: 65536");
     assertRejected(withInt(REPLY_SIZE, Integer.MAX_VALUE), "invalid size");
     assertRejected(withInt(REPLY_SIZE, -1), "invalid size");
+  }
+
+  @Test
+  @DisplayName("invalid limits are reported as damage of the table, not as a wrong setting")
+  void invalidLimits() {
+    for (var damaged :
+        List.of(
+            withLong(EXPIRE_AFTER, 0),
+            withLong(EXPIRE_AFTER, Long.MIN_VALUE),
+            withLong(MAX_TOTAL_REPLY_BYTES, -1))) {
+      assertThatThrownBy(() -> SessionTable.decode(Bytes.wrap(damaged)))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageStartingWith("The session table has invalid limits")
+          .hasMessageNotContaining("pekko-raft.")
+          .hasNoCause();
+    }
   }
 
   private static byte[] encoded() {

@@ -1,0 +1,35 @@
+package io.pekkoraft.internal.session;
+
+import io.pekkoraft.SessionLimits;
+import java.nio.ByteBuffer;
+import java.util.Locale;
+import java.util.function.Function;
+
+/** Reads the limits that a session table or a log entry contains. */
+final class SessionLimitsFormat {
+  private SessionLimitsFormat() {}
+
+  /**
+   * @param malformed creates the error from a text that continues the name of the damaged data
+   */
+  static SessionLimits read(ByteBuffer in, Function<String, IllegalArgumentException> malformed) {
+    var expireAfterMillis = in.getLong();
+    var maxSessions = in.getInt();
+    var maxTotalReplyBytes = in.getLong();
+    var maxInFlight = in.getInt();
+    try {
+      return new SessionLimits(expireAfterMillis, maxSessions, maxTotalReplyBytes, maxInFlight);
+    } catch (IllegalArgumentException namesASetting) {
+      // Not kept as the cause: the data is damaged, and no change of a setting helps.
+      throw malformed.apply(
+          String.format(
+              Locale.ROOT,
+              "has invalid limits: expiry after %s ms, %s sessions, %s bytes of replies, %s"
+                  + " commands in flight",
+              expireAfterMillis,
+              maxSessions,
+              maxTotalReplyBytes,
+              maxInFlight));
+    }
+  }
+}
