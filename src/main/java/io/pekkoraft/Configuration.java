@@ -1,9 +1,9 @@
 package io.pekkoraft;
 
 import io.pekkoraft.RaftException.ChangeRefused;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -317,17 +317,22 @@ public record Configuration(
     }
 
     static boolean agrees(Set<PeerId> peers, Set<PeerId> agreeing) {
-      return peers.stream().filter(agreeing::contains).count() >= size(peers);
+      var count = 0;
+      for (var peer : peers) {
+        count += agreeing.contains(peer) ? 1 : 0;
+      }
+      return count >= size(peers);
     }
 
     /** The highest index that a majority of {@code peers} has reached. */
     static LogIndex match(Set<PeerId> peers, Function<PeerId, LogIndex> matched) {
-      return peers.stream()
-          .map(matched)
-          .sorted(Comparator.reverseOrder())
-          .skip(size(peers) - 1L)
-          .findFirst()
-          .orElseThrow();
+      var indexes = new long[peers.size()];
+      var next = 0;
+      for (var peer : peers) {
+        indexes[next++] = matched.apply(peer).value();
+      }
+      Arrays.sort(indexes);
+      return LogIndex.of(indexes[indexes.length - size(peers)]);
     }
   }
 }

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.replication;
 
 import io.pekkoraft.Configuration;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Numbers a leader's messages in rounds. A reply to a round proves that the follower was in no
@@ -111,25 +111,14 @@ public final class HeartbeatRounds {
    * answered.
    */
   public void count(Configuration configuration) {
-    if (configuration.isMajority(Set.of(self))) {
-      confirm(last);
-      return;
+    // Rounds are counted like log indexes: the result is the highest that a majority has reached.
+    var round =
+        configuration
+            .majorityMatch(peer -> LogIndex.of(peer.equals(self) ? last : answeredBy(peer)))
+            .value();
+    if (round > confirmed) {
+      confirm(round);
     }
-    answered.values().stream()
-        .filter(round -> round > confirmed)
-        .filter(round -> configuration.isMajority(peersThatAnswered(round)))
-        .max(Long::compare)
-        .ifPresent(this::confirm);
-  }
-
-  private Set<PeerId> peersThatAnswered(long round) {
-    var peers =
-        answered.entrySet().stream()
-            .filter(reply -> reply.getValue() >= round)
-            .map(Map.Entry::getKey)
-            .collect(Collectors.toSet());
-    peers.add(self);
-    return peers;
   }
 
   private void confirm(long round) {

@@ -8,9 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The quiescence of a leader ({@code pekko-raft.quiescence}): an idle group almost stops its
- * heartbeats. All followers have to agree, because a follower that has not agreed would become a
- * candidate when heartbeats stop.
+ * The quiescence of a leader ({@code pekko-raft.quiescence}): the leader of an idle group sends
+ * heartbeats only rarely. All followers have to agree, because a follower that has not agreed would
+ * become a candidate when heartbeats stop.
  *
  * <pre>
  *   awake ──idle for quiescence.after──▶ asking ──all agree──▶ quiescent
@@ -27,6 +27,10 @@ final class LeaderQuiescence {
   private final Peer peer;
   private final Replicator replicator;
   private State state = State.AWAKE;
+
+  /** Whether the group was used since the last heartbeat tick. */
+  private boolean wasUsed;
+
   private long idleSince;
   private long awakeSince;
   private long askedAt;
@@ -92,7 +96,7 @@ final class LeaderQuiescence {
 
   /** Records that the group is in use, without waking the followers. */
   void used() {
-    idleSince = peer.clock().now();
+    wasUsed = true;
   }
 
   /** Ends quiescence and sends a heartbeat, which ends the quiescence of the followers. */
@@ -103,7 +107,7 @@ final class LeaderQuiescence {
     }
     if (isQuiescent()) {
       peer.failureDetector().forget();
-      awakeSince = idleSince;
+      awakeSince = peer.clock().now();
       scheduleHeartbeat();
     }
     state = State.AWAKE;
@@ -117,8 +121,11 @@ final class LeaderQuiescence {
    */
   void tick(boolean idle) {
     var after = peer.settings().quiescence().after();
+    if (wasUsed || !idle) {
+      wasUsed = false;
+      idleSince = peer.clock().now();
+    }
     if (after.isEmpty() || !idle) {
-      used();
       state = State.AWAKE;
       replicator.heartbeatOnSchedule();
     } else if (isAwake() && peer.clock().now() - idleSince < after.get().toNanos()) {
