@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Waits for asynchronous results in tests. */
 public final class Futures {
@@ -17,6 +18,15 @@ public final class Futures {
   }
 
   /** Waits until a condition holds, and fails after two minutes. */
+  /** The name of the thread that completes the future of a request. */
+  public static String callbackThread(Supplier<CompletionStage<?>> request) throws Exception {
+    var here = Thread.currentThread().getName();
+    // A callback runs on this thread if the result arrives before the callback is added.
+    return awaitValue(
+        () -> await(request.get().handle((result, failure) -> Thread.currentThread().getName())),
+        name -> !name.equals(here));
+  }
+
   public static void awaitUntil(Callable<Boolean> condition) throws Exception {
     awaitValue(condition, Boolean::booleanValue);
   }

@@ -2,7 +2,7 @@ package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
-import static io.pekkoraft.Futures.awaitValue;
+import static io.pekkoraft.Futures.callbackThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -258,14 +258,6 @@ class RaftGroupTest {
     }
     client.close();
     await(group.stop());
-  }
-
-  private static String callbackThread(Supplier<CompletionStage<?>> request) throws Exception {
-    var here = Thread.currentThread().getName();
-    // A callback runs on this thread if the result arrives before the callback is added.
-    return awaitValue(
-        () -> await(request.get().handle((result, failure) -> Thread.currentThread().getName())),
-        name -> !name.equals(here));
   }
 
   @Test

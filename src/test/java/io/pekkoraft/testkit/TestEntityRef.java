@@ -20,6 +20,11 @@ public record TestEntityRef<Command>(
     ActorSystem<?> system, EntityTypeKey<Command> typeKey, String entityId, ActorRef<Command> actor)
     implements EntityRef<Command>, InternalRecipientRef<Command> {
   @Override
+  public EntityRef<Command> withDirectCallbacks() {
+    return this;
+  }
+
+  @Override
   public void tell(Command command) {
     actor.tell(command);
   }

@@ -28,6 +28,14 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
   String entityId();
 
   /**
+   * A reference to the same entity, for callers whose callbacks never block, such as {@code
+   * ActorContext.pipeToSelf}. The thread that delivers a reply completes the future of {@link
+   * #ask}, which saves a change to {@code pekko-raft.client-dispatcher}. A callback that blocks
+   * could therefore stop peers.
+   */
+  EntityRef<Command> withDirectCallbacks();
+
+  /**
    * Sends a command without waiting for a reply. Errors are not reported, so an ask of an {@code
    * ActorContext} ends with a timeout.
    */

@@ -293,7 +293,7 @@ public class RaftSharding implements Extension {
     }
     var type = typeOf(typeKey);
     requireSameCommands(typeKey, type);
-    return new RegionEntityRef<>(system, type.region(), typeKey, entityId, type.timeout());
+    return new RegionEntityRef<>(system, type.region(), typeKey, entityId, type.timeout(), false);
   }
 
   /**

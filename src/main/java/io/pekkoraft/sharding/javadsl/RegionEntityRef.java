@@ -31,8 +31,14 @@ record RegionEntityRef<Command>(
     ActorRef<EntityRegion.Message> region,
     EntityTypeKey<Command> typeKey,
     String entityId,
-    Duration tellTimeout)
+    Duration tellTimeout,
+    boolean hasDirectCallbacks)
     implements EntityRef<Command>, InternalRecipientRef<Command> {
+  @Override
+  public EntityRef<Command> withDirectCallbacks() {
+    return new RegionEntityRef<>(system, region, typeKey, entityId, tellTimeout, true);
+  }
+
   @Override
   public void tell(Command command) {
     region.tell(
@@ -57,7 +63,7 @@ record RegionEntityRef<Command>(
         Ask.in(system)
             .<Reply>expect(
                 timeout,
-                RaftDispatchers.clients(system),
+                hasDirectCallbacks ? Runnable::run : RaftDispatchers.clients(system),
                 (received, failure) -> {
                   replyRef.stop();
                   if (failure == null) {

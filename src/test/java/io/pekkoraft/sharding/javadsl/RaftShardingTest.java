@@ -1,6 +1,7 @@
 package io.pekkoraft.sharding.javadsl;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.callbackThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -82,6 +83,15 @@ class RaftShardingTest {
                 await(account.<Balance>askWithStatus(replyTo -> new Withdraw(6, replyTo), TIMEOUT)))
         .hasMessageContaining("Not enough");
     assertThat(balance(account)).isEqualTo(new Balance(5, 1));
+  }
+
+  @Test
+  @DisplayName("only direct callbacks run on the dispatcher of the peers")
+  void directCallbacks() throws Exception {
+    var account = sharding.entityRefFor(start("Direct", oneGroup), "a");
+    assertThat(callbackThread(() -> deposit(account, 1))).contains("pekko-raft.client-dispatcher");
+    assertThat(callbackThread(() -> deposit(account.withDirectCallbacks(), 1)))
+        .contains("pekko-raft.dispatcher");
   }
 
   @Test

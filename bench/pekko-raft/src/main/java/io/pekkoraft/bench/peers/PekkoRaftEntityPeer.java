@@ -47,6 +47,9 @@ public final class PekkoRaftEntityPeer implements RaftPeer {
     entities =
         IntStream.range(0, ENTITIES)
             .mapToObj(number -> sharding.entityRefFor(EntityCounter.KEY, "e" + number))
+            .map(
+                entity ->
+                    BenchSystem.USES_CLIENT_DISPATCHER ? entity : entity.withDirectCallbacks())
             .toList();
   }
 

@@ -18,14 +18,6 @@ import org.apache.pekko.actor.Address;
 public final class PekkoRaftPeer implements RaftPeer {
   private static final int GROUPS = Integer.getInteger("bench.groups", 1);
 
-  /**
-   * Whether futures are completed by the library's dispatcher for clients, as they are by default.
-   * The callbacks of a benchmark do not block, so they can run on the leader's thread, as in the
-   * other systems.
-   */
-  private static final boolean USES_CLIENT_DISPATCHER =
-      Boolean.getBoolean("bench.client-dispatcher");
-
   private final AtomicInteger next = new AtomicInteger();
   private RaftGroup[] groups;
   private BenchSystem system;
@@ -50,7 +42,7 @@ public final class PekkoRaftPeer implements RaftPeer {
                         nodes,
                         CommandCounter::new,
                         settings))
-            .map(group -> USES_CLIENT_DISPATCHER ? group : group.withDirectCallbacks())
+            .map(group -> BenchSystem.USES_CLIENT_DISPATCHER ? group : group.withDirectCallbacks())
             .toArray(RaftGroup[]::new);
     for (var group : groups) {
       while (isRecovering(group, self)) {
