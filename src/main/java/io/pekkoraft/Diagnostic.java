@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /**
  * One finding of an {@link Explanation}, as typed values for programs and as text for people. New
- * versions may add findings, and values to findings: always have a default branch.
+ * versions may add subtypes and record components: always have a default branch.
  */
 public sealed interface Diagnostic {
   /**

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * The status of one peer together with the end of its log, for monitoring. New versions may add
- * values.
+ * record components.
  *
  * @param electionTimeout the election timeout, if one is running
  * @param snapshot the last entry that the current snapshot includes; empty without a snapshot

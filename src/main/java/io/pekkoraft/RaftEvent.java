@@ -11,7 +11,7 @@ import java.util.SortedSet;
  * actor system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
  * EventStream.Subscribe<>(RaftEvent.class, subscriber))}.
  *
- * <p>New versions may add events, and values to events: always have a default branch.
+ * <p>New versions may add events and record components: always have a default branch.
  */
 public sealed interface RaftEvent {
   String group();

@@ -8,7 +8,7 @@ import java.util.SortedMap;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * The status of one peer, as the peer itself sees it. New versions may add values, so an
+ * The status of one peer, as the peer itself sees it. New versions may add record components, so an
  * application's tests create one with {@link #recovering} and the {@code with} methods.
  *
  * @param firstIndex the index of the first entry in its log; {@code lastIndex} + 1 when the log is
