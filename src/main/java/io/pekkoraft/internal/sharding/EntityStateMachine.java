@@ -14,13 +14,17 @@ import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupCommand.SetAside;
+import io.pekkoraft.internal.sharding.GroupCommand.Write;
+import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
 import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
+import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.sharding.GroupResult.Checked;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
 import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.sharding.EntityVersion;
+import java.util.ArrayList;
 import java.util.SortedMap;
 import java.util.function.BiFunction;
 import org.apache.pekko.serialization.Serialization;
@@ -30,6 +34,9 @@ import org.apache.pekko.serialization.Serialization;
  * code of the application.
  */
 public final class EntityStateMachine extends StateMachine<EntityTable> {
+  private final BiFunction<EntityTable, Write, Effect<GroupResult, EntityTable>> write =
+      ifCurrent(this::write);
+
   @Override
   public EntityTable emptyState() {
     return EntityTable.NONE;
@@ -38,8 +45,9 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
   @Override
   public CommandHandler<EntityTable> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Persist.class, ifCurrent(this::persist))
-        .onCommand(Replace.class, ifCurrent(this::replace))
+        .onCommand(Persist.class, write::apply)
+        .onCommand(Replace.class, write::apply)
+        .onCommand(WriteBatch.class, this::writeBatch)
         .onCommand(FixGroupCount.class, this::fixGroupCount)
         .onCommand(SetAside.class, ifCurrent(this::setAside))
         .onCommand(Delete.class, ifCurrent(this::delete))
@@ -70,25 +78,29 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
         .build();
   }
 
-  private Effect<GroupResult, EntityTable> persist(
-      EntityTable table, StoredEntity current, Persist persist) {
-    var next = persist.next();
-    return Effect()
-        .persist(table.with(persist.entityId(), current.with(next, persist.events())))
-        .thenReply(new Persisted(next));
-  }
-
-  private Effect<GroupResult, EntityTable> replace(
-      EntityTable table, StoredEntity current, Replace replace) {
-    var id = replace.entityId();
-    var next = replace.next();
-    return Effect()
-        .persist(
-            table
+  private Effect<GroupResult, EntityTable> write(
+      EntityTable table, StoredEntity current, Write write) {
+    var id = write.entityId();
+    var next = write.next();
+    var written =
+        write instanceof Replace replace
+            ? table
                 .with(id, StoredEntity.of(next, replace.state(), replace.events()))
                 // The new state can be loaded, so the entity is no longer set aside.
-                .settingAside(id, ""))
-        .thenReply(new Persisted(next));
+                .settingAside(id, "")
+            : table.with(id, current.with(next, write.events()));
+    return Effect().persist(written).thenReply(new Persisted(next));
+  }
+
+  private Effect<GroupResult, EntityTable> writeBatch(EntityTable table, WriteBatch batch) {
+    var written = table;
+    var results = new ArrayList<GroupResult>(batch.writes().size());
+    for (var each : batch.writes()) {
+      var effect = write.apply(written, each);
+      written = effect.newState().orElse(written);
+      results.add(effect.result());
+    }
+    return Effect().persist(written).thenReply(new BatchResults(results));
   }
 
   private Effect<GroupResult, EntityTable> delete(

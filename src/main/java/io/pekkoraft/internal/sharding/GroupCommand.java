@@ -25,6 +25,8 @@ public sealed interface GroupCommand {
   sealed interface Write extends EntityChange {
     WriterEpoch writerEpoch();
 
+    List<byte[]> events();
+
     /** The version after this write. */
     default EntityVersion next() {
       return base().after(writerEpoch());
@@ -59,6 +61,12 @@ public sealed interface GroupCommand {
       return Objects.hash(entityId, base, writerEpoch);
     }
   }
+
+  /**
+   * Several writes in one command. They are applied in order, and each is accepted or refused on
+   * its own.
+   */
+  record WriteBatch(List<Write> writes) implements GroupCommand, Command<GroupResult> {}
 
   /** Sets the number of groups of the type, unless it is set already. */
   record FixGroupCount(int groups) implements GroupCommand, Command<GroupCountFixed> {}

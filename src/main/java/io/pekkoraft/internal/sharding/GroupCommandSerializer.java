@@ -9,7 +9,10 @@ import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupCommand.SetAside;
+import io.pekkoraft.internal.sharding.GroupCommand.Write;
+import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
 import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
+import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.sharding.GroupResult.Checked;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
 import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
@@ -18,7 +21,6 @@ import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.sharding.EntityVersion;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
-import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.NotSerializableException;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.util.ByteString;
 
 /**
  * Serializes the commands and results of groups of entities. Each write of an entity is stored in
@@ -46,6 +49,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  *   list-set-aside    :=
  *   replace           := id base epoch:8 state events
  *   delete            := id base
+ *   write-batch       := number:4 (0:1 persist | 1:1 replace)*
+ *   batch-results     := number:4 (0:1 persisted | 1:1 mismatch)*
  *   persisted         := version
  *   mismatch          := version
  *   group-count-fixed := groups:4
@@ -58,6 +63,14 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  * </pre>
  */
 final class GroupCommandSerializer extends ManifestSerializer {
+  /** The most that a command with a {@link WriteBatch} has besides its writes, in bytes. */
+  static final int MAX_BATCH_OVERHEAD = 32;
+
+  /** The most that a write in a batch has besides its id, state and events, in bytes. */
+  private static final int MAX_WRITE_OVERHEAD = 40;
+
+  private static final int MAX_UTF_8_BYTES_PER_CHAR = 3;
+
   private static final Map<Class<?>, String> MANIFESTS =
       Map.ofEntries(
           Map.entry(Persist.class, "persist/1"),
@@ -68,6 +81,8 @@ final class GroupCommandSerializer extends ManifestSerializer {
           Map.entry(ListSetAside.class, "list-set-aside/1"),
           Map.entry(Replace.class, "replace/1"),
           Map.entry(Delete.class, "delete/1"),
+          Map.entry(WriteBatch.class, "write-batch/1"),
+          Map.entry(BatchResults.class, "batch-results/1"),
           Map.entry(Persisted.class, "persisted/1"),
           Map.entry(Mismatch.class, "mismatch/1"),
           Map.entry(GroupCountFixed.class, "group-count-fixed/1"),
@@ -79,13 +94,22 @@ final class GroupCommandSerializer extends ManifestSerializer {
     super(system, MANIFESTS);
   }
 
+  /** The most that a write adds to the size of a batch, in bytes. */
+  static long maxSizeInBatch(Write write) {
+    long size = MAX_WRITE_OVERHEAD + MAX_UTF_8_BYTES_PER_CHAR * write.entityId().length();
+    for (var event : write.events()) {
+      size += Integer.BYTES + event.length;
+    }
+    return size + (write instanceof Replace replace ? replace.state().length : 0);
+  }
+
   // Serialization.
 
   @Override
   protected byte[] write(Object object) throws IOException {
-    var bytes = new ByteArrayOutputStream();
-    write(object, new DataOutputStream(bytes));
-    return bytes.toByteArray();
+    var bytes = ByteString.createBuilder(); // Unlike a ByteArrayOutputStream, it takes no locks.
+    write(object, new DataOutputStream(bytes.asOutputStream()));
+    return bytes.result().toArray();
   }
 
   private static void write(Object object, DataOutputStream out) throws IOException {
@@ -113,6 +137,12 @@ final class GroupCommandSerializer extends ManifestSerializer {
     } else if (object instanceof Delete delete) {
       writeText(out, delete.entityId());
       write(out, delete.base());
+    } else if (object instanceof WriteBatch batch) {
+      out.writeInt(batch.writes().size());
+      for (var each : batch.writes()) {
+        out.writeBoolean(each instanceof Replace);
+        write(each, out);
+      }
     } else if (!(object instanceof ListSetAside)) {
       writeResult((GroupResult) object, out);
     }
@@ -123,6 +153,12 @@ final class GroupCommandSerializer extends ManifestSerializer {
       write(out, persisted.current());
     } else if (result instanceof Mismatch mismatch) {
       write(out, mismatch.current());
+    } else if (result instanceof BatchResults batch) {
+      out.writeInt(batch.results().size());
+      for (var each : batch.results()) {
+        out.writeBoolean(each instanceof Mismatch);
+        writeResult(each, out);
+      }
     } else if (result instanceof GroupCountFixed groupCountFixed) {
       out.writeInt(groupCountFixed.groups());
     } else if (result instanceof Checked checked) {
@@ -176,7 +212,7 @@ final class GroupCommandSerializer extends ManifestSerializer {
 
   private static Object read(ByteBuffer in, String manifest) throws IOException {
     return switch (manifest) {
-      case "persist/1" -> new Persist(readText(in), readVersion(in), readEpoch(in), readEvents(in));
+      case "persist/1" -> readPersist(in);
       case "fix-group-count/1" -> new FixGroupCount(in.getInt());
       case "check/1" -> new Check(readText(in));
       case "load-entity/1" -> new LoadEntity(readText(in));
@@ -188,8 +224,9 @@ final class GroupCommandSerializer extends ManifestSerializer {
           new EntityLoaded(readVersion(in), readBytes(in), readEvents(in), readText(in));
       case "set-aside/1" -> new SetAside(readText(in), readVersion(in), readText(in));
       case "list-set-aside/1" -> new ListSetAside();
-      case "replace/1" ->
-          new Replace(readText(in), readVersion(in), readEpoch(in), readBytes(in), readEvents(in));
+      case "replace/1" -> readReplace(in);
+      case "write-batch/1" -> new WriteBatch(readWrites(in));
+      case "batch-results/1" -> new BatchResults(readResults(in));
       case "delete/1" -> new Delete(readText(in), readVersion(in));
       case "all-set-aside/1" -> new AllSetAside(readReasons(in));
       default ->
@@ -199,6 +236,38 @@ final class GroupCommandSerializer extends ManifestSerializer {
                   + "\". If a newer version of Pekko Raft wrote it, run this node with that"
                   + " version.");
     };
+  }
+
+  private static Persist readPersist(ByteBuffer in) throws IOException {
+    return new Persist(readText(in), readVersion(in), readEpoch(in), readEvents(in));
+  }
+
+  private static Replace readReplace(ByteBuffer in) throws IOException {
+    return new Replace(readText(in), readVersion(in), readEpoch(in), readBytes(in), readEvents(in));
+  }
+
+  private static List<Write> readWrites(ByteBuffer in) throws IOException {
+    var writes = new ArrayList<Write>();
+    for (var left = in.getInt(); left > 0; left--) {
+      writes.add(readBoolean(in) ? readReplace(in) : readPersist(in));
+    }
+    return writes;
+  }
+
+  private static List<GroupResult> readResults(ByteBuffer in) throws IOException {
+    var results = new ArrayList<GroupResult>();
+    for (var left = in.getInt(); left > 0; left--) {
+      results.add(readBoolean(in) ? new Mismatch(readVersion(in)) : new Persisted(readVersion(in)));
+    }
+    return results;
+  }
+
+  private static boolean readBoolean(ByteBuffer in) throws IOException {
+    var value = in.get();
+    if (value != 0 && value != 1) {
+      throw new IOException("A field should be 0 or 1, but is " + value + ".");
+    }
+    return value == 1;
   }
 
   private static List<byte[]> readEvents(ByteBuffer in) throws IOException {

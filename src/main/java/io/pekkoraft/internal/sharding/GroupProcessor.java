@@ -10,12 +10,14 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.client.PendingRequest.Retry;
 import io.pekkoraft.internal.runtime.LeaderRouter;
+import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
 import io.pekkoraft.sharding.ShardingSettings;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -48,6 +50,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private final ShardingSettings settings;
   private final int maxCommandBytes;
   private final PayloadCodec payloadCodec;
+  private final WriteBatcher<Request> batcher;
   private final EntityProcessor.GroupClient groupClient = new RaftGroupClient();
   private final Map<String, EntityProcessor<?, ?, ?>> processors =
       new LinkedHashMap<>(16, 0.75f, true);
@@ -73,8 +76,17 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   private record RemoveUnused() implements Message {}
 
-  private record Answered(
-      EntityProcessor<?, ?, ?> processor, long request, GroupResult result, Throwable failure)
+  /** Arrives after the messages that were in the mailbox when the current batch began. */
+  private record Flush(WriteBatcher<Request> batcher) implements Message {}
+
+  /** A request of an entity processor to the group. */
+  private record Request(EntityProcessor<?, ?, ?> processor, long number) {}
+
+  /**
+   * @param result {@link BatchResults} if there are several requests; null if there is a {@code
+   *     failure}, which applies to all of them
+   */
+  private record Answered(List<Request> requests, GroupResult result, Throwable failure)
       implements Message {}
 
   private GroupProcessor(
@@ -91,6 +103,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     this.settings = settings;
     this.maxCommandBytes = maxCommandBytes;
     this.payloadCodec = new PayloadCodec(SerializationExtension.get(context.getSystem()));
+    this.batcher = new WriteBatcher<>(maxCommandBytes, this::proposeBatch);
   }
 
   public static Behavior<Message> create(
@@ -113,6 +126,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Deliver.class, this::onDeliver)
+        .onMessage(Flush.class, this::onFlush)
         .onMessage(LeadershipGained.class, this::onLeadershipGained)
         .onMessage(LeadershipLost.class, this::onLeadershipLost)
         .onMessage(RemoveUnused.class, removeUnused -> onRemoveUnused())
@@ -154,19 +168,33 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private final class RaftGroupClient implements EntityProcessor.GroupClient {
     @Override
     public void write(EntityProcessor<?, ?, ?> processor, long request, GroupCommand.Write write) {
-      propose(write, answered(processor, request));
+      if (batcher.isEmpty()) {
+        getContext().getSelf().tell(new Flush(batcher));
+      }
+      batcher.add(write, new Request(processor, request));
     }
 
     @Override
     public void read(
         EntityProcessor<?, ?, ?> processor, long request, Query<? extends GroupResult> query) {
-      GroupProcessor.this.read(query, answered(processor, request));
+      GroupProcessor.this.read(query, answered(List.of(new Request(processor, request))));
     }
 
     @Override
     public void report(GroupCommand.SetAside setAside) {
       propose(setAside, (result, failure) -> {});
     }
+  }
+
+  private Behavior<Message> onFlush(Flush flush) {
+    flush.batcher().flush(); // After a restart, it may be that of the previous instance.
+    return this;
+  }
+
+  private void proposeBatch(List<GroupCommand.Write> writes, List<Request> requests) {
+    propose(
+        writes.size() == 1 ? writes.get(0) : new GroupCommand.WriteBatch(writes),
+        answered(requests));
   }
 
   /** Removes processors that had no command since the last call. */
@@ -197,11 +225,10 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     }
   }
 
-  /** A callback that tells this actor the group's reply to a request of an entity processor. */
-  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answered(
-      EntityProcessor<?, ?, ?> processor, long request) {
+  /** A callback that tells this actor the group's reply to requests of entity processors. */
+  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answered(List<Request> requests) {
     var self = getContext().getSelf();
-    return (result, failure) -> self.tell(new Answered(processor, request, result, failure));
+    return (result, failure) -> self.tell(new Answered(requests, result, failure));
   }
 
   private void propose(
@@ -219,8 +246,19 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   private Behavior<Message> onAnswered(Answered message) {
-    message.processor().answered(message.request(), message.result(), message.failure());
-    var processor = message.processor();
+    for (var i = 0; i < message.requests().size(); i++) {
+      var result =
+          message.result() instanceof BatchResults batch
+              ? batch.results().get(i)
+              : message.result();
+      answer(message.requests().get(i), result, message.failure());
+    }
+    return this;
+  }
+
+  private void answer(Request request, GroupResult result, Throwable failure) {
+    var processor = request.processor();
+    processor.answered(request.number(), result, failure);
     if (processor.isMoved()) {
       processors.remove(processor.id(), processor);
     }
@@ -229,7 +267,6 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
       lastLoss.ifPresent(
           loss -> loss.region().tell(new EntityRegion.Released(loss.group(), processor.id())));
     }
-    return this;
   }
 
   private Behavior<Message> onLeadershipGained(LeadershipGained message) {

@@ -12,6 +12,9 @@ public sealed interface GroupResult {
   /** The command was refused, because it was based on another version than the current one. */
   record Mismatch(EntityVersion current) implements GroupResult {}
 
+  /** A {@link Persisted} or a {@link Mismatch} for each write of a batch, in the same order. */
+  record BatchResults(List<GroupResult> results) implements GroupResult {}
+
   /** The number of groups of the type, which can't be changed any more. */
   record GroupCountFixed(int groups) implements GroupResult {}
 

@@ -12,8 +12,11 @@ import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupCommand.SetAside;
+import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
+import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
+import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.sharding.EntityVersion;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
 import java.io.ByteArrayInputStream;
@@ -59,6 +62,29 @@ class EntityStateMachineTest {
     assertThat(load(table, "a").state()).isEqualTo(state);
     assertThat(load(table, "a").events()).isEmpty();
     assertThat(table.find("a").version()).isEqualTo(new EntityVersion(3, new WriterEpoch(1)));
+  }
+
+  @Test
+  @DisplayName("the writes of a batch are applied in order, and a refused one affects no other")
+  void appliesBatch() {
+    var epoch = new WriterEpoch(1);
+    var first = new Persist("a", EntityVersion.NONE, epoch, List.of(EVENT));
+    var outdated = new Persist("a", EntityVersion.NONE, epoch, List.of(new byte[] {9}));
+    var second = new Persist("a", first.next(), epoch, List.of(new byte[] {4}));
+    var batch = new WriteBatch(List.of(first, outdated, second));
+
+    var context = new CommandContext(LogIndex.of(1), Term.of(1));
+    var effect = machine.commandHandler().handle(context, machine.emptyState(), batch);
+
+    assertThat(effect.result())
+        .isEqualTo(
+            new BatchResults(
+                List.of(
+                    new Persisted(first.next()),
+                    new Mismatch(first.next()),
+                    new Persisted(second.next()))));
+    assertThat(load(effect.newState().orElseThrow(), "a").events())
+        .containsExactly(EVENT, new byte[] {4});
   }
 
   private static EntityTable restored(EntityTable table) throws IOException {

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.sharding.GroupCommand.Check;
 import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
+import io.pekkoraft.internal.sharding.GroupCommand.Replace;
+import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
 import io.pekkoraft.internal.sharding.GroupResult.Checked;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
 import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
@@ -35,6 +38,8 @@ class GroupCommandSerializerTest {
   private static final EntityVersion VERSION = new EntityVersion(258, new WriterEpoch(-2));
   private static final Persist PERSIST =
       new Persist("Ä", VERSION, new WriterEpoch(7), List.of(new byte[] {1, 2}, new byte[0]));
+  private static final Replace REPLACE =
+      new Replace("€", VERSION, new WriterEpoch(7), new byte[] {1}, List.of(new byte[] {2}));
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
   private final Serialization serialization = SerializationExtension.get(kit.system());
@@ -65,8 +70,9 @@ class GroupCommandSerializerTest {
           entityLoaded,
           new GroupCommand.SetAside("a", VERSION, "why"),
           new GroupCommand.ListSetAside(),
-          new GroupCommand.Replace(
-              "a", VERSION, new WriterEpoch(7), new byte[] {1}, List.of(new byte[] {2})),
+          REPLACE,
+          new WriteBatch(List.of(PERSIST, REPLACE)),
+          new GroupResult.BatchResults(List.of(new Mismatch(VERSION), new Persisted(VERSION))),
           new GroupCommand.Delete("a", VERSION),
           new GroupResult.AllSetAside(new TreeMap<>(Map.of("a", "why")))
         }) {
@@ -96,6 +102,32 @@ class GroupCommandSerializerTest {
     assertThat(serializer.fromBinary(bytes, "persist/1"))
         .usingRecursiveComparison()
         .isEqualTo(PERSIST);
+  }
+
+  @Test
+  @DisplayName("a batch is stored as its number of writes, and the kind and the bytes of each")
+  void batchStaysAsItIs() throws Exception {
+    var serializer = serializer(PERSIST);
+    var batch = new WriteBatch(List.of(PERSIST, REPLACE));
+    var hex = HexFormat.of();
+    assertThat(serializer.manifest(batch)).isEqualTo("write-batch/1");
+    assertThat(hex.formatHex(serializer.toBinary(batch)))
+        .isEqualTo(
+            "00000002"
+                + ("00" + hex.formatHex(serializer.toBinary(PERSIST)))
+                + ("01" + hex.formatHex(serializer.toBinary(REPLACE))));
+  }
+
+  @Test
+  @DisplayName("the command with a batch is not larger than the size that was estimated for it")
+  void estimatesBatchSize() {
+    var codec = new PekkoCommandCodec(serialization);
+    var empty = codec.encode(new WriteBatch(List.of())).size();
+    assertThat(empty).isLessThanOrEqualTo(GroupCommandSerializer.MAX_BATCH_OVERHEAD);
+    for (var write : List.of(PERSIST, REPLACE)) {
+      long added = codec.encode(new WriteBatch(List.of(write))).size() - empty;
+      assertThat(added).isLessThanOrEqualTo(GroupCommandSerializer.maxSizeInBatch(write));
+    }
   }
 
   @Test

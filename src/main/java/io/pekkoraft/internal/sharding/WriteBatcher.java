@@ -1,0 +1,62 @@
+package io.pekkoraft.internal.sharding;
+
+import io.pekkoraft.internal.sharding.GroupCommand.Write;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/**
+ * Collects the writes of a group's entities into batches. A batch is one command of the group, so
+ * its writes share the work of proposing, decoding and answering that command. Not thread-safe.
+ *
+ * @param <R> identifies the request that waits for the result of a write
+ */
+final class WriteBatcher<R> {
+  /**
+   * Larger batches would save little more work, and the limits of a log that count entries, such as
+   * {@code snapshots.keep-entries}, would allow much more memory.
+   */
+  static final int MAX_WRITES = 64;
+
+  private final int maxCommandBytes;
+  private final BiConsumer<List<Write>, List<R>> propose;
+  private List<Write> writes = new ArrayList<>();
+  private List<R> requests = new ArrayList<>();
+  private long bytes = GroupCommandSerializer.MAX_BATCH_OVERHEAD;
+
+  /**
+   * @param maxCommandBytes the maximum size of a command of the group. A write that may be larger
+   *     forms a batch of its own, so that no other write is refused with it
+   * @param propose receives each batch, with the requests in the order of the writes
+   */
+  WriteBatcher(int maxCommandBytes, BiConsumer<List<Write>, List<R>> propose) {
+    this.maxCommandBytes = maxCommandBytes;
+    this.propose = propose;
+  }
+
+  boolean isEmpty() {
+    return writes.isEmpty();
+  }
+
+  /** Adds a write. If it does not fit into the current batch, that batch is proposed first. */
+  void add(Write write, R request) {
+    var size = GroupCommandSerializer.maxSizeInBatch(write);
+    if (writes.size() == MAX_WRITES || bytes + size > maxCommandBytes) {
+      flush();
+    }
+    writes.add(write);
+    requests.add(request);
+    bytes += size;
+  }
+
+  /** Proposes the current batch, unless it is empty. */
+  void flush() {
+    if (isEmpty()) {
+      return;
+    }
+    propose.accept(writes, requests);
+    writes = new ArrayList<>();
+    requests = new ArrayList<>();
+    bytes = GroupCommandSerializer.MAX_BATCH_OVERHEAD;
+  }
+}
