@@ -29,7 +29,7 @@ class GrowingClusterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
   private static final long FAULT_SECONDS = Long.getLong("nodes.seconds", 0);
-  private static final int GROUPS = 12;
+  private static final int GROUPS = Integer.getInteger("nodes.groups", 12);
 
   /** Measurements need more than the default, so that the JIT compilers have finished. */
   private static final long WARM_UP_SECONDS = Long.getLong("nodes.warm-up", 3);
@@ -108,7 +108,8 @@ class GrowingClusterTest {
       await(cluster, "n1", "three nodes are balanced", now -> isEven(now, 3));
       var load = new SeatLoad(cluster, SEED, Duration.ofSeconds(30));
 
-      // The new processes also get requests before they have replicas.
+      // The new processes also get requests before they have replicas. The pause separates the
+      // effect of the moves from that of three JVMs that start on the same cores.
       post(cluster, "n1", "pause", "");
       var added = List.of("n4", "n5", "n6");
       for (var id : added) {
@@ -119,9 +120,7 @@ class GrowingClusterTest {
         cluster.awaitStarted(id);
       }
       TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
-      load.takeP99();
-      TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
-      System.out.println("p99 before: " + load.takeP99().toMillis() + " ms");
+      printP99Before(load);
       post(cluster, "n2", "resume", "");
       await(cluster, "n5", "six nodes are balanced", now -> isEven(now, 6));
       System.out.println("p99 while groups move: " + load.takeP99().toMillis() + " ms");
@@ -129,6 +128,7 @@ class GrowingClusterTest {
         surviveFaults(cluster);
       }
 
+      printP99Before(load);
       for (var id : List.of("n1", "n2", "n3")) {
         post(cluster, "n4", "drain", "{\"node\": \"" + id + "\"}");
       }
@@ -147,6 +147,12 @@ class GrowingClusterTest {
         assertThat(load.unanswered()).as("requests without an answer").isEmpty();
       }
     }
+  }
+
+  private static void printP99Before(SeatLoad load) throws InterruptedException {
+    load.takeP99();
+    TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
+    System.out.println("p99 before: " + load.takeP99().toMillis() + " ms");
   }
 
   private static void surviveFaults(NodeCluster cluster) throws Exception {

@@ -39,6 +39,7 @@ class PlacementOverNodesTest {
   private static final int GROUPS = 8;
   private static final String SETTINGS =
       "pekko-raft.sharding { groups = 8, balance-leaders-after = 500ms, lost-after = 2s,"
+          + " slow-start = off,"
           + " down-unreachable-after = 500ms }";
 
   private static final String ONE_NODE = "pekko-raft.sharding { groups = 2, replicas = 1 }";

@@ -192,10 +192,18 @@ final class MovePlanner {
     return Optional.of(all);
   }
 
-  /** The moves to begin in addition to those in the table. */
-  List<Move> next() {
+  /**
+   * The moves to begin in addition to those in the table.
+   *
+   * @param max the maximum number of moves. Moves away from lost stores may exceed it, because
+   *     their groups lack a replica
+   */
+  List<Move> next(int max) {
     var next = new ArrayList<Move>();
     for (var move = nextMove(); move.isPresent(); move = nextMove()) {
+      if (next.size() >= max && !stores.get(move.get().from()).store.state().isLost()) {
+        break;
+      }
       apply(move.get());
       next.add(move.get());
     }

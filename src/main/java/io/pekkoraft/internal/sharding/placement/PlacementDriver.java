@@ -58,6 +58,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private Optional<Throwable> tableFailure = Optional.empty();
 
   private final ThrottledLog throttledLog;
+  private final SlowStart slowStart;
   private final Set<Move> runningMoves = new HashSet<>();
   private final Set<String> transferring = new HashSet<>();
 
@@ -99,6 +100,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     this.throttledLog =
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
+    this.slowStart = new SlowStart(setup.settings().slowStart().orElse(Duration.ZERO));
     this.reportAdapter = context.messageAdapter(Report.class, Received::new);
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
   }
@@ -191,7 +193,12 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   private void act() {
     var now = System.nanoTime();
-    change(rules().next(table.get(), observer.observe(table.get(), directory(), now)));
+    var observation = observer.observe(table.get(), directory(), now);
+    var next = rules().next(table.get(), observation, slowStart.allowedMoves(now));
+    if (!table.get().moves().containsAll(next.moves())) {
+      slowStart.moveBegan(now);
+    }
+    change(next);
     table.get().moves().forEach(this::continueMove);
     balanceLeaders(now);
   }
@@ -302,17 +309,19 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   // Leaders.
 
   private void balanceLeaders(long now) {
-    if (setup.settings().balanceLeadersAfter().isEmpty() || table.get().paused()) {
+    var max = Math.min(MAX_TRANSFERS_PER_TICK, slowStart.allowedTransfers(now));
+    if (max == 0 || setup.settings().balanceLeadersAfter().isEmpty() || table.get().paused()) {
       return;
     }
     var ready = observer.presentFor(setup.settings().balanceLeadersAfter().get(), now);
     new LeaderPlanner(table.get(), ready, observer.leaders(table.get(), directory(), now))
-        .next(MAX_TRANSFERS_PER_TICK)
-        .forEach(this::transfer);
+        .next(max)
+        .forEach(transfer -> transfer(transfer, now));
   }
 
-  private void transfer(Transfer transfer) {
+  private void transfer(Transfer transfer, long now) {
     if (transferring.add(transfer.group())) {
+      slowStart.transferBegan(now);
       var successor = PlacementTable.peerOn(transfer.to());
       var admin = setup.groups().of(transfer.group()).admin();
       getContext()

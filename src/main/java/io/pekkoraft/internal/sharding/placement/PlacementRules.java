@@ -56,8 +56,12 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     return table.withGroup(PlacementTable.GROUP, members.get(0));
   }
 
-  /** The next table, with the same version; the same table if nothing is to be changed. */
-  PlacementTable next(PlacementTable table, Observation observation) {
+  /**
+   * The next table, with the same version; the same table if nothing is to be changed.
+   *
+   * @param maxNewMoves see {@link MovePlanner#next}
+   */
+  PlacementTable next(PlacementTable table, Observation observation, int maxNewMoves) {
     var next = withPresent(table, observation.stores());
     next = withLost(next, observation.away());
     next = withoutLeft(next, observation.left());
@@ -68,7 +72,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
         : next.withMoves(
             new MovePlanner(next, available, movesPerStore)
                 .withLeaders(observation.led(), observation.types().keySet())
-                .next());
+                .next(maxNewMoves));
   }
 
   /** The numbers of the stores that are present. */
@@ -96,7 +100,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
             .allMatch(
                 store ->
                     store.getValue().state() == StoreState.UP && available.contains(store.getKey()))
-        && new MovePlanner(table, available, 1).withLeaders(led, Set.of()).next().isEmpty();
+        && new MovePlanner(table, available, 1).withLeaders(led, Set.of()).next(1).isEmpty();
   }
 
   /** The stores in the order in which new ones get their numbers. */

@@ -18,6 +18,7 @@ record PlacementSettings(
     int capacity,
     Duration lostAfter,
     int movesPerStore,
+    Optional<Duration> slowStart,
     Optional<Duration> balanceLeadersAfter) {
   private static final int MAX_CAPACITY = 1_000_000;
   private static final int MAX_MOVES = 100;
@@ -26,6 +27,7 @@ record PlacementSettings(
     requireInRange("capacity", capacity, MAX_CAPACITY);
     requireInRange("moves-per-store", movesPerStore, MAX_MOVES);
     requirePositive("lost-after", lostAfter);
+    slowStart.ifPresent(duration -> requirePositive("slow-start", duration));
     balanceLeadersAfter.ifPresent(wait -> requirePositive("balance-leaders-after", wait));
   }
 
@@ -64,6 +66,7 @@ record PlacementSettings(
         config.getInt("capacity"),
         config.getDuration("lost-after"),
         config.getInt("moves-per-store"),
+        SettingsReader.durationOrOff(config, "slow-start"),
         SettingsReader.durationOrOff(config, "balance-leaders-after"));
   }
 }

@@ -33,7 +33,7 @@ class MovePlannerTest {
   }
 
   private static List<Move> moves(PlacementTable table) {
-    return new MovePlanner(table, table.stores().keySet(), MANY).next();
+    return new MovePlanner(table, table.stores().keySet(), MANY).next(MANY);
   }
 
   /** The table after all moves. */
@@ -103,10 +103,10 @@ class MovePlannerTest {
   @DisplayName("a store takes part in a limited number of moves at a time")
   void limited() {
     var table = table(16, 3, "", "", "", "");
-    var moves = new MovePlanner(table, table.stores().keySet(), 2).next();
+    var moves = new MovePlanner(table, table.stores().keySet(), 2).next(MANY);
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
     var underWay = table.withMoves(moves);
-    assertThat(new MovePlanner(underWay, table.stores().keySet(), 2).next()).isEmpty();
+    assertThat(new MovePlanner(underWay, table.stores().keySet(), 2).next(MANY)).isEmpty();
   }
 
   @Test
@@ -144,8 +144,23 @@ class MovePlannerTest {
     assertThat(after(draining).groupsOn(2)).isEmpty();
 
     var lost = table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var moves = new MovePlanner(lost, Set.of(1, 3, 4), MANY).next();
+    var moves = new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(MANY);
     assertThat(moves).isNotEmpty().allMatch(move -> move.from() == 2);
+  }
+
+  @Test
+  @DisplayName("the limit on new moves does not delay those away from a lost store")
+  void limitsNewMoves() {
+    var draining =
+        table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
+    var planned = moves(draining);
+    assertThat(planned).hasSizeGreaterThan(1);
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(0)).isEmpty();
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(1))
+        .containsExactly(planned.get(0));
+
+    var lost = draining.withStore(2, store -> store.withState(StoreState.LOST));
+    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(0)).hasSameSizeAs(planned);
   }
 
   @Test
@@ -154,15 +169,15 @@ class MovePlannerTest {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
     var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(planner(draining).withLeaders(Set.of(), started).next()).isEmpty();
+    assertThat(planner(draining).withLeaders(Set.of(), started).next(MANY)).isEmpty();
 
     var lost = table.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(planner(lost).withLeaders(Set.of(), Set.of()).next()).isEmpty();
-    var moves = planner(lost).withLeaders(Set.of(), started).next();
+    assertThat(planner(lost).withLeaders(Set.of(), Set.of()).next(MANY)).isEmpty();
+    var moves = planner(lost).withLeaders(Set.of(), started).next(MANY);
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
     var underWay = lost.withMoves(moves);
-    assertThat(planner(underWay).withLeaders(Set.of(), started).next()).isNotEmpty();
-    assertThat(planner(underWay).withLeaders(lost.groups().keySet(), started).next()).isEmpty();
+    assertThat(planner(underWay).withLeaders(Set.of(), started).next(MANY)).isNotEmpty();
+    assertThat(planner(underWay).withLeaders(lost.groups().keySet(), started).next(MANY)).isEmpty();
   }
 
   /** A planner with one move at a time for each store, while store 2 is unavailable. */
@@ -174,7 +189,7 @@ class MovePlannerTest {
   @DisplayName("while a store of a group is away, none of its other replicas is moved")
   void awayStore() {
     var table = table(16, 3, "", "", "", "", "", "");
-    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), MANY).next()).isEmpty();
+    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), MANY).next(MANY)).isEmpty();
   }
 
   @Test

@@ -29,7 +29,9 @@ class PlacementRulesTest {
       PlacementTable table, List<Store> present, Map<Integer, Duration> away) {
     var types = new TreeMap<>(Map.of("Show", new EntityType(4, 3)));
     return RULES.next(
-        table, new Observation(present, types, away, away.keySet(), table.groups().keySet()));
+        table,
+        new Observation(present, types, away, away.keySet(), table.groups().keySet()),
+        SlowStart.UNLIMITED);
   }
 
   private static PlacementTable fourStores() {

@@ -33,6 +33,7 @@ class PlacementSimulationTest {
   private static final int MAX_STEPS = 300;
 
   private final PlacementRules rules = new PlacementRules(Duration.ofSeconds(LOST_AFTER), 2);
+  private final SlowStart slowStart = new SlowStart(Duration.ofSeconds(30));
   private SplittableRandom random;
   private PlacementTable table;
 
@@ -77,6 +78,7 @@ class PlacementSimulationTest {
                 away.put(number, Duration.ofSeconds(step - since));
               }
             });
+    var now = Duration.ofSeconds(step).toNanos();
     table =
         rules.next(
             table,
@@ -85,10 +87,12 @@ class PlacementSimulationTest {
                 new TreeMap<>(Map.of("Show", new EntityType(GROUPS, REPLICAS))),
                 away,
                 away.keySet(),
-                led()));
+                led()),
+            slowStart.allowedMoves(now));
     for (var move : table.moves()) {
       if (completionSteps.putIfAbsent(move, step + MOVE_STEPS) == null) {
         requireSafe(move);
+        slowStart.moveBegan(now);
       }
     }
     for (var move : List.copyOf(completionSteps.keySet())) {
