@@ -83,7 +83,7 @@ final class QuiescenceMutants {
             Story.QUIESCENT_MEMBERSHIP_CHANGE,
             edit(
                 "internal/role/LeaderMembership.java",
-                "if (quiescence.isSettling() && early.isEmpty()) {",
+                "if (quiescence.isSettling() && deferred.isEmpty()) {",
                 "if (false) {")),
         mutant(
             "a quiescent leader ignores that a follower's process has ended",

@@ -68,12 +68,13 @@ public final class Applier<State> {
     return lastApplied;
   }
 
-  /** The unavailable parts of the state, by name, each with the reason. */
+  /** The parts of the state that the state machine reports as unavailable: name to reason. */
   public SortedMap<String, String> unavailableParts() {
     try {
       return ApplicationCode.call(() -> Objects.requireNonNull(machine.unavailableParts(state)));
     } catch (ApplicationFailure e) {
-      return Collections.emptySortedMap(); // The result is only displayed.
+      // Only diagnostics use the result, so a failure can be ignored.
+      return Collections.emptySortedMap();
     }
   }
 
@@ -105,7 +106,7 @@ public final class Applier<State> {
   }
 
   /** Replaces the state by that of a snapshot (§7). */
-  @SuppressWarnings("unchecked") // The format that read it is the state machine's own.
+  @SuppressWarnings("unchecked") // The state machine's own SnapshotFormat has read the state.
   public void restore(CapturedState snapshot) {
     state =
         (State)
@@ -133,11 +134,9 @@ public final class Applier<State> {
    * Applies committed entries. It stops at an entry that cannot be applied; the state is then as
    * before that entry, and the next call tries it again.
    *
-   * <p>A command that a committed entry skips is not applied. While the entry that skips it is in
-   * the log and not committed, applying stops before the command, because other peers may skip it.
+   * <p>A command that a committed {@code SKIP} entry names is not applied. While the {@code SKIP} entry is in the log but not committed, applying stops before the command, because it is undecided whether the other peers apply the command.
    *
-   * @param mayContinue whether to apply another entry after the given number of entries; the first
-   *     one is always applied
+   * @param mayContinue receives the number of entries that this call has applied so far, and returns whether to apply another; it is not asked before the first entry
    * @return whether more entries can be applied now
    */
   public boolean applyCommitted(RaftLog log, IntPredicate mayContinue, Listener listener) {
@@ -232,7 +231,7 @@ public final class Applier<State> {
               Objects.requireNonNull(
                   queryHandler.answer(state, query), "The query handler must not return null."));
     } catch (ApplicationFailure e) {
-      // A query changes nothing and runs on this peer only, so each failure can be its reply.
+      // A query changes nothing and runs on this peer only, so any failure can be returned to the client.
       throw failed("query", e);
     }
   }

@@ -5,11 +5,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * A clock for deciding whether another peer or node is silent. It stands still while this one is
- * busy, paused or short of processor time, because messages of the others wait unread meanwhile.
+ * A clock for deciding whether another peer or node is silent. The clock stops while the actor that owns it is busy, paused or short of CPU time, because the messages of the others wait unread in the actor's mailbox meanwhile.
  *
- * <p>The clock follows the monotonic clock, but stops when the next timer is due, until that
- * timer's message is handled.
+ * <p>The clock follows the monotonic clock, but stops when the actor's next timer is due. It continues when the actor handles that timer's message.
  *
  * <p>Leases are measured in real time instead.
  */
@@ -44,7 +42,7 @@ public final class MailboxClock {
     return isTimerSet && now - due > 0 ? due : now;
   }
 
-  /** Records that a timer was set, which replaces the previous one. */
+  /** Records that a timer was set to fire after {@code wait}. It replaces the previous timer. */
   public void expect(Duration wait) {
     timerFired();
     due = now() + wait.toNanos() + grace;

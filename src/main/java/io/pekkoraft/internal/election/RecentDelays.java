@@ -3,7 +3,7 @@ package io.pekkoraft.internal.election;
 import java.time.Duration;
 
 /**
- * The longest delay of the last 10 to 20 seconds, by which timeouts are extended. A mean would hide
+ * Tracks the longest delay of the last 10 to 20 seconds, so that timeouts can be adapted to it. A mean would hide
  * rare stalls among thousands of short delays.
  */
 public final class RecentDelays {
@@ -15,7 +15,7 @@ public final class RecentDelays {
   private long longestInWindow;
   private long longestInPreviousWindow;
 
-  /** Records a delay that ended at the time {@code now}, in nanoseconds. */
+  /** Records a delay that ended at {@code now}, a reading of a monotonic clock in nanoseconds. */
   public void add(Duration delay, long now) {
     var current = Math.floorDiv(now, WINDOW_NANOS);
     if (current != window) {
@@ -26,7 +26,7 @@ public final class RecentDelays {
     longestInWindow = Math.max(longestInWindow, delay.toNanos());
   }
 
-  /** The longest recent delay at the time {@code now}, in nanoseconds. */
+  /** The longest recent delay at {@code now}, a reading of a monotonic clock in nanoseconds. */
   public Duration longest(long now) {
     var current = Math.floorDiv(now, WINDOW_NANOS);
     if (current > window + 1) {

@@ -14,7 +14,7 @@ public final class StaggeredElection {
   /**
    * Returns how many of {@code successors} become candidates before {@code self}.
    *
-   * @param successors the voters, without a leader that is down
+   * @param successors the voters, except the former leader if it is down
    */
   public static int place(String group, SortedSet<PeerId> successors, PeerId self) {
     if (!successors.contains(self)) {

@@ -33,12 +33,12 @@ public final class EntryBatch implements Iterable<LogEntry> {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
-  /** The positions of the fields in an entry. */
+  /** The offsets of the fields within an entry, in bytes. */
   private static final int KIND_AT = Long.BYTES;
 
   private static final int SIZE_AT = KIND_AT + 1;
 
-  /** The starts of a batch with one entry, of which a log may hold millions. */
+  /** The {@code starts} array that all batches with one entry share, because a log may hold millions of such batches. */
   private static final int[] ONE_START = {0};
 
   private final Bytes packed;
@@ -46,7 +46,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
   /** For each entry, the number of bytes before it. */
   private final int[] starts;
 
-  /** The {@link #bit}s of all kinds that the entries may have. */
+  /** A bit set of the entries' kinds; see {@link #bit}. After slicing, it may include kinds that no entry has. */
   private final int kinds;
 
   private EntryBatch(Bytes packed, int[] starts, int kinds) {
@@ -236,7 +236,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
     }
   }
 
-  /** This batch after {@code replacement} has replaced each entry of {@code kind}. */
+  /** Returns a batch in which each entry of {@code kind} is mapped by {@code replacement}. */
   EntryBatch replace(Kind kind, UnaryOperator<LogEntry> replacement) {
     return (kinds & bit(kind)) == 0
         ? this

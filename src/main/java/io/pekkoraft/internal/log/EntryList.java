@@ -33,7 +33,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   private final List<Part> parts = new ArrayList<>();
   private int packed;
 
-  /** The entries after {@link #parts}. */
+  /** The newest entries, which follow those in {@link #parts} and are not in a batch yet. */
   private final List<LogEntry> unpacked = new ArrayList<>();
 
   private long bytes;
@@ -142,7 +142,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
     }
   }
 
-  /** A new list, in which {@code replacement} has replaced each entry of {@code kind}. */
+  /** Returns a new list in which each entry of {@code kind} is mapped by {@code replacement}. */
   public EntryList replace(Kind kind, UnaryOperator<LogEntry> replacement) {
     packAll(MAX_PACKED_BYTES);
     var replaced = new EntryList();

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The entries of the log that skip earlier commands. Usually there are none. */
+/** The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Usually there are none. */
 final class SkippedEntries {
-  /** The index of the skipped command, by the index of the entry that skips it. */
+  /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
   private final SortedMap<LogIndex, LogIndex> targets = new TreeMap<>();
 
   void appended(LogIndex index, LogEntry entry) {
@@ -40,7 +40,7 @@ final class SkippedEntries {
         .findFirst();
   }
 
-  /** The indexes of the commands that the entries after {@code from} through {@code to} skip. */
+  /** The indexes of the commands that are skipped by the {@code SKIP} entries between {@code from} (exclusive) and {@code to} (inclusive). */
   Iterable<LogIndex> targets(LogIndex from, LogIndex to) {
     return targets.subMap(from.next(), to.next()).values();
   }

@@ -34,7 +34,7 @@ public final class CatchUpMonitor {
 
   /**
    * @param last the last index of the leader's log
-   * @param now the current time, in nanoseconds of a monotonic clock, like all times here
+   * @param now the current time; all times in this class are nanoseconds of a monotonic clock
    */
   public CatchUpMonitor(LogIndex last, long now, Limits limits) {
     this.limits = limits;
@@ -45,7 +45,7 @@ public final class CatchUpMonitor {
 
   /**
    * @param matched the index through which the new voter's log is known to equal the leader's
-   * @param snapshotShare the part of a snapshot that the new voter has received, from 0 to 1
+   * @param snapshotShare the fraction of a snapshot that the new voter has received, from 0 to 1
    * @param last the last index of the leader's log
    */
   public Verdict check(LogIndex matched, double snapshotShare, LogIndex last, long now) {
@@ -53,7 +53,7 @@ public final class CatchUpMonitor {
       lastProgress = now;
     }
     if (snapshotShare < lastSnapshotShare && !matched.isAfter(lastMatched)) {
-      slowRounds++; // The transfer started again, which could repeat forever.
+      slowRounds++; // Without a limit, the snapshot transfer could restart forever.
     }
     lastSnapshotShare = snapshotShare;
     lastMatched = matched;

@@ -31,7 +31,7 @@ public interface PeerFailureDetector {
       };
 
   /**
-   * Identifies the current start of a peer or its node: the number changes with each restart. Empty
+   * The uid of a peer or its node: a number that changes with each restart. Empty
    * if the peer is not running, or its node has not answered recently.
    */
   OptionalLong uid(PeerId peer);

@@ -32,8 +32,7 @@ public sealed interface PeerMessage extends RaftMessage {
   sealed interface FromMember extends PeerMessage {}
 
   /**
-   * A reply that may count towards a quorum. It counts only if {@code incarnation} is the known
-   * one: a peer that has lost its disk has also lost its votes and acknowledgements.
+   * A reply that may count towards a quorum. It counts only if {@code incarnation} is the one under which the group knows the sender: a peer that has lost its disk has also lost its votes and acknowledgements.
    */
   sealed interface Reply extends FromMember {
     Incarnation incarnation();
@@ -51,7 +50,7 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * The sender belongs to no group yet, and its log is empty.
+   * Asks whether the sender's group exists. The sender belongs to no group yet, and its log is empty.
    *
    * @param founders the initial configuration of the group that the sender would found, with the
    *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
@@ -63,7 +62,7 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Formation {}
 
   /**
-   * Makes the receiver a peer of the sender's group, unless it already belongs to one.
+   * Makes the receiver a peer of the sender's group, unless the receiver already belongs to a group.
    *
    * @param incarnation the incarnation of the receiver; other incarnations ignore the message
    * @param founded the initial configuration of the group if the receiver is one of its founders;
@@ -76,12 +75,9 @@ public sealed interface PeerMessage extends RaftMessage {
   record OtherGroup(PeerId from) implements Formation {}
 
   /**
-   * Tells the receiver that the group knows it under another incarnation than {@code heard}, so
-   * that its replies do not count.
+   * Tells the receiver that the group knows it under a different incarnation from {@code heard}, the one that the receiver has sent. The receiver's replies therefore do not count.
    *
-   * @param version the version of the sender's configuration. A receiver with the same or a newer
-   *     one ignores the message, unless the current leader sends it and the receiver's
-   *     configuration is an uncommitted one of a deposed leader
+   * @param version the version of the sender's configuration. A receiver with the same or a newer version ignores the message. The exception is a message from the current leader to a receiver whose configuration comes from a deposed leader and is not committed
    */
   record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation heard)
       implements PeerMessage {}
@@ -124,7 +120,7 @@ public sealed interface PeerMessage extends RaftMessage {
   /**
    * A follower that has to answer reads asks its leader for the read index (thesis §6.4).
    *
-   * @param number numbers the follower's requests; the reply contains it
+   * @param number identifies the request; the reply repeats it
    */
   record ReadIndexRequest(PeerId from, Term term, long number) implements FromMember {}
 
@@ -141,7 +137,7 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param previous the position before {@code entries}, which the follower's log must contain
    * @param committed the leader's commit index
    * @param round the leader's heartbeat round; the reply contains it
-   * @param lease the length of the leader's lease in nanoseconds (thesis §6.4.1); 0 if leases are
+   * @param lease the duration of the leader's lease in nanoseconds (thesis §6.4.1); 0 if leases are
    *     off
    */
   record AppendEntries(
@@ -187,9 +183,9 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * The leader has no work and wants to become quiescent.
+   * The leader of an idle group asks a follower to become quiescent.
    *
-   * @param last the last position in the leader's log, all of which is committed
+   * @param last the last position in the leader's log; the whole log is committed
    * @param round the leader's heartbeat round; the reply contains it
    * @param lease as in {@link AppendEntries}
    */
@@ -223,8 +219,7 @@ public sealed interface PeerMessage extends RaftMessage {
    * Acknowledges entries: the sender's log is identical to the leader's up to {@code matched}, and
    * this part is on disk.
    *
-   * @param matched the index that the {@link AppendEntries} proves, not the last index of the
-   *     sender's log
+   * @param matched at most the index of the last entry that the {@link AppendEntries} covers; the sender's log may be longer
    * @param round the round of the message that is answered
    */
   record AppendAccepted(

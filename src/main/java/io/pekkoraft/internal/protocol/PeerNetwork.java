@@ -38,7 +38,7 @@ public interface PeerNetwork {
   }
 
   /**
-   * The same network with a filter: {@code filter} is called with each message and returns whether
+   * Returns a view of this network that may drop messages: {@code filter} is called with each message and returns whether
    * to send it.
    */
   default PeerNetwork filtered(BiPredicate<PeerId, PeerMessage> filter) {

@@ -39,7 +39,7 @@ public sealed interface SelfMessage extends RaftMessage
    * A {@linkplain PeerFailureDetector#watch watched} peer does not answer, has stopped or was
    * restarted.
    *
-   * @param uid the start of the peer or its node that was watched
+   * @param uid the uid with which the peer was watched
    * @param hasEnded whether the peer has certainly stopped. Otherwise it may only be slow or
    *     disconnected
    */
@@ -57,7 +57,7 @@ public sealed interface SelfMessage extends RaftMessage
   /**
    * The recovered state of the peer. The store sends it once, before any {@link Stored}.
    *
-   * @param lease the duration in nanoseconds for which a leader may still hold a lease of this peer
+   * @param lease the duration of the longest lease promise of this peer that may still be valid, in nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
    */
@@ -76,7 +76,7 @@ public sealed interface SelfMessage extends RaftMessage
     }
   }
 
-  /** All events that were staged up to this number are stored. */
+  /** The store has written all store events up to the one with the number {@code staged}. */
   record Stored(long staged) implements SelfMessage {}
 
   /** The store has failed, and stops. */

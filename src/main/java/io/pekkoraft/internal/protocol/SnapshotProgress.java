@@ -19,7 +19,7 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** The snapshot to which the journal refers has been read during recovery. */
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
 
-  /** Concerns a snapshot of the peer's own state. */
+  /** The result of taking a snapshot of the peer's own state. */
   sealed interface Taking extends SnapshotProgress {}
 
   /** The snapshot is on disk. */
@@ -28,13 +28,13 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** The snapshot could not be taken, or must not be used. */
   record NotTaken(LogPosition position, String reason) implements Taking {}
 
-  /** Concerns a snapshot from a leader. */
+  /** The result of a step in receiving a leader's snapshot. */
   sealed interface Receiving extends SnapshotProgress {
     Attempt attempt();
   }
 
   /**
-   * The file is open.
+   * The file for the incoming snapshot is open.
    *
    * @param next the offset of the next expected byte
    */
@@ -47,7 +47,7 @@ public sealed interface SnapshotProgress extends SelfMessage {
    */
   record Appended(Attempt attempt, long through) implements Receiving {}
 
-  /** The snapshot is complete, on disk and valid, and was read. */
+  /** The snapshot is complete, valid and on disk, and {@code state} has been read from it. */
   record Received(Attempt attempt, SnapshotMeta meta, State state) implements Receiving {}
 
   /** The snapshot could not be received. */
@@ -56,11 +56,11 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /**
    * The digest of the peer's own state after the entry at {@code index}.
    *
-   * @param digest empty if there is none
+   * @param digest empty if no digest could be computed
    */
   record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
 
-  /** Concerns a chunk of a snapshot for a follower. */
+  /** The result of reading a chunk of a snapshot that is sent to a follower. */
   sealed interface Reading extends SnapshotProgress {
     Slice slice();
   }

@@ -9,9 +9,7 @@ import java.util.function.Consumer;
 
 /**
  * Pending reads, which wait for the proof that the leader still leads (thesis §6.4). Each read
- * waits for a round that begins after the read has arrived. For a leader, a round consists of
- * messages that a majority answers, which proves that no newer leader had been elected when the
- * read arrived. For a follower, a round is a request to its leader. The read then waits until the
+ * waits for a round that begins after the read has arrived. On a leader, this is a heartbeat round: the replies of a majority prove that no newer leader had been elected when the read arrived. On a follower, a round is a request to its leader for the read index. The read then waits until the
  * entries that were committed when the round began are applied.
  *
  * <p>Reads that arrive during a round share the next one.
@@ -20,8 +18,7 @@ import java.util.function.Consumer;
  */
 public final class ReadIndex<T> {
   /**
-   * The number of waiting reads that justifies another round during an earlier one. Between
-   * processes, a round takes about as much processor time as this number of reads.
+   * The number of waiting reads at which another round begins while an earlier one is still in progress. If the peers run in separate processes, a round costs about as much CPU time as this number of reads.
    */
   static final int READS_PER_EXTRA_ROUND = 64;
 
@@ -86,7 +83,7 @@ public final class ReadIndex<T> {
   }
 
   /**
-   * Records that this round and all earlier ones have been confirmed.
+   * Records that the round {@code number} and all earlier ones have been confirmed.
    *
    * @param index an index that is not below the commit index at the start of the round
    */

@@ -3,8 +3,7 @@ package io.pekkoraft.internal.replication;
 import io.pekkoraft.LogIndex;
 
 /**
- * The index that a peer has to apply before it counts as caught up. It is the commit index at the
- * time when the peer first heard from a leader after its start, or when it had fallen far behind.
+ * The index that a peer has to apply before it counts as caught up. It is the first commit index that a leader announces after the peer's start. While the peer is far behind, each newly announced commit index replaces it.
  */
 public final class CatchUpTarget {
   private final long lagThreshold;
@@ -22,7 +21,7 @@ public final class CatchUpTarget {
   /**
    * Records the commit index that the leader announced.
    *
-   * @param toApply the number of entries up to there that this peer has not applied
+   * @param toApply the number of entries through {@code committed} that this peer has not applied
    */
   public void heard(LogIndex committed, long toApply) {
     if (!heard || toApply > lagThreshold) {

@@ -41,8 +41,7 @@ final class ApplyLoop {
 
   /**
    * The index that this peer has to apply before it has caught up. Until an entry of its own term
-   * is committed, a leader does not know the commit index (§8). The target is then at least the end
-   * of the log.
+   * is committed, a leader does not know the commit index (§8). While the commit index is not known, the target is at least the last index of the log.
    */
   LogIndex catchUpTarget() {
     var log = state.log();
@@ -63,8 +62,7 @@ final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips, because its state would
-   * differ from that of other peers.
+   * Checks that this peer has not applied a command that the group skips. If it has, its state differs from that of the other peers.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {
@@ -90,7 +88,7 @@ final class ApplyLoop {
   }
 
   /**
-   * Applies committed entries, unless the next one failed a short time ago.
+   * Applies committed entries, unless the next one has failed and its retry backoff has not ended.
    *
    * @return whether an entry could not be applied
    */
@@ -127,7 +125,7 @@ final class ApplyLoop {
 
   private void reportUnavailableParts() {
     var now = applier.unavailableParts();
-    if (now != unavailableParts) { // The state machine returns the same object until a change.
+    if (now != unavailableParts) { // The state machine returns the same map until the parts change.
       now.forEach(
           (part, reason) -> {
             if (!reason.equals(unavailableParts.get(part))) {

@@ -45,8 +45,7 @@ final class ApplyRetry {
   }
 
   /**
-   * Whether the entry still has to be applied next. The group may skip it, or a leader's snapshot
-   * may include it.
+   * Whether the entry still has to be applied next. This is no longer so once the group has skipped the entry, or this peer has installed a leader's snapshot that includes it.
    */
   private boolean isNext(LogIndex index) {
     return peer.applier().lastApplied().next().equals(index) && !isSkipped(index);
@@ -67,7 +66,7 @@ final class ApplyRetry {
     if (stopped.isEmpty()) {
       failure.map(Stopped::index).ifPresent(this::endIfPassed);
       if (failure.isPresent()) {
-        // The entry that skips the failed one is not committed yet, and a new leader may remove it.
+        // A SKIP entry for the failed entry is not committed yet, and a new leader may truncate it.
         scheduleRetry();
       }
       return false;

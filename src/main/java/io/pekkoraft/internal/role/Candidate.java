@@ -39,7 +39,7 @@ final class Candidate extends AbstractCandidate {
   }
 
   /**
-   * Waits while this peer's own vote is not on disk. Another election could not succeed either, and
+   * Starts no new election while this peer's vote for itself is not on disk. Another election could not succeed either, and
    * would only add another vote to store.
    */
   @Override

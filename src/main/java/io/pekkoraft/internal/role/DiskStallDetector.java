@@ -30,7 +30,7 @@ final class DiskStallDetector {
     return isStalled;
   }
 
-  /** For how long the current write has been under way; zero if there is none. */
+  /** How long the current write has been in progress; zero if there is none. */
   Duration writingFor() {
     return peer.store().isWriting()
         ? Duration.ofNanos(peer.nanoTime() - peer.store().writingSince())

@@ -16,7 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * Expires when the peer has not heard from a leader for an election timeout. The leader's messages
  * restart it often, so a restart usually only moves the deadline. If the underlying timer fires
- * before the deadline, it is set again for the rest.
+ * before the deadline, it is set again for the remaining time.
  */
 final class ElectionTimer {
   private static final SelfMessage TIMEOUT = new SelfMessage.ElectionTimeout();
@@ -38,7 +38,7 @@ final class ElectionTimer {
   private boolean recheckingMailbox;
 
   /**
-   * Whether {@link #restartAfter} has started the timer. The next restart then schedules it anew.
+   * Whether {@link #restartAfter} has started the timer with the long timeout of a quiescent follower. The next restart then has to reschedule the underlying timer, which would fire too late.
    */
   private boolean quiescent;
 
@@ -78,7 +78,7 @@ final class ElectionTimer {
    * Expires when it is this peer's turn to become a candidate, so that the voters do so one after
    * the other.
    *
-   * @param first determines the wait of the first candidate
+   * @param first the election timeout from which the wait of the first candidate is derived
    * @param place how many peers become candidates before this one
    */
   void restartStaggered(ElectionTimeout first, int place) {
@@ -120,7 +120,7 @@ final class ElectionTimer {
   }
 
   /**
-   * Starts an election timeout, unless one is running. A wait of {@link #restartAfter} is replaced.
+   * Starts an election timeout, unless one is running. A timeout that {@link #restartAfter} has started is replaced.
    */
   void startUnlessRunning() {
     if (!running || quiescent) {
@@ -128,7 +128,7 @@ final class ElectionTimer {
     }
   }
 
-  /** The rest of the current timeout; empty if the timer does not run. */
+  /** The remaining time of the current timeout; empty if the timer is not running. */
   Optional<Countdown> countdown() {
     var left = Math.max(0, deadline - clock.now());
     return running ? Optional.of(new Countdown(Duration.ofNanos(left), total)) : Optional.empty();
@@ -142,7 +142,7 @@ final class ElectionTimer {
 
   /**
    * Handles the timer's message. After a pause of the JVM or the machine, messages of the leader
-   * may wait in the mailbox behind it, so the peer handles those first. If the timer was late,
+   * may wait in the mailbox behind the timer's message, so the peer handles those first. If the timer was late,
    * which indicates a pause, more messages may arrive. The peer then waits for as long as the timer
    * was late, up to the shortest election timeout.
    *

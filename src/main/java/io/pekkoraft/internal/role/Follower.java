@@ -94,14 +94,12 @@ final class Follower extends Role {
       // are durable (thesis §10.2.1).
       peer.outbox().whenDurable(request.from(), acceptance(request, request.proves()));
     }
-    // Entries after the ones that this request has confirmed may be of an earlier leader, even if
-    // they are below the leader's commit index.
+    // The log is known to match the leader's only through the entries of this request. Later entries may come from an earlier leader, even if their index is below the leader's commit index.
     return commitThrough(request.committed().min(request.proves()));
   }
 
   /**
-   * Rejects the entries for lack of memory. The reply names the position before the first entry,
-   * which every log contains, so that the leader does not change the follower's progress.
+   * Rejects the entries for lack of memory. The reply names index 0, which every log contains, so that the leader does not change the follower's progress.
    */
   private Role rejectForMemory(AppendEntries request) {
     peer.snapshots().makeRoom();
@@ -118,10 +116,10 @@ final class Follower extends Role {
   }
 
   /**
-   * Answers a new round at once with the entries that are already durable. Otherwise a slow disk
+   * Answers the first request of a new heartbeat round at once, and acknowledges only the entries that are already durable. Otherwise a slow disk
    * would look to the leader like a follower that is down.
    *
-   * @return whether the reply acknowledges all that the request proves
+   * @return whether a reply was sent that acknowledges all entries of the request
    */
   private boolean answerRound(AppendEntries request) {
     if (request.round() <= answeredRound || !peer.store().isDurable(state.replyBarrier())) {
@@ -199,13 +197,13 @@ final class Follower extends Role {
     return quiescence.isQuiescent();
   }
 
-  /** Unless the leader's process has ended, only a quiescent follower needs the report. */
+  /** Handles the failure detector's report that the leader is down. If the leader has certainly stopped, the follower starts a staggered election as soon as its lease promise allows. If the leader may only be slow or disconnected, only a quiescent follower reacts; other followers rely on their election timer. */
   @Override
   Role onPeerDown(PeerDown gone) {
     if (!quiescence.isAbout(gone, leader)) {
       return this;
     }
-    // The leader may have answered while the report waited for the end of a lease promise.
+    // The report may have been deferred until the end of a lease promise (see below), and the leader's node may have answered again meanwhile.
     var hasEnded = gone.hasEnded() && !quiescence.hasSameUid(gone.peer());
     if (hasEnded && !peer.leasePromise().isValid()) {
       var leaderless = become.toFollowerWithoutLeader();
@@ -227,7 +225,7 @@ final class Follower extends Role {
   /**
    * Restarts the election timer, so that the other voters become candidates one after the other.
    *
-   * @param timeout determines the wait of the first candidate
+   * @param timeout the election timeout from which the wait of the first candidate is derived
    */
   private void awaitTurnAfter(PeerId formerLeader, ElectionTimeout timeout) {
     var successors = new TreeSet<>(state.configuration().voters());
@@ -240,7 +238,7 @@ final class Follower extends Role {
   void onLeaderlessPeer(PeerId from) {
     if (quiescence.isQuiescent() && isMember(from)) {
       if (!leader.equals(Optional.of(from)) && quiescence.isTrusting(leader)) {
-        // Before it is replaced, the leader gets an election timeout to send a message.
+        // Give the leader an election timeout to send a message before this peer helps to replace it.
         peer.leaderContact().heard();
       }
       wakeLeader();
@@ -300,7 +298,7 @@ final class Follower extends Role {
     reads.applied(this::answer);
   }
 
-  /** Refers the waiting reads to the leader, because they could wait for a long time. */
+  /** Redirects the waiting reads to the leader, because they would wait for as long as the entry fails. */
   @Override
   void onApplyFailed() {
     reads.abandon(leader);
@@ -318,8 +316,7 @@ final class Follower extends Role {
   }
 
   /**
-   * A peer that may not become a candidate, such as a learner, stays a follower. Its leader may be
-   * down, so it names no leader to its clients, which then ask another peer.
+   * A peer that may not become a candidate, such as a learner, stays a follower. Because its leader may be down, the peer forgets the leader and no longer redirects clients to it. The clients then ask another peer.
    */
   @Override
   Role onSilence() {
@@ -338,7 +335,7 @@ final class Follower extends Role {
     return this;
   }
 
-  /** Wakes a quiescent leader, as the pre-vote requests of other peers do. */
+  /** Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that may become a candidate achieves the same with its pre-vote requests. */
   private void findLeader() {
     if (peer.settings().quiescence().isOn() && isMember(state.id())) {
       var wake = new Wake(state.id(), state.term());
@@ -346,7 +343,7 @@ final class Follower extends Role {
     }
   }
 
-  /** Refuses the waiting reads, because this peer receives no more entries. */
+  /** Refuses the waiting reads, because a peer with an incarnation mismatch receives no more entries. */
   @Override
   Role incarnationMismatchFound() {
     reads.abandon(leader);

@@ -11,8 +11,7 @@ import java.util.OptionalLong;
 
 /**
  * The quiescence of a follower ({@code pekko-raft.quiescence}). A quiescent follower waits for the
- * failure detector to report that the leader's node is down; a long timeout covers the loss of this
- * report.
+ * failure detector to report that the leader's node is down; in case this report is lost, the follower also runs a long timeout.
  */
 final class FollowerQuiescence {
   /** The minimum timeout of a quiescent follower, in heartbeat intervals of a quiescent group. */
@@ -22,8 +21,7 @@ final class FollowerQuiescence {
   private final PeerState state;
 
   /**
-   * The uid of the leader's node. It changes with a restart of the node, after which the peer no
-   * longer leads this term.
+   * The uid of the leader's node. It changes with a restart of the node, after which the restarted peer is no longer the leader of this term.
    */
   private OptionalLong leaderUid = OptionalLong.empty();
 
@@ -41,7 +39,7 @@ final class FollowerQuiescence {
     return quiescent;
   }
 
-  /** Whether it is quiescent, and the leader's node answers and has not been restarted. */
+  /** Whether this follower is quiescent, and the leader's node answers and has not been restarted. */
   boolean isTrusting(Optional<PeerId> leader) {
     return quiescent && leader.filter(this::hasSameUid).isPresent();
   }
@@ -51,7 +49,7 @@ final class FollowerQuiescence {
     return leaderUid.isPresent() && peer.failureDetector().uid(leader).equals(leaderUid);
   }
 
-  /** Records a current message of the leader. */
+  /** Records a message of the leader, and starts to watch the leader's node as soon as its uid is known. */
   void heard(PeerId leader) {
     if (leaderUid.isEmpty()) {
       leaderUid = peer.failureDetector().uid(leader);
@@ -75,8 +73,7 @@ final class FollowerQuiescence {
 
   /**
    * Handles the leader's request for quiescence. The follower declines if it still needs the
-   * leader, for example for an entry that it lacks, or if it could not detect that the leader is
-   * down.
+   * leader, for example for an entry that it lacks, or if its failure detector could not report a failure of the leader.
    *
    * @param waiting whether reads or a snapshot of this follower wait for the leader
    */
@@ -101,10 +98,10 @@ final class FollowerQuiescence {
         .whenDurable(
             request.from(),
             new QuiesceAck(state.id(), state.term(), request.round(), state.incarnation()));
-    watch(request.from()); // Again, in case the leader's node is down already.
+    watch(request.from()); // Watch again, in case the leader's node is down already.
   }
 
-  /** Random, so that the timeouts of a node's groups do not all end at the same time. */
+  /** The timeout of a quiescent follower. It is random, so that the timeouts of a node's groups do not all end at the same time. */
   private Duration timeout() {
     var interval = peer.settings().quiescence().heartbeatInterval().toNanos();
     return Duration.ofNanos(MIN_TIMEOUT_INTERVALS * interval + peer.random().nextLong(interval));

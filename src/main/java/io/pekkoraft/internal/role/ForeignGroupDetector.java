@@ -14,20 +14,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tracks peers of other groups that send messages to this peer, and a peer that waits in vain to
- * found a group with it.
+ * Detects two misconfigurations: peers of other groups send messages to this peer; or another peer waits to found a group with this peer, which already belongs to one.
  */
 final class ForeignGroupDetector {
   private static final long REPORT_INTERVAL = Duration.ofMinutes(1).toNanos();
 
-  /** In election timeouts. */
-  private static final int MAX_AGE = 20;
+  /** How long a message counts as recent, in election timeouts. */
+  private static final int MAX_AGE_TIMEOUTS = 20;
 
   private final Peer peer;
   private final PeerState state;
   private final SortedMap<PeerId, ForeignPeer> heard = new TreeMap<>();
 
-  /** The last request that indicates a {@link #problem}. */
+  /** The last discovery request that indicates a {@link #problem}. */
   private Optional<Discovery> discovery = Optional.empty();
 
   /** A peer of another group, with the times of its last report and message, in nanoseconds. */
@@ -82,8 +81,7 @@ final class ForeignGroupDetector {
   /** Handles the request of a peer that belongs to no group. */
   void onDiscoveryRequest(DiscoverGroup request) {
     var founded = state.identity().founded();
-    // It is a problem only if this peer is configured with the same founders as the sender, but its
-    // group was founded by others. Otherwise the sender may be a removed founder.
+    // The request is a problem only if this peer is configured with the same founders as the sender, but this peer's group was founded by other peers. Otherwise the sender may be a removed founder.
     if (state.identity().former().equals(GroupId.NONE)
         && !founded.equals(Configuration.NONE)
         && !request.founders().equals(Configuration.NONE)
@@ -94,7 +92,7 @@ final class ForeignGroupDetector {
   }
 
   /**
-   * Why another peer waits in vain to found a group with this one. The text continues a sentence
+   * Explains why another peer cannot found a group with this one. The text continues a sentence
    * that begins with this peer's id.
    */
   Optional<String> problem() {
@@ -112,12 +110,12 @@ final class ForeignGroupDetector {
                     + request.from()
                     + " waits to found a group with "
                     + request.founders().voters()
-                    + ". To keep the data of this peer, add the others to its group. To discard it,"
+                    + ". To keep the data of this peer, add the other founders to its group. To discard the data,"
                     + " stop its node, empty the data directory, which has the data of all peers on"
-                    + " the node, and start it again");
+                    + " the node, and start the node again");
   }
 
   private boolean isFresh(long heardAt) {
-    return peer.nanoTime() - heardAt < MAX_AGE * peer.settings().electionTimeout().max().toNanos();
+    return peer.nanoTime() - heardAt < MAX_AGE_TIMEOUTS * peer.settings().electionTimeout().max().toNanos();
   }
 }

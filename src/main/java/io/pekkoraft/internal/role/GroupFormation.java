@@ -48,20 +48,19 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * before its incarnation is durable.
  *
  * <p>All founders may lose their disks one after the other while the group continues with other
- * peers. They must not found a second group. Therefore a peer that the group knows under another
- * incarnation is no longer a founder once it learns this, also after a restart.
+ * peers. They must not found a second group. Therefore a peer stops acting as a founder once it learns that the group knows it under another incarnation. It records this in its journal, so that it holds after a restart too.
  */
 final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
 
   /**
-   * The rounds of discovery requests after which the peer logs why it belongs to no group, and no
+   * The number of rounds of discovery requests after which the peer logs why it belongs to no group, and no
    * longer waits for founders that are being replaced.
    */
-  private static final int SILENT_ATTEMPTS = 10;
+  private static final int ATTEMPTS_BEFORE_REPORT = 10;
 
-  /** How long another founder may take to start before its absence is a warning. */
-  private static final Duration START_TIME = Duration.ofMinutes(1);
+  /** How long another founder may take to start before its absence is logged as a warning. */
+  private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(1);
 
   private final PeerSetup setup;
   private final Configuration founders;
@@ -85,7 +84,7 @@ final class GroupFormation {
   private long writes;
   private boolean incarnationDurable;
 
-  /** The rounds of discovery requests since this peer last heard from a new peer. */
+  /** The number of rounds of discovery requests since this peer last heard from a new peer. */
   private int attempts;
 
   private Optional<RaftEvent.GroupNotJoined> reported = Optional.empty();
@@ -160,7 +159,8 @@ final class GroupFormation {
   private void admitOthers(PeerIdentity identity) {
     var founded = identity.founded();
     for (var other : founded.without(setup.id())) {
-      Optional.ofNullable(founded.incarnations().get(other)) // Unknown if it is being replaced.
+      // Absent for a founder that is being replaced.
+      Optional.ofNullable(founded.incarnations().get(other))
           .map(known -> new GroupDiscovered(setup.id(), known, founded))
           .ifPresent(message -> network().send(other, new Envelope(identity.group(), message)));
     }
@@ -178,15 +178,14 @@ final class GroupFormation {
   }
 
   /**
-   * The other founders that have to report an empty disk. A founder that the placement is replacing
-   * may be lost for good, and can be replaced only after the group is founded. So after some time
-   * its report is not awaited any more, if the remaining founders are a majority. All founders
+   * The other founders that have to report an empty disk. A founder that the placement driver is replacing
+   * may be lost for good, and can be replaced only after the group is founded. So after {@code ATTEMPTS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that founder, provided that the remaining founders are a majority. All founders
    * remain voters, so two groups of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.without(setup.id());
     var present = new TreeSet<>(others);
-    if (attempts > SILENT_ATTEMPTS) {
+    if (attempts > ATTEMPTS_BEFORE_REPORT) {
       present.removeIf(other -> network().isMoving(other) && !members.containsKey(other));
     }
     var isMajority = 2 * (present.size() + 1) > others.size() + 1;
@@ -209,9 +208,7 @@ final class GroupFormation {
   }
 
   /**
-   * Founds the group if every awaited founder has reported the incarnations that this peer knows.
-   * An older report may come from a time at which another founder still had a disk with the group's
-   * data.
+   * Founds the group if the discovery request of every awaited founder lists the same incarnations that this peer knows. A request with other incarnations may be outdated: it may come from a time at which another founder still had a disk with the group's data.
    */
   private void foundIfAllAreEmpty() {
     var discovered = discoveredFounders();
@@ -269,8 +266,7 @@ final class GroupFormation {
   }
 
   /**
-   * Whether the founder that sent the message still has the disk with which it founded the group. A
-   * founder that has lost it may found another group.
+   * Whether the founder that sent the message still has the disk with which it founded the group. A founder that has lost that disk may found another group.
    */
   private boolean isFromKnownFounder(GroupDiscovered groupDiscovered) {
     var founder = discoveryRequests.get(groupDiscovered.from());
@@ -310,7 +306,7 @@ final class GroupFormation {
     if (!others.isEmpty()) {
       timers.startSingleTimer(RETRY, RETRY, setup.settings().electionTimeout().max());
     }
-    if (++attempts > SILENT_ATTEMPTS) {
+    if (++attempts > ATTEMPTS_BEFORE_REPORT) {
       reportProblem();
     }
   }
@@ -318,7 +314,7 @@ final class GroupFormation {
   private void reportProblem() {
     var problem = problem();
     var waiting = setup.settings().electionTimeout().max().multipliedBy(attempts);
-    var isWarning = !problem.equals(missingFounders()) || waiting.compareTo(START_TIME) > 0;
+    var isWarning = !problem.equals(missingFounders()) || waiting.compareTo(STARTUP_GRACE_PERIOD) > 0;
     var event = new RaftEvent.GroupNotJoined(setup.group(), setup.id(), problem, isWarning);
     if (!reported.equals(Optional.of(event))) {
       reported = Optional.of(event);
@@ -338,7 +334,7 @@ final class GroupFormation {
     return !former.equals(GroupId.NONE);
   }
 
-  /** The problem while founders have not started yet, or do not know each other yet. */
+  /** The text of {@link #problem} while founders have not started yet, or have not heard from each other yet. */
   private String missingFounders() {
     var missing = new TreeSet<>(founders.without(setup.id()));
     missing.removeAll(discoveryRequests.keySet());
@@ -352,7 +348,7 @@ final class GroupFormation {
             + " compare the addresses on all nodes";
   }
 
-  /** Continues a sentence that begins with the peer's id. */
+  /** Explains why this peer belongs to no group. The text continues a sentence that begins with the peer's id. */
   String problem() {
     if (hasIncarnationMismatch()) {
       return "is known to group "

@@ -6,10 +6,9 @@ import io.pekkoraft.internal.protocol.PeerMessage.IncarnationMismatch;
 import java.util.Optional;
 
 /**
- * Decides whether to believe another peer's report that the group knows this peer under another
+ * Decides whether to accept another peer's report that the group knows this peer under another
  * incarnation. The report has to be based on a newer configuration than this peer's, because this
- * peer may have been removed and added again. The current leader's report also counts if its log
- * may replace this peer's configuration.
+ * peer may have been removed and added again. A report of the current leader also counts if this peer's configuration is an uncommitted entry of an earlier term, which the leader may overwrite.
  */
 final class IncarnationCheck {
   private final PeerState state;
@@ -22,7 +21,7 @@ final class IncarnationCheck {
 
   /**
    * @param byLeader whether the report comes from the leader of the current term
-   * @return whether to believe the report
+   * @return whether the report is accepted
    */
   boolean accept(IncarnationMismatch message, boolean byLeader) {
     var inUse = state.membership().version();
@@ -45,7 +44,7 @@ final class IncarnationCheck {
         && !state.log().at(index).term().equals(state.term());
   }
 
-  /** Whether a report that was believed applies to the configuration in use. */
+  /** Whether an accepted report still applies to the configuration that this peer uses. */
   boolean isInForce() {
     return reportedVersion.isAfter(state.membership().version())
         || replaceableConfiguration.filter(this::isInUse).isPresent();

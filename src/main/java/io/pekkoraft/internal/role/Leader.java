@@ -46,7 +46,7 @@ import org.apache.pekko.pattern.StatusReply;
 import org.slf4j.event.Level;
 
 /**
- * Appends commands to its log, replicates them to its followers while it writes them itself, and
+ * Appends commands to its log, replicates them to its followers while it writes them to its own disk, and
  * commits entries that a majority has stored (§5.3, §5.4.2; writing in parallel: thesis §10.2.1).
  */
 final class Leader extends Role {
@@ -61,7 +61,7 @@ final class Leader extends Role {
   private final LeaderQuiescence quiescence;
   private final StateDigestComparison digests;
 
-  /** For how long each other voter had not answered at the last heartbeat tick. */
+  /** How long each other voter had been silent at the last heartbeat tick. */
   private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
 
   Leader(Peer peer, RoleTransitions become) {
@@ -129,8 +129,7 @@ final class Leader extends Role {
   }
 
   /**
-   * A follower whose incarnation is not in the log yet must keep the one under which it has
-   * answered this leader first.
+   * Also checks followers whose incarnation is not in the log yet: each of their replies must have the same incarnation as their first reply to this leader.
    */
   @Override
   boolean checkIncarnation(Reply reply) {
@@ -238,8 +237,7 @@ final class Leader extends Role {
   }
 
   /**
-   * Lets another peer try to apply the entry. Each attempt picks the next one, because the leader
-   * does not know which peers can apply it.
+   * Transfers leadership, because another peer may be able to apply the entry. Each failed attempt picks the next voter, because the leader does not know which peers can apply the entry.
    */
   @Override
   void onApplyFailed() {
@@ -328,7 +326,8 @@ final class Leader extends Role {
    */
   private void adaptElectionTimeout() {
     var current = replicator.silentFor(quiescence.awakeSince());
-    current.keySet().retainAll(state.otherVoters()); // No quorum depends on the others.
+    // No quorum depends on peers that are not voters.
+    current.keySet().retainAll(state.otherVoters());
     lastSilence.forEach(
         (follower, before) -> {
           var silence = current.getOrDefault(follower, before);
@@ -388,8 +387,7 @@ final class Leader extends Role {
   }
 
   /**
-   * Wakes the group. The peer may have lost its disk when it starts again, and may then know no
-   * other peer until the leader sends it a message.
+   * Wakes the group when a follower is down. The follower may restart with an empty disk, and may then know no other peer until the leader sends it a message.
    */
   @Override
   Role onPeerDown(PeerDown gone) {

@@ -95,11 +95,11 @@ final class LeaderCommands {
         state.id()
             + " leads, but can't apply the entry at index "
             + stopped.index()
-            + ". Try again when it can, or when an operator has skipped the entry. The reason is: "
+            + ". Try again when it can, or when an operator has skipped the entry. The cause is: "
             + stopped.reason());
   }
 
-  /** Ends all waiting commands, because their clients might wait for a long time. */
+  /** Fails all pending commands, because their clients would wait for as long as the entry fails. */
   void applyFailed() {
     var stopped = peer.applyRetry().failure().orElseThrow();
     pending.abandon(
@@ -108,7 +108,7 @@ final class LeaderCommands {
                 + " can't apply the entry at index "
                 + stopped.index()
                 + ", so the result of the command is unknown. The command may take effect, unless"
-                + " it is that entry and an operator skips it: "
+                + " it is that entry and an operator skips it. The cause is: "
                 + stopped.reason()));
   }
 
@@ -129,8 +129,7 @@ final class LeaderCommands {
   }
 
   /**
-   * Checks that this leader cannot apply the entry at {@code index}. Otherwise a client may already
-   * have received the command's result.
+   * Checks that this leader cannot apply the entry at {@code index}. An entry that the leader has applied must not be skipped, because a client may already have received its result.
    */
   private void requireStoppedAt(LogIndex index) {
     var failure = peer.applyRetry().failure();
@@ -170,8 +169,7 @@ final class LeaderCommands {
   }
 
   /**
-   * Limits the entries that wait for the leader's disk. A slow disk need not slow down the clients,
-   * because followers can commit entries without it.
+   * Limits the size of the entries that wait for the leader's disk. The limit on pending commands does not bound them: a majority of followers can commit entries that the leader has not written yet, so a slow disk does not slow down the clients.
    */
   private void requireDiskToKeepUp() {
     var staged = peer.store().stagedBytes();
@@ -187,7 +185,7 @@ final class LeaderCommands {
     }
   }
 
-  /** Limits the log, which is kept in memory, in case a snapshot is slow or fails. */
+  /** Limits the size of the log, which is kept in memory, in case a snapshot is slow or fails. */
   private void requireRoomInLog() {
     peer.snapshots().makeRoom();
     if (peer.snapshots().isLogFull()) {

@@ -53,14 +53,13 @@ final class LeaderContact {
     heard();
   }
 
-  /** Measures the silence of the leader from now on. */
+  /** Restarts the measurement of the leader's silence, without recording a delay. */
   void heard() {
     heardAt = clock.now();
   }
 
   /**
-   * Records a message of a deposed leader. Its silence counts as a delay if the leader was only
-   * slow, but not if it was disconnected.
+   * Records a message of a deposed leader. Its silence counts as a delay if the election timeout can be extended to cover it. A longer silence suggests that the leader was disconnected, not slow.
    */
   void heardDeposed(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -72,8 +71,7 @@ final class LeaderContact {
   }
 
   /**
-   * Records that a follower answers again after {@code silence}. The silence counts as a delay if
-   * the follower was only slow, but not if it was disconnected.
+   * Records that a follower answers again after {@code silence}. The silence counts as a delay if the election timeout covers it or can be extended to cover it. A longer silence suggests that the follower was disconnected, not slow.
    */
   void followerAnswered(Duration silence) {
     if (settings.electionTimeout().canExtendFor(silence)
@@ -89,7 +87,7 @@ final class LeaderContact {
     sender = null;
   }
 
-  /** Whether an election would probably disrupt a working leader (thesis §4.2.3). */
+  /** Whether this peer has heard from a leader within the minimum election timeout. An election would then probably disrupt a working leader (thesis §4.2.3). */
   boolean isRecent() {
     return clock.now() - heardAt < electionTimeout().min().toNanos();
   }
@@ -99,7 +97,7 @@ final class LeaderContact {
   }
 
   /**
-   * Whether another election would probably only depose the winner, whose first heartbeat may not
+   * Whether this peer has voted within the minimum election timeout. Another election would then probably only depose the winner, whose first heartbeat may not
    * have arrived yet.
    */
   boolean hasJustVoted() {

@@ -47,11 +47,11 @@ final class LeaderMembership {
   private Optional<ChangeMembership> underWay = Optional.empty();
 
   /** A request that waits until the leader knows which followers are available. */
-  private Optional<ChangeMembership> early = Optional.empty();
+  private Optional<ChangeMembership> deferred = Optional.empty();
 
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
-  /** The round that new voters must have answered. It began after the request. */
+  /** The heartbeat round that new voters must have answered. It began after the request for the change. */
   private long requiredRound;
 
   /** The removed peers that have not acknowledged their removal yet. */
@@ -78,17 +78,17 @@ final class LeaderMembership {
   // Starting a change.
 
   void request(ChangeMembership request) {
-    if (quiescence.isSettling() && early.isEmpty()) {
-      early = Optional.of(request);
+    if (quiescence.isSettling() && deferred.isEmpty()) {
+      deferred = Optional.of(request);
     } else {
       start(request);
     }
   }
 
-  private void startEarly() {
-    if (!quiescence.isSettling() && early.isPresent()) {
-      var request = early.get();
-      early = Optional.empty();
+  private void startDeferred() {
+    if (!quiescence.isSettling() && deferred.isPresent()) {
+      var request = deferred.get();
+      deferred = Optional.empty();
       start(request);
     }
   }
@@ -119,13 +119,13 @@ final class LeaderMembership {
           ChangeRefused.Reason.IN_PROGRESS,
           state.id() + " is transferring leadership. Try again shortly.");
     }
-    var other = underWay.or(() -> early);
+    var other = underWay.or(() -> deferred);
     if (other.isPresent()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.IN_PROGRESS,
           "Another membership change is under way: "
               + other.get().change()
-              + ". Try again when that has ended.");
+              + ". Try again when that change has ended.");
     }
   }
 
@@ -138,7 +138,7 @@ final class LeaderMembership {
   }
 
   /**
-   * Refuses a change after which no majority would answer.
+   * Refuses a change if the peers that currently answer would not be a majority of the new configuration.
    *
    * @param newVoters the peers being added, which count as answering, because the change only takes
    *     place once they have caught up
@@ -178,7 +178,7 @@ final class LeaderMembership {
   // New voters catch up.
 
   void checkCatchUp() {
-    startEarly();
+    startDeferred();
     if (!catchingUp.isEmpty()) {
       beginWhenCaughtUp();
     }
@@ -198,14 +198,14 @@ final class LeaderMembership {
                   + replicator.match(tooSlow.get())
                   + " of "
                   + state.log().lastIndex()
-                  + ". The members are unchanged. Check that it runs, and try again."));
+                  + ". The members are unchanged. Check that the peer is running, and try again."));
     } else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {
       begin();
     }
   }
 
   /**
-   * Starts the change in the log. Other voters may have failed while the new ones caught up, so the
+   * Appends the configuration that begins the change. Other voters may have failed while the new ones caught up, so the
    * majority is checked again.
    */
   private void begin() {
@@ -219,8 +219,7 @@ final class LeaderMembership {
   }
 
   /**
-   * Checks one new voter. A learner may have lost its disk since its last reply, so its progress
-   * only counts once it has answered a round that began after the request.
+   * Checks one new voter. A learner may have lost its disk since its last reply, so its progress only counts once the learner has answered a round that began after the request.
    */
   private Verdict verdict(PeerId newVoter, CatchUpMonitor monitor) {
     var hasAnswered = replicator.rounds().answeredBy(newVoter) >= requiredRound;
@@ -286,7 +285,7 @@ final class LeaderMembership {
   boolean isSettled() {
     return isCommitted()
         && underWay.isEmpty()
-        && early.isEmpty()
+        && deferred.isEmpty()
         && catchingUp.isEmpty()
         && removedPeers.isEmpty();
   }
@@ -315,9 +314,7 @@ final class LeaderMembership {
   }
 
   /**
-   * Whether {@code reply} may be the first of a follower. Only replies to current AppendEntries
-   * requests count. Replies to snapshot chunks, or of a peer that was removed meanwhile, may be
-   * late.
+   * Whether {@code reply} may determine the recorded incarnation of a follower. Only a reply to an {@code AppendEntries} that was sent since replication to the follower last started may do so. Other replies, such as those to snapshot chunks, may be late ones of an earlier incarnation.
    */
   private boolean mayBeFirst(Reply reply) {
     return reply instanceof AppendAccepted accepted
@@ -342,13 +339,12 @@ final class LeaderMembership {
       giveUp(
           new ChangeRefused(
               ChangeRefused.Reason.FAILED,
-              from + " has another journal than before. The members are unchanged. Try again."));
+              from + " was restarted with a new journal while it was catching up. The members are unchanged. Try again."));
     }
     if (!catchingUp.containsKey(from) && !state.configuration().isLearner(from)) {
       return false;
     }
-    // The peer's log is empty, so a known progress belongs to an earlier incarnation. If that one
-    // had only installed a snapshot, it is not in answeredAs.
+    // The peer's log is empty, so any progress that the leader has recorded belongs to an earlier incarnation. That incarnation is not in answeredAs if it had only installed a snapshot.
     if (!hasSameIncarnation
         || !answeredAs.containsKey(from) && replicator.match(from).isAfter(LogIndex.ZERO)) {
       answeredAs.remove(from);
@@ -398,14 +394,14 @@ final class LeaderMembership {
     replicator.forget(other);
   }
 
-  /** Ends waiting requests, because this peer no longer leads. */
+  /** Fails the waiting requests, because this peer no longer leads. */
   void abandon() {
-    early.ifPresent(
+    deferred.ifPresent(
         request ->
             request
                 .replyTo()
                 .tell(StatusReply.error(new RaftException.NotLeader(Optional.empty()))));
-    early = Optional.empty();
+    deferred = Optional.empty();
     if (catchingUp.isEmpty()) {
       end(
           StatusReply.error(

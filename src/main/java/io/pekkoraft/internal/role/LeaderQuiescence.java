@@ -35,10 +35,10 @@ final class LeaderQuiescence {
   private long awakeSince;
   private long askedAt;
 
-  /** The first round with a request for quiescence since the group became idle. */
+  /** The heartbeat round of the first request for quiescence since the group became idle. */
   private long firstAsked;
 
-  /** The last round with a request for quiescence. */
+  /** The heartbeat round of the last request for quiescence. */
   private long lastAsked;
 
   /** The last round in which each follower has agreed. */
@@ -89,7 +89,7 @@ final class LeaderQuiescence {
     return state == State.AWAKE;
   }
 
-  /** The time, in nanoseconds, since which followers have to answer heartbeats. */
+  /** When the group last woke up or this peer became leader, in nanoseconds. A follower's silence before that time does not count. */
   long awakeSince() {
     return awakeSince;
   }
@@ -194,7 +194,7 @@ final class LeaderQuiescence {
     }
   }
 
-  /** Whether the leader cannot tell yet which followers are available. */
+  /** Whether the leader cannot tell yet which followers are available: the group is quiescent, or it woke up within the last election timeout and a follower has not answered since. */
   boolean isSettling() {
     return isQuiescent()
         || replicator.isAnySilentSince(awakeSince)

@@ -14,16 +14,13 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * The reads of a leader's clients and of its followers (thesis §6.4). Reads that the leader can't
- * answer at once wait until a quorum has answered a round of messages that began after they had
- * arrived. This proves that no newer leader had been elected when they arrived.
+ * answer at once wait until a quorum has answered a heartbeat round that began after the reads had arrived. This proves that no newer leader had been elected when the reads arrived.
  */
 final class LeaderReads {
   private static final int MAX_ROUNDS = 4;
 
   /**
-   * A round for at least this many reads may ask only as many followers as a majority needs,
-   * because messages cost processor time. For fewer reads, the latency of the fastest reply matters
-   * more.
+   * A round for at least this many reads may be sent to only as many followers as a majority needs, which saves CPU time. A round for fewer reads is sent to all followers, because latency then matters more, and the fastest replies confirm the round.
    */
   private static final int MIN_READS_FOR_MAJORITY = 16;
 
@@ -33,8 +30,8 @@ final class LeaderReads {
   private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS);
   private final LeaderLease lease;
 
-  /** Whether the next round is also for a follower's read. */
-  private boolean doesFollowerWait;
+  /** Whether a follower's {@code ReadIndexRequest} waits for the next round. */
+  private boolean isFollowerWaiting;
 
   private sealed interface Waiting {}
 
@@ -90,7 +87,7 @@ final class LeaderReads {
   }
 
   void add(ReadIndexRequest request) {
-    doesFollowerWait = true;
+    isFollowerWaiting = true;
     add(new FollowersRead(request));
   }
 
@@ -106,13 +103,13 @@ final class LeaderReads {
    */
   void beginRound(Consumer<ReadRequest<?>> answerClient) {
     if (reads.needsRound()) {
-      // The messages of the round also tell a follower that reads which entries are committed.
-      if (reads.waiting() >= MIN_READS_FOR_MAJORITY && !doesFollowerWait) {
+      // A follower that waits for a read index also needs the commit index, which the round's messages carry. The round is then sent to all followers.
+      if (reads.waiting() >= MIN_READS_FOR_MAJORITY && !isFollowerWaiting) {
         replicator.beginRoundOfMajority();
       } else {
         replicator.beginRound();
       }
-      doesFollowerWait = false;
+      isFollowerWaiting = false;
       reads.begin(replicator.rounds().last());
       answer(answerClient);
     }
@@ -149,7 +146,7 @@ final class LeaderReads {
     refuse(new NotLeader(Optional.empty()));
   }
 
-  /** Refuses all reads with an error that says that they had no effect. */
+  /** Refuses all pending reads of clients with {@code reason}, and drops the requests of followers. */
   void refuse(RaftException reason) {
     reads.abandon(
         waiting -> {

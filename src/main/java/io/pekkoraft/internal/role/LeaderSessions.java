@@ -35,8 +35,7 @@ final class LeaderSessions {
   }
 
   /**
-   * Starts the leader's clock once all entries of earlier leaders are applied, because it continues
-   * from their latest timestamp.
+   * Starts the clock for session timestamps once all entries of earlier leaders are applied, because the clock continues from the latest timestamp in those entries.
    */
   void applied(LogIndex index) {
     if (clock.isEmpty() && index.isAtLeast(replicator.firstOwnIndex())) {

@@ -41,7 +41,7 @@ final class LeaderSnapshots {
    * The followers whose snapshot could not be read. Their transfer starts again with the next
    * heartbeat.
    */
-  private final SortedSet<PeerId> waiting = new TreeSet<>();
+  private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
   private long transfers;
 
@@ -51,7 +51,7 @@ final class LeaderSnapshots {
   }
 
   void begin(PeerId follower) {
-    if (sending.containsKey(follower) || waiting.contains(follower)) {
+    if (sending.containsKey(follower) || toRestart.contains(follower)) {
       return;
     }
     peer.snapshots()
@@ -100,13 +100,12 @@ final class LeaderSnapshots {
 
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
     end(follower);
-    waiting.add(follower);
+    toRestart.add(follower);
     if (peer.snapshots().replace()) {
       peer.peerEventLog()
           .log(
               Level.ERROR,
-              "can't read its snapshot {}. It takes a new one and sends that to {}. Check this"
-                  + " peer's disk: {}",
+              "can't read its snapshot {}. It takes a new one and sends that to {}. Check this peer's disk. The cause is: {}",
               meta,
               follower,
               reason);
@@ -157,12 +156,12 @@ final class LeaderSnapshots {
 
   /** Repeats chunks that may have been lost. */
   void tick() {
-    var again = List.copyOf(waiting);
-    waiting.clear();
+    var again = List.copyOf(toRestart);
+    toRestart.clear();
     again.forEach(this::begin);
     sending.forEach(
         (follower, sender) -> {
-          // A repeated chunk would delay those that are being read.
+          // Repeat no chunk while others are still being read from disk, because it would delay them.
           if (reading.getOrDefault(sender.transfer(), 0) == 0) {
             sender.tick();
           }
@@ -171,7 +170,7 @@ final class LeaderSnapshots {
   }
 
   void end(PeerId follower) {
-    waiting.remove(follower);
+    toRestart.remove(follower);
     var ended = sending.remove(follower);
     if (ended != null) {
       reading.remove(ended.transfer());

@@ -7,13 +7,12 @@ import java.util.function.LongSupplier;
  * The time during which this peer neither votes for another peer nor becomes a candidate, so that
  * its leader can answer reads from a lease (thesis §6.4.1).
  *
- * <p>The leader sends the length of its lease with its requests, because this peer may have other
- * settings. Each such request extends the promise until that length after its arrival. A request
+ * <p>The leader sends the lease duration in its requests, because this peer's settings may differ. After each such request, the promise lasts at least that duration from the request's arrival. A request
  * never shortens the promise.
  *
  * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
- * not survive a restart. The journal therefore stores the length of the longest promise that may
- * still be valid. After a restart, the peer is bound for that whole length again.
+ * not survive a restart. The journal therefore stores the duration of the longest promise that may
+ * still be valid. After a restart, the peer is bound for that whole duration again.
  *
  * <p>The promise is measured in real time, like the leader's lease. The election timeout, in
  * contrast, uses a {@code MailboxClock}, which stops while the peer is busy or paused.

@@ -11,12 +11,12 @@ import org.slf4j.MDC;
 import org.slf4j.event.Level;
 
 /**
- * Publishes the events of a peer and writes them to the log. Each log line has the peer's {@code
+ * Publishes the events of a peer and logs them with SLF4J. Each log line has the peer's {@code
  * group}, {@code peer}, {@code role} and {@code term} in its MDC. These are set for each log line
  * and not for each message, because most messages are not logged.
  */
 final class PeerEventLog {
-  private static final List<String> CONTEXT = List.of("group", "peer", "role", "term");
+  private static final List<String> MDC_KEYS = List.of("group", "peer", "role", "term");
 
   private final ActorContext<?> context;
   private final PeerSetup setup;
@@ -61,7 +61,7 @@ final class PeerEventLog {
   /**
    * Writes a log line that begins with the names of the group and the peer.
    *
-   * @param message continues this beginning, with a {@code {}} for each of {@code values}
+   * @param message the rest of the line, with a {@code {}} placeholder for each of {@code values}
    */
   void log(Level level, String message, Object... values) {
     MDC.put("group", group());
@@ -75,7 +75,7 @@ final class PeerEventLog {
       }
       line.log("{}/{} " + message);
     } finally {
-      CONTEXT.forEach(MDC::remove);
+      MDC_KEYS.forEach(MDC::remove);
     }
   }
 }

@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
  *
  * @param founders the first configuration of the group, which contains {@code id}; {@link
  *     Configuration#NONE} for a peer that joins a group and receives the configuration from the
- *     leader. It is only used while the journal is empty
+ *     leader. The founders are only used while the journal is empty
  * @param format how the state machine's state is written to snapshots
  * @param store starts the child actor that stores the persistent state
  */

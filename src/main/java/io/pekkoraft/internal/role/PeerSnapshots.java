@@ -37,18 +37,18 @@ final class PeerSnapshots {
   private final SnapshotWorkers workers;
   private Optional<SnapshotMeta> inEffect;
 
-  /** The sender of the request for the current snapshot; empty if it was not requested. */
+  /** The client that has requested the snapshot that is being taken; empty if no client has. */
   private Optional<ActorRef<StatusReply<LogPosition>>> requester = Optional.empty();
 
-  /** The size of the entries that the next snapshot adds. */
+  /** The size in bytes of the applied entries that are in no snapshot, including the one that is being taken. */
   private long bytes;
 
-  /** The size of the entries that the current snapshot adds. */
+  /** The value of {@code bytes} when the last snapshot began. It is added back if that snapshot fails. */
   private long bytesTaken;
 
   private boolean taking;
 
-  /** After a failure, the applied index from which another attempt does not have to wait. */
+  /** After a failed snapshot, the next attempt waits until this index is applied or the retry delay has passed. */
   private LogIndex notBefore = LogIndex.ZERO;
 
   private Optional<Long> failedAt = Optional.empty();
@@ -118,8 +118,7 @@ final class PeerSnapshots {
     try {
       capturedState = peer.applyLoop().captureState();
     } catch (RuntimeException e) {
-      // The peer continues without a snapshot. If it failed instead, all peers might fail in the
-      // same way, and again after a restart.
+      // The peer continues without a snapshot. If the exception stopped the peer, it might stop all other peers too, and again after each restart.
       done(new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
       return;
     }
@@ -208,7 +207,7 @@ final class PeerSnapshots {
                       new ChangeRefused(
                           ChangeRefused.Reason.FAILED,
                           state.id()
-                              + " could not take a snapshot. Remove the cause and try again: "
+                              + " could not take a snapshot. Remove the cause and try again. The cause is: "
                               + failed.reason()))));
     }
     requester = Optional.empty();
@@ -216,7 +215,7 @@ final class PeerSnapshots {
   }
 
   /**
-   * Rejects a snapshot if the log skips a command that it includes. Without the snapshot, this peer
+   * Rejects a snapshot that includes a command which a later entry of the log skips. Without the snapshot, this peer
    * can still restore its state from the log once the skip is committed.
    */
   private Taking unlessSkipped(Taking result) {
@@ -267,9 +266,7 @@ final class PeerSnapshots {
   }
 
   /**
-   * Whether a follower must reject entries, because a slow or failed snapshot or an entry that it
-   * cannot apply keeps it from freeing memory. Its log may become twice as large as that of a
-   * leader. Otherwise a group in which no peer can apply a command could not agree on skipping it.
+   * Whether a follower must reject entries, because it is short of memory and cannot free any: its snapshot is slow or has failed, or it cannot apply an entry. A follower's log may grow to twice {@code max-log-size}, the limit of a leader. Without this reserve, a group in which no peer can apply a command could not replicate the entry that skips the command.
    */
   boolean mustNotGrow() {
     var isStuck = peer.applyRetry().failure().isPresent();
@@ -329,7 +326,7 @@ final class PeerSnapshots {
   /** Deletes all snapshots except the one in effect and those in {@code sending}. */
   void keepOnly(Collection<SnapshotMeta> sending) {
     if (supersededSince > 0) {
-      return; // The journal may still name an older one.
+      return; // The journal may still name an older snapshot.
     }
     var kept = new TreeSet<SnapshotId>();
     sending.forEach(meta -> kept.add(meta.id()));

@@ -116,7 +116,7 @@ final class PeerState {
    * Handles another peer's report that the group knows this peer under another incarnation.
    *
    * @param byLeader whether the report comes from the leader of the current term
-   * @return whether the report is new and believed
+   * @return whether the report is new and accepted
    */
   boolean acceptMismatch(IncarnationMismatch message, boolean byLeader) {
     var isNews = !hasIncarnationMismatch() && incarnationCheck.accept(message, byLeader);
@@ -186,12 +186,12 @@ final class PeerState {
     }
   }
 
-  /** The length of the longest lease promise that may be valid, in nanoseconds. */
+  /** The duration of the longest lease promise that may be valid, in nanoseconds. */
   long promisedLease() {
     return promisedLease;
   }
 
-  /** Changes the length of the longest lease promise. A longer one must be durable first. */
+  /** Changes the duration of the longest lease promise. A longer duration must be durable before the next reply to the leader, whose lease relies on it. */
   void promiseLease(long nanos) {
     var isLonger = nanos > promisedLease;
     promisedLease = nanos;
@@ -238,7 +238,7 @@ final class PeerState {
     countMemory();
   }
 
-  /** Appends an entry as the leader, which later {@linkplain #write writes} it with its batch. */
+  /** Appends an entry as the leader, in memory only. The caller later {@linkplain #write writes} it as part of a batch. */
   LogIndex append(LogEntry entry) {
     var index = log.append(entry);
     if (entry.kind() == LogEntry.Kind.CONFIGURATION) {
@@ -297,8 +297,7 @@ final class PeerState {
       membership.compactedThrough(position.index());
     } else {
       if (log.lastIndex().isAfter(position.index())) {
-        // Removes only entries that are certainly of another leader. Others may have been
-        // acknowledged.
+        // Truncate only the entries after the snapshot, which certainly conflict with the leader's log. This peer may have acknowledged earlier ones.
         stage(new LogTruncated(position.index().next()));
       }
       membership.installSnapshot(configurationIn(snapshot));

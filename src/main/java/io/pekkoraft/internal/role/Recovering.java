@@ -63,7 +63,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
           setup.store().spawn(context, context.getSelf().narrow(), setup.settings().dispatcherId());
       this.workers = SnapshotWorkers.spawn(context, setup);
     } catch (RuntimeException e) {
-      setup.environment().network().unregister(); // There is no behavior yet that would do so.
+      // No behavior exists yet whose PostStop handler would unregister the peer.
+      setup.environment().network().unregister();
       throw e;
     }
   }
@@ -140,7 +141,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
       var peer = new Peer(getContext(), timers, setup, memory, store, workers, journal, state);
       return new RoleTransitions(peer).start();
     } catch (RuntimeException e) {
-      memory.close(); // There is no role yet that would do so.
+      memory.close(); // No role exists yet that would close the account.
       throw e;
     }
   }
@@ -153,8 +154,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
                 new ChangeRefused(
                     ChangeRefused.Reason.NOT_READY,
                     setup.id()
-                        + " can't take a snapshot before it has read its journal and belongs to a"
-                        + " group. Try again then.")));
+                        + " can't take a snapshot before it has read its journal and belongs to a group. Try again later.")));
     return this;
   }
 

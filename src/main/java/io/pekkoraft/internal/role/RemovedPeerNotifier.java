@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * Decides how long a leader replicates the log to a removed peer: until the peer knows that it was
- * removed, so that it does not become a candidate. This ends after a number of heartbeats, because
+ * removed, so that it does not become a candidate. The leader gives up after a fixed number of heartbeats, because
  * the peer may never answer.
  */
 final class RemovedPeerNotifier {

@@ -43,13 +43,13 @@ final class Replicator {
 
   private final HeartbeatRounds rounds;
 
-  /** The length of the leader's lease, in nanoseconds. */
+  /** The duration of the leader's lease, in nanoseconds. */
   private final long lease;
 
-  /** The followers that needed a snapshot and have not reached the newest one yet. */
+  /** The followers that needed a snapshot, and whose match index has not reached the leader's newest snapshot yet. */
   private final SortedSet<PeerId> catchingUp = new TreeSet<>();
 
-  /** Replies of a follower to earlier rounds do not count. */
+  /** The heartbeat round in which replication to a follower was started anew. The follower's replies to earlier rounds do not count. */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
   private final LeaderSnapshots snapshots;
@@ -120,11 +120,11 @@ final class Replicator {
 
   // Sending.
 
-  /** Appends an entry to the log. It is sent with the next batch, or at once if that is full. */
+  /** Appends an entry to the log. It is sent with the next batch, which leaves at once if it is full. */
   LogIndex append(LogEntry entry) {
     var index = state.append(entry);
     peer.requestFlush();
-    // Under load, the followers would otherwise wait until the mailbox is empty.
+    // A full batch is sent at once: under load, the Flush waits behind many messages in the mailbox.
     unbatchedBytes += entry.payload().size();
     if (unbatchedBytes >= peer.settings().replication().maxBatchBytes()) {
       endBatch();
@@ -226,9 +226,7 @@ final class Replicator {
   }
 
   /**
-   * For how long no quorum has answered, not counting time in which this peer did not read its
-   * mailbox. The followers may answer different rounds, because a slow follower still follows this
-   * leader.
+   * How long it has been since a quorum answered, not counting time in which this peer did not read its mailbox. The replies need not belong to the same round, because a slow follower still follows this leader.
    *
    * @param since the time before which silence does not count, in nanoseconds
    */
@@ -450,7 +448,7 @@ final class Replicator {
 
   /**
    * The best successor among the {@code eligible} voters: preferably one that has answered
-   * recently, and of these the one with most of the log.
+   * recently, and of these the one with the highest match index.
    */
   Optional<PeerId> best(Predicate<PeerId> eligible) {
     return followers.keySet().stream()

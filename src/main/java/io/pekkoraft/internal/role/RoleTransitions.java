@@ -34,8 +34,7 @@ final class RoleTransitions {
   }
 
   /**
-   * Every peer starts as a follower (§5.2). If it has promised a lease, it waits even if it is the
-   * only voter, because a removed leader may still rely on the promise (thesis §6.4.1).
+   * Every peer starts as a follower (§5.2). If it has promised a lease, it waits for an election timeout even if it is the only voter, because a removed leader may still rely on the promise (thesis §6.4.1).
    */
   Role start() {
     var voters = state.configuration().voters();
@@ -54,7 +53,7 @@ final class RoleTransitions {
   }
 
   /**
-   * Follows a newer term, in which this peer has not voted (§5.1). A running election timer
+   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election timer
    * continues: if a newer term restarted it, a peer that cannot win could delay the elections of
    * all others forever.
    */
@@ -130,7 +129,8 @@ final class RoleTransitions {
     peer.electionTimer().cancel();
     var took = peer.nanoTime() - campaignStartedAt;
     peer.metrics().electionWon(took);
-    peer.leaderContact().recordDelay(took); // Shows how fast the others answer.
+    // The duration of the election shows how fast the other voters answer.
+    peer.leaderContact().recordDelay(took);
     return enter(new Leader(peer, this), EnumSet.of(RaftStatus.Role.CANDIDATE)).begin();
   }
 
@@ -160,7 +160,7 @@ final class RoleTransitions {
     leader.ifPresentOrElse(this::leaderFound, this::leaderLost);
   }
 
-  /** For how long this peer has known no leader; empty if it knows one. */
+  /** How long this peer has known no leader; empty if it knows one. */
   Optional<Duration> leaderless() {
     return leaderlessSince.map(since -> Duration.ofNanos(peer.nanoTime() - since));
   }

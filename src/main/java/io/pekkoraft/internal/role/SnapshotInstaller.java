@@ -31,7 +31,7 @@ final class SnapshotInstaller {
     this.receiver = new SnapshotReceiver(peer::nextNumber);
   }
 
-  /** The position of the snapshot that is being received, unless this peer has all its entries. */
+  /** The position of the snapshot that is being received; empty if there is none, or if this peer has already committed all entries that the snapshot includes. */
   Optional<LogPosition> receiving() {
     return receiver
         .receiving()

@@ -48,8 +48,7 @@ final class TermCheck {
   }
 
   /**
-   * Rejects messages of peers that are not members, and replies of another incarnation than the
-   * group knows.
+   * Rejects messages of peers that are not members, and replies whose incarnation differs from the one that the group knows.
    *
    * @return whether the message was rejected
    */
