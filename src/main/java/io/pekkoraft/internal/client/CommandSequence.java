@@ -19,7 +19,7 @@ final class CommandSequence {
     return session;
   }
 
-  /** The client needs no replies to commands with lower numbers. */
+  /** The lowest sequence number that still waits for a reply. The client needs no replies to commands with lower numbers. */
   long lowestUnanswered() {
     return unanswered.isEmpty() ? next : unanswered.first();
   }
@@ -45,7 +45,7 @@ final class CommandSequence {
     return new SerialNumber(session, sequence, lowestUnanswered());
   }
 
-  /** Records that no command is sent with this number any more. */
+  /** Records that the command with this number has ended and will not be sent again. */
   void settled(long sequence) {
     unanswered.remove(sequence);
   }

@@ -24,7 +24,7 @@ public final class PendingRequest<A> {
   private Optional<RaftException> refusal = Optional.empty();
   private int attempts;
 
-  /** The number of attempts that may have an effect. */
+  /** The number of attempts that were not refused, and so may have taken effect or may still do so. */
   private int unresolved;
 
   private int failedAttempts;
@@ -60,7 +60,7 @@ public final class PendingRequest<A> {
     /**
      * The session has expired.
      *
-     * @param hadNoEffect whether certainly no attempt has taken effect or ever will
+     * @param hadNoEffect whether it is certain that no attempt has taken effect or ever will
      */
     default void expired(boolean hadNoEffect) {
       throw new IllegalStateException(
@@ -70,7 +70,7 @@ public final class PendingRequest<A> {
     /**
      * The request has timed out.
      *
-     * @param hadNoEffect whether certainly no attempt has taken effect or ever will
+     * @param hadNoEffect whether it is certain that no attempt has taken effect or ever will
      * @param refusal the last refusal of a peer, if any
      */
     void timedOut(boolean hadNoEffect, Optional<RaftException> refusal);
@@ -132,8 +132,7 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Whether the request needs ticks: it waits to be sent, or is sent again when there is no reply
-   * in time.
+   * Whether the request needs the periodic {@link RequestRetrier#tick}: it is waiting to be sent, or has to be sent again if no reply arrives in time.
    */
   boolean needsTick() {
     return asked.isEmpty() || retry == Retry.SESSION;
@@ -146,7 +145,7 @@ public final class PendingRequest<A> {
   /**
    * Records an attempt.
    *
-   * @param again when the next one is due without a reply; only for {@link Retry#SESSION}
+   * @param again the time of the next attempt if no reply arrives; only for {@link Retry#SESSION}
    */
   void sent(PeerId to, long again) {
     asked = Optional.of(to);
@@ -195,8 +194,7 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * A {@link CommandRefused} concerns only one attempt, so others may have taken effect. An error
-   * of the state machine applies to all attempts.
+   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other attempts of a session request may have taken effect, the request is reported as timed out with an unknown outcome. An error of the state machine applies to all attempts.
    */
   void failed(Throwable failure) {
     if (failure instanceof CommandRefused refused && unresolved > 1 && retry == Retry.SESSION) {

@@ -146,8 +146,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onTick() {
-    // Commands come first: they report why no session was opened, and requests.tick() may discard
-    // the reason.
+    // Commands come first: a command that times out reports why no session could be opened, and
+    // requests.tick() may discard that reason.
     commands.tick();
     requests.tick();
     if (requests.size() + commands.waiting() == 0) {

@@ -22,11 +22,11 @@ import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Sends the requests of a client, repeats them and redirects them to other peers, as their {@link
+ * Sends the requests of a client, retries them and redirects them to other peers, as their {@link
  * Retry} allows.
  */
 public final class RequestRetrier {
-  /** The backoff is doubled at most this often, which keeps the calculation in range. */
+  /** The maximum number of times that the backoff is doubled, which limits the shift that computes it. */
   private static final int MAX_DOUBLINGS = 20;
 
   private final ClientSetup setup;
@@ -134,9 +134,7 @@ public final class RequestRetrier {
   }
 
   /**
-   * Sends a harmless request that only a leader can serve. A request that must not be repeated is
-   * not used for the search: a silent peer would leave its outcome unknown, even if that peer does
-   * not lead.
+   * Searches for the leader with {@code GetMembers}, which changes nothing and which only a leader can serve. A request that must not be retried is not used as the probe: if the asked peer did not answer, the request's outcome would be unknown, even if that peer does not lead.
    */
   private void findLeader(long number, PendingRequest<?> request, long now) {
     if (search.isEmpty()) {
@@ -274,7 +272,7 @@ public final class RequestRetrier {
       pending.remove(peerReply.request());
       request.failed(unknown);
     } else {
-      // At once for the first time, because usually the leader has only stepped down.
+      // The first retry is immediate, because usually the leader has only stepped down.
       request.lost(
           peerReply.attempt(), request.failedAttempts() == 0 ? now : now + backoff(request));
       advance(peerReply.request());
@@ -282,8 +280,7 @@ public final class RequestRetrier {
   }
 
   /**
-   * A request that was refused repeatedly while a leader is known waits, because the leader may be
-   * transferring leadership.
+   * The delay before the next attempt after {@code NotLeader}, in nanoseconds. A request that is sent only to a known leader backs off after repeated refusals, because that leader may be transferring leadership.
    */
   private long waitAfterNotLeader(PendingRequest<?> request) {
     if (!request.isForLeader()) {

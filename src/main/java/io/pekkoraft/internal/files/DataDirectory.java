@@ -18,7 +18,7 @@ public final class DataDirectory {
 
   /**
    * Creates the directory and its missing parents with mode 0700, where the file system has POSIX
-   * permissions, and {@linkplain #sync syncs} their names. An existing directory keeps its mode.
+   * permissions, and {@linkplain #sync syncs} their directory entries. An existing directory keeps its mode.
    */
   public static void create(Path directory) throws IOException {
     var absolute = directory.toAbsolutePath();
@@ -46,7 +46,7 @@ public final class DataDirectory {
         : new FileAttribute<?>[0];
   }
 
-  /** Makes the names in a directory survive a power failure, except on Windows. */
+  /** Syncs a directory, so that its entries survive a power failure. Does nothing on Windows. */
   public static void sync(Path directory) throws IOException {
     if (WINDOWS) {
       return; // Java can't open directories on Windows.

@@ -32,7 +32,7 @@ public final class DirectoryLock implements AutoCloseable {
 
   /**
    * Channels of files that other code in this process has locked, such as this class in another
-   * class loader. Closing a channel could release that lock.
+   * class loader. They are kept open, because closing one could release the other code's lock.
    */
   private static final Map<Object, FileChannel> KEPT_OPEN = new HashMap<>();
 
@@ -95,7 +95,7 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Device and inode where the file system has them, as links and mounts give a file many names.
+   * The identity of a file: its device and inode if the file system has them, otherwise its real path. The inode is preferred, because links and mounts can give a file several paths.
    */
   private static Object key(Path file) throws IOException {
     var inode = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
@@ -136,7 +136,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  /** The major and minor device number in hexadecimal digits, and the inode. */
+  /** A file's id as {@code /proc/locks} shows it: the major and minor device number in hexadecimal, and the inode. */
   private static String idInProcLocks(Map<String, Object> attributes) {
     var device = (long) attributes.get("dev");
     return String.format(

@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
  * batch  position:8  size of the records:4  crc32c:4  record ...  0 to 7 zeros
  * </pre>
  *
- * The checksum includes the journal's number. So the data of another journal is not mistaken for a
+ * The checksum also covers the random number that identifies the journal, so that the data of another journal is not mistaken for a
  * batch. A batch without records ends its segment.
  */
 final class BatchFormat {
@@ -27,7 +27,7 @@ final class BatchFormat {
 
   private BatchFormat() {}
 
-  /** The size of a batch whose records have {@code recordBytes}. */
+  /** The size of a batch whose records take {@code recordBytes} bytes in total. */
   static int size(int recordBytes) {
     return HEADER_BYTES + Math.addExact(recordBytes, ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
@@ -72,7 +72,7 @@ final class BatchFormat {
     return content.getInt(offset + SIZE_AT);
   }
 
-  /** Visits the records of the valid batch at {@code offset}, and returns the offset behind it. */
+  /** Visits the records of the valid batch at {@code offset}, and returns the offset after the batch. */
   static int read(Segment segment, ByteBuffer content, int offset, Visitor visitor) {
     int recordBytes = recordBytes(content, offset);
     ByteBuffer records = content.slice(offset + HEADER_BYTES, recordBytes);

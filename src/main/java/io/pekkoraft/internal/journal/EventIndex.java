@@ -29,7 +29,7 @@ final class EventIndex {
     /** The position of the record that deleted it. */
     private long deletion = MISSING;
 
-    /** The event that belongs to the first elements of the arrays. */
+    /** The sequence number of the event at index 0 of {@link #positions} and {@link #sizes}. */
     private long first = 1;
 
     /** Where the records of the events begin in the log, and their sizes in bytes. */
@@ -87,7 +87,7 @@ final class EventIndex {
    * sequence number.
    *
    * @return whether the persistence id is new
-   * @throws JournalException.OutOfSequence if they do not follow the last event
+   * @throws JournalException.OutOfSequence if their sequence numbers do not continue from the last accepted event
    */
   synchronized boolean accept(List<LogRecord> events) {
     String id = events.get(0).persistenceId();
@@ -105,8 +105,7 @@ final class EventIndex {
   }
 
   /**
-   * The last event to delete if all events up to {@code to} are to be deleted; 0 if they are
-   * already. Events that are accepted later must not be deleted.
+   * The sequence number up to which a deletion through {@code to} deletes events; 0 if they are already deleted. It is at most that of the last accepted event, so that later events are not deleted.
    */
   synchronized long lastToDelete(String persistenceId, long to) {
     Events events = of(persistenceId);
@@ -114,7 +113,7 @@ final class EventIndex {
     return last <= events.deletedThrough ? 0 : last;
   }
 
-  /** Adds a record that the log has at {@code position}. An earlier copy is no longer needed. */
+  /** Indexes the record at {@code position} of the log. An earlier copy of the record then no longer counts as needed. */
   synchronized void put(LogRecord record, long position) {
     Events events = of(record.persistenceId());
     long sequenceNr = record.sequenceNr();

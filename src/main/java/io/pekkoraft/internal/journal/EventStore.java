@@ -15,7 +15,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 
 /**
- * The events of one actor system, in one directory. It does not depend on actors. The sequence
+ * Stores the events of one actor system in one directory. It does not depend on actors. The sequence
  * numbers of a persistence id have no gaps and no duplicates: a write that would cause one is
  * rejected, and a replay that finds one fails.
  *
@@ -137,7 +137,7 @@ final class EventStore implements AutoCloseable {
    * another journal. Later events must have consecutive numbers; otherwise the future fails with
    * {@link JournalException.OutOfSequence}.
    *
-   * @param events the encoded events, or marks of rejected ones
+   * @param events the encoded events, or the markers for rejected events
    */
   CompletableFuture<Void> append(List<LogRecord> events) {
     if (events.isEmpty()) {
@@ -164,7 +164,7 @@ final class EventStore implements AutoCloseable {
         bytes);
   }
 
-  /** Adds a deletion of the events before the first one, which would otherwise count as lost. */
+  /** Prepends a deletion record for all sequence numbers before the first event. Without it, a replay would report them as lost. */
   private static List<LogRecord> withoutEarlierEvents(List<LogRecord> events) {
     LogRecord first = events.get(0);
     List<LogRecord> records = new ArrayList<>();
@@ -282,7 +282,7 @@ final class EventStore implements AutoCloseable {
       closed = true;
       log.close();
     } catch (IOException e) {
-      // All acknowledged writes were synced.
+      // Safe to ignore: all acknowledged writes were already synced.
     } finally {
       exclusive.unlock();
       lock.close();

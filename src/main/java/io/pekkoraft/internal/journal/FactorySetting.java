@@ -4,7 +4,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Creates the object whose class a setting names. */
+/** Instantiates the class that a setting names. */
 public final class FactorySetting {
   private FactorySetting() {}
 

@@ -26,8 +26,7 @@ import scala.concurrent.BlockContext;
  * write in progress.
  *
  * <p>After a failed write, no further write is accepted. The state of the disk after a failed sync
- * is unknown, and a later successful sync proves nothing about the earlier bytes. They have to be
- * read again, which happens when the store is reopened.
+ * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have to be read again, which happens when the store is reopened.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
@@ -36,11 +35,11 @@ final class GroupCommit implements AutoCloseable {
   private static final long MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
   /**
-   * The disk is slow if a sync takes longer on average. From then on, a thread of its own pays off.
+   * The disk counts as slow while a sync takes longer than this on average. Commits then run on {@code slowWriter}, because the sync costs more than the thread switch.
    */
   private static final long SLOW_SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  /** Has no records. Its future completes after all earlier writes. */
+  /** A write without records. Its future completes after all earlier writes. */
   private static final AtomicWrite BARRIER = List::of;
 
   private record Waiting(AtomicWrite write, long bytes, CompletableFuture<Void> done) {
@@ -173,7 +172,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** The writer's pool has to replace a thread that waits for a stalled disk. */
+  /** Commits on the {@code writer} executor only if its pool can replace a thread that blocks on a stalled disk. Otherwise this and all later commits run on {@code slowWriter}. */
   private void runOnWriter() {
     canWriterBlock = BlockContext.current() != BlockContext.defaultBlockContext();
     if (canWriterBlock) {
@@ -242,7 +241,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Takes writes from the group, and commits them as one batch. */
+  /** Removes as many waiting writes from {@code group} as fit into one batch, and commits them. */
   private void writeNext(Deque<Waiting> group) {
     included = new ArrayList<>();
     // Scala's `blocking`, which tells the pool to replace this thread.

@@ -15,14 +15,13 @@ import java.util.stream.Stream;
 /**
  * Reads all segments of a log, and fills the index of its events.
  *
- * <p>An interrupted write may leave an invalid batch at the end of the log, and data of the file's
- * previous use behind it. Each batch is synced before the next one is written, so no valid batch
- * follows an interrupted one. A valid batch behind an invalid one therefore shows damage.
+ * <p>An interrupted write may leave an invalid batch at the end of the log, followed by stale data if the file was recycled. Each batch is synced before the next one is written, so no valid batch
+ * follows an interrupted one. A valid batch after an invalid one therefore means that the log is damaged.
  */
 final class LogScan {
   private static final String SEGMENT = ".segment";
 
-  /** An empty file in each directory with a journal. It shows when all segments are missing. */
+  /** An empty file in each directory with a journal. It distinguishes a journal that has lost all its segments from a new directory. */
   private static final String MARKER = "journal.marker";
 
   private final Path directory;
@@ -74,7 +73,7 @@ final class LogScan {
         && (Files.exists(directory.resolve(MARKER)) || !files(directory).isEmpty());
   }
 
-  /** Marks a directory that has a segment. */
+  /** Creates the marker file. Called once the directory has a segment. */
   static void mark(Path directory) throws IOException {
     if (Files.notExists(directory.resolve(MARKER))) {
       Files.createFile(directory.resolve(MARKER));
@@ -90,7 +89,7 @@ final class LogScan {
     return index;
   }
 
-  /** The offset behind the last batch in the newest segment. */
+  /** The offset after the last batch in the newest segment. */
   int end() {
     return end;
   }
@@ -209,7 +208,7 @@ final class LogScan {
   }
 
   /**
-   * Visits all records of a segment that has ended.
+   * Visits all records of a segment that is no longer written to.
    *
    * @throws JournalException.Damaged if a batch is invalid
    */

@@ -11,11 +11,11 @@ import java.util.zip.CRC32C;
 
 /**
  * The format of the records in the log. Below, {@code kind:1} is a field of 1 byte, {@code
- * writer:text} is a field in the format of a text, and {@code 0:1} is the value 0 in one byte.
+ * writer:text} is a field in the format {@code text}, and {@code 0:1} is the value 0 in one byte.
  *
  * <pre>
  * record      size:4  crc32c:4  kind:1  persistence id:text  sequence number:8  body
- *             size and crc are those of the fields after the crc
+ *             size and crc32c cover the fields after crc32c
  * event       timestamp:8  writer:text  adapter manifest:text  serialized  metadata
  * serialized  serializer id:4  manifest:text  length:4  bytes
  * metadata    0:1, or 1:1  serialized
@@ -59,7 +59,7 @@ final class RecordFormat {
     return finished(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
   }
 
-  /** Encodes the mark of a rejected event. */
+  /** Encodes the marker for a rejected event. */
   static LogRecord rejected(String persistenceId, long sequenceNr) {
     return withoutBody(Kind.REJECTED, persistenceId, sequenceNr);
   }

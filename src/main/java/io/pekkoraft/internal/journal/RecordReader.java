@@ -7,8 +7,7 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /**
- * Reads records at given positions. It reads ahead, because most of them are next to each other. It
- * opens the files itself, because an interrupt of its thread would close a shared channel.
+ * Reads records at given positions. It reads ahead, because most requested records are adjacent. It opens its own file channels, because an interrupt of its thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
   private static final int FIRST_WINDOW_BYTES = 32 * 1024;
@@ -31,7 +30,7 @@ final class RecordReader implements AutoCloseable {
    * Reads an event.
    *
    * @return empty if the event was rejected
-   * @throws JournalException.Damaged if the log does not have it at {@code position}
+   * @throws JournalException.Damaged if the log does not have the event at {@code position}
    */
   Optional<StoredEvent> readEvent(String persistenceId, long sequenceNr, long position)
       throws IOException {

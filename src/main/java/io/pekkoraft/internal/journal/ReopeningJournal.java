@@ -14,7 +14,7 @@ import java.util.function.Function;
 /**
  * A store that reopens itself after a failure. After a failed write, for example on a full disk,
  * the state of the disk is unknown until it is read again. The store is therefore closed and opened
- * again. Operations wait for that, and fail if it can't be opened.
+ * again. Operations wait until the store is open again, and fail if it can't be opened.
  */
 final class ReopeningJournal implements AutoCloseable {
   private final BiFunction<Boolean, Consumer<JournalException.Failed>, EventStore> open;
@@ -33,7 +33,7 @@ final class ReopeningJournal implements AutoCloseable {
    * @param open opens the store, given whether it is the first time and a callback for the first
    *     failed write
    * @param readers runs the reopening, which blocks
-   * @param backoff the time to wait after each attempt to reopen it
+   * @param backoff the time to wait after each attempt to reopen the store
    * @param onError called when a write or an attempt to reopen the store fails
    */
   ReopeningJournal(
@@ -56,7 +56,7 @@ final class ReopeningJournal implements AutoCloseable {
         : useWhenOpen(use);
   }
 
-  /** Operations that wait run in the order of their calls, which a future does not ensure. */
+  /** Chains the waiting operations so that they run in the order of their calls. Callbacks on one future would run in no defined order. */
   private synchronized <T> CompletableFuture<T> useWhenOpen(
       Function<EventStore, CompletableFuture<T>> use) {
     var started = new AtomicReference<CompletableFuture<T>>();
@@ -134,7 +134,7 @@ final class ReopeningJournal implements AutoCloseable {
     synchronized (this) {
       closed = true;
       last = current;
-      broken.ifPresent(EventStore::endReplays); // Reopening may wait for them.
+      broken.ifPresent(EventStore::endReplays); // The reopening may be waiting for these replays.
     }
     try {
       last.join().close();

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file of the log. A <em>position</em> counts the bytes of the log over all its segments. No two
+ * A file of the log. A <em>position</em> is a byte offset in the whole log, counted across all segments. No two
  * bytes ever have the same position, even if a file is reused for a later segment.
  *
  * <pre>
@@ -29,10 +29,10 @@ final class Segment {
   private long neededBytes;
 
   /**
-   * The beginning of a segment.
+   * The header at the beginning of a segment's file.
    *
    * @param journal a random number, the same in all files of a journal
-   * @param number counts the segments of a journal from 1
+   * @param number the number of the segment; the first segment of a journal has the number 1
    * @param start the position of the file's first byte
    * @param oldest the number of the oldest segment that was needed when this one began
    */

@@ -22,15 +22,15 @@ final class SegmentWriter implements AutoCloseable {
   /** The offset at which the next batch begins. */
   private int end;
 
-  /** The offset at which the content of the buffer belongs. */
+  /** The file offset at which the content of the buffer will be written. */
   private long bufferStart;
 
   private long fileBytes;
 
   /**
    * @param end the offset at which the next batch begins
-   * @param segmentBytes the size beyond which the file grows only by the size of a batch
-   * @param buffer a direct buffer, for the use of this object
+   * @param segmentBytes the size up to which the file is preallocated, in bytes
+   * @param buffer a direct buffer that this writer may overwrite
    */
   SegmentWriter(Segment segment, int end, int segmentBytes, ByteBuffer buffer) throws IOException {
     this.segment = segment;

@@ -23,7 +23,7 @@ final class Segments {
     byStart.remove(segment.start());
   }
 
-  /** The segment that has this position. */
+  /** The segment that contains this position. */
   Segment at(long position) {
     return byStart.floorEntry(position).getValue();
   }

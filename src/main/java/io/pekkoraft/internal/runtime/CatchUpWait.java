@@ -39,7 +39,7 @@ public final class CatchUpWait {
 
   public CompletionStage<Done> whenCaughtUp() {
     var atTermination = PeerRegistry.get(system).atTermination();
-    // After the termination no timer would end the wait.
+    // Timers no longer fire once the actor system has terminated, so the wait must be failed then.
     Runnable end =
         () -> fail("The actor system terminated before peer " + peer + " had caught up.");
     atTermination.add(end);
@@ -49,7 +49,7 @@ public final class CatchUpWait {
   }
 
   /**
-   * @param known the leader's commit index when it was first known
+   * @param known the index that the peer has to apply: the first commit index that a leader has reported; empty until then
    */
   private void poll(Optional<LogIndex> known) {
     statuses

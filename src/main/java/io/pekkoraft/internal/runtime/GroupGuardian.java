@@ -46,7 +46,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private final ExpectedPeers expectedPeers;
   private final Map<ActorRef<?>, PeerId> running = new HashMap<>();
 
-  /** The peers that are being stopped, each with the actions that follow. */
+  /** The peers that are being stopped, each with the actions to run once it has stopped. */
   private final Map<PeerId, List<Runnable>> stopping = new HashMap<>();
 
   private final Map<PeerId, Restarts> restarts = new HashMap<>();
@@ -248,8 +248,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   /**
-   * The backoff doubles with each failure, up to the maximum. It starts again after the peer has
-   * run for the maximum backoff.
+   * The backoff doubles with each failure, up to the maximum. It is reset once the peer has run without a failure for as long as the maximum backoff.
    */
   private Duration backoff(PeerId peer) {
     var bounds = settings.restartBackoff();

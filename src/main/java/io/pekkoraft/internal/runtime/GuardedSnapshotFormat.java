@@ -17,8 +17,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 /** Calls an application's snapshot format through {@link ApplicationCode}. */
 record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
   /**
-   * The format of a state machine. It is tested with the empty state, because the first snapshot
-   * may be due much later.
+   * Returns the snapshot format of a state machine. The format is tested now with the empty state, because otherwise a fault would show only at the first snapshot, which may be much later.
    *
    * @throws IllegalArgumentException if the empty state cannot be written
    */
@@ -74,7 +73,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
     return failure instanceof ApplicationFailure ? failure.getMessage() : failure.toString();
   }
 
-  /** Rethrows unchanged what the streams throw when the disk fails. */
+  /** Calls the application's format. Exceptions that the streams throw when the disk fails are rethrown unwrapped, so that they do not count as failures of the application. */
   private static <T> T call(ApplicationCode.Call<T> code) throws IOException {
     try {
       return ApplicationCode.call(code);

@@ -19,7 +19,7 @@ final class JournalConfigCheck implements Extension {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
   /** A circuit breaker with at least this number of allowed failures never opens in practice. */
-  private static final int UNREACHABLE_FAILURES = 1_000_000;
+  private static final int EFFECTIVELY_UNLIMITED_FAILURES = 1_000_000;
 
   private final Config config;
   private final Set<String> checked = ConcurrentHashMap.newKeySet();
@@ -50,8 +50,7 @@ final class JournalConfigCheck implements Extension {
   }
 
   /**
-   * When two writers have written with the same persistence id, Pekko's default mode drops events
-   * of the older one and only logs a warning. They may include a vote.
+   * When two writers have written with the same persistence id, Pekko's default mode drops events of the older writer and only logs a warning. The dropped events may include a vote, so the peer could vote twice in one term.
    */
   private static void requireFailingReplayFilter(String pluginId, Config plugin) {
     var mode = plugin.getString("replay-filter.mode");
@@ -67,7 +66,7 @@ final class JournalConfigCheck implements Extension {
   private static void warnOfCircuitBreaker(String pluginId, Config plugin) {
     var failures = plugin.getInt("circuit-breaker.max-failures");
     var pause = plugin.getDuration("circuit-breaker.reset-timeout");
-    if (failures < UNREACHABLE_FAILURES && pause.compareTo(LONGEST_PAUSE) > 0) {
+    if (failures < EFFECTIVELY_UNLIMITED_FAILURES && pause.compareTo(LONGEST_PAUSE) > 0) {
       LoggerFactory.getLogger(JournalConfigCheck.class)
           .warn(
               "After {} consecutive failures, Pekko refuses all writes to the journal {} for {},"

@@ -32,11 +32,9 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Sends requests for the leader of a group directly to it if it is known. Otherwise, and when the
- * leader has not served a request, {@link RequestRetrier} sends it.
+ * Routes requests to the leader of a group. If the leader is known, a request is sent to it directly. If the leader is unknown, or the direct attempt fails, {@link RequestRetrier} takes over the request.
  *
- * <p>A lock protects {@code RequestRetrier}. Messages are sent and futures completed after it is
- * released, because serialization takes time and callbacks may block.
+ * <p>A lock protects {@code RequestRetrier}. Messages are sent and futures completed after the lock is released, because serialization takes time and callbacks may block.
  */
 public final class LeaderRouter {
   private final GroupPeers peers;
@@ -158,14 +156,14 @@ public final class LeaderRouter {
         });
   }
 
-  /** Sends a request to the leader, and again as far as {@code retry} allows. */
+  /** Sends a request to the leader, and retries it as {@code retry} allows. */
   public <R> CompletionStage<R> ask(
       Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
     return ask(Target.LEADER, retry, request, settings.timeout());
   }
 
   /**
-   * Like {@link #ask(Retry, Function)}, without a change of threads for the result.
+   * Like {@link #ask(Retry, Function)}, but passes the result to a callback without switching threads.
    *
    * @param callback called once, with the result or the failure. It must not block, because it may
    *     run on the leader's thread
@@ -240,7 +238,7 @@ public final class LeaderRouter {
             reply -> {
               if (reply.isSuccess()) {
                 completion.callback.accept(reply.getValue(), null);
-              } else { // Not on the leader's thread, because of the lock.
+              } else { // Switch threads, so that the leader's thread never waits for the lock.
                 clients().execute(() -> update(() -> requests.addFailed(request, to, reply)));
               }
             });
@@ -260,7 +258,7 @@ public final class LeaderRouter {
     }
   }
 
-  /** Reports the end of one request. */
+  /** Passes the result or the failure of one request to its callback. */
   private final class Completion<R> implements PendingRequest.Callback<R> {
     private final Retry retry;
     private final Duration timeout;

@@ -69,7 +69,7 @@ public final class LocalPeerStatus {
             });
   }
 
-  /** Whether the peer is being added to its group or removed from it by the placement. */
+  /** Whether a replica move is adding the peer to its group or removing it. */
   public static boolean isMoving(ActorSystem<?> system, PeerReport report) {
     return RaftNode.find(system)
         .filter(node -> node.isMoving(report.group(), report.peer()))

@@ -47,7 +47,7 @@ public final class PeerFactory {
   private static final String EMBEDDED_JOURNAL = "pekko-raft.journal";
 
   /**
-   * Creates the seeds of the peers' random numbers. They differ even between machines that start at
+   * Creates the seeds for the peers' random number generators. The seeds differ even between machines that start at
    * the same moment, so that the ids of groups and incarnations are unique.
    */
   private static final SecureRandom SEEDS = new SecureRandom();
@@ -174,7 +174,7 @@ public final class PeerFactory {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 
-  /** Opens the snapshot directory when it is first needed, because that blocks. */
+  /** Opens the snapshot directory only when it is first needed, because opening it blocks. */
   private static Supplier<SnapshotStore> snapshotsOf(
       String group, PeerId id, RaftSettings settings) {
     return new Supplier<>() {
@@ -278,7 +278,7 @@ public final class PeerFactory {
    * Deletes the journal and the snapshots of a peer that has stopped and is no longer a member of
    * its group.
    *
-   * @return completes when all is deleted
+   * @return completes when the journal and the snapshots are deleted
    */
   public static CompletionStage<Done> erase(
       ActorSystem<?> system, String group, PeerId peer, RaftSettings settings) {

@@ -74,7 +74,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   private void terminated() {
-    hasTerminated = true; // Before the loop: a task that is added to the set later sees it.
+    hasTerminated = true; // Set first, so that code that adds a task after the loop sees the flag.
     // Not on this thread, because a callback may wait for a request of another group.
     atTermination.forEach(RaftDispatchers.clients(system)::execute);
   }
@@ -85,8 +85,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * The tasks that run when the actor system has terminated. They end requests that wait for a
-   * timer, because timers end with the actor system.
+   * The tasks that run when the actor system has terminated. They fail the requests that wait for a timer, because timers no longer fire after termination.
    */
   Set<Runnable> atTermination() {
     return atTermination;
@@ -242,8 +241,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Tells the peers {@code stopping} that they are about to be stopped. Completes when none of them
-   * leads, or no successor takes over.
+   * Tells the peers {@code stopping} that they are about to be stopped. Completes when each of them no longer leads, has given up transferring leadership, or has not replied within {@code timeout}.
    */
   public CompletionStage<Done> prepareToStop(
       String group, SortedSet<PeerId> stopping, Duration timeout) {
@@ -320,7 +318,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .orElse(OptionalLong.empty());
   }
 
-  /** Empty while the watched peer runs with that uid. */
+  /** The notification for a watch; empty while the watched peer still runs with the watched uid. */
   private Optional<PeerDown> failureOf(PeerDeathWatch.Watch watch) {
     var peerKey = watch.peer();
     var uid = watch.uid();

@@ -61,7 +61,7 @@ public sealed interface SessionEntry {
     }
   }
 
-  /** Returns the log entry in {@code term}. */
+  /** Encodes this entry as a log entry of {@code term}. */
   default LogEntry in(Term term) {
     return new LogEntry(term, SessionEntryFormat.kindOf(this), SessionEntryFormat.encode(this));
   }

@@ -10,7 +10,7 @@ final class SessionLimitsFormat {
   private SessionLimitsFormat() {}
 
   /**
-   * @param malformed creates the error from a text that continues the name of the damaged data
+   * @param malformed creates the exception from a description of the problem that has no subject, such as "has invalid limits"
    */
   static SessionLimits read(ByteBuffer in, Function<String, IllegalArgumentException> malformed) {
     var expireAfterMillis = in.getLong();
@@ -20,7 +20,7 @@ final class SessionLimitsFormat {
     try {
       return new SessionLimits(expireAfterMillis, maxSessions, maxTotalReplyBytes, maxInFlight);
     } catch (IllegalArgumentException namesASetting) {
-      // Not kept as the cause: the data is damaged, and no change of a setting helps.
+      // Not kept as the cause: its message blames a setting, but the data is damaged.
       throw malformed.apply(
           String.format(
               Locale.ROOT,

@@ -23,7 +23,7 @@ import java.util.Map;
  * the session are refused as expired.
  */
 public final class SessionTable {
-  /** Replaced when the first session is opened. */
+  /** A placeholder: the leader's limits replace it when the first session is opened. */
   private static final SessionLimits INITIAL_LIMITS = new SessionLimits(1, 1, 1, 1);
 
   /** In the order in which clients were last heard from: each lookup moves a session to the end. */
@@ -118,7 +118,8 @@ public final class SessionTable {
     applyingSession.replies().remember(number.sequence(), reply);
     replyBytes += applyingSession.replies().bytes();
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
-      // Otherwise all other sessions would expire first, and then this one as well.
+      // This session alone exceeds the limit. Remove it now: expireExcess() would first expire all
+      // other sessions, and then this one as well.
       remove(applyingSession);
     }
     applying = null;
@@ -135,7 +136,7 @@ public final class SessionTable {
   }
 
   /**
-   * Keeps the session of a client without commands open.
+   * Keeps a session open while its client sends no commands.
    *
    * @return whether the session is open
    */

@@ -20,8 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * address.
  *
  * <p>Large messages go to a second endpoint, whose path is listed in {@code
- * pekko.remote.artery.large-message-destinations}. It has a separate stream with larger frames, so
- * that heartbeats do not wait behind them.
+ * pekko.remote.artery.large-message-destinations}. That endpoint has a separate stream with larger frames, so that heartbeats do not wait behind large messages.
  */
 final class ArteryTransport implements NodeTransport {
   static final String ENDPOINT = "raft-transport";
@@ -48,11 +47,11 @@ final class ArteryTransport implements NodeTransport {
   }
 
   /**
-   * Checks that Artery sends the paths of actors, and not numbers instead. If Artery assigns a
+   * Checks that Artery's compression of actor references, which replaces actor paths with numbers, is off. If Artery assigns a
    * number to an endpoint that has not started yet, messages with this number are lost until the
    * node is restarted.
    *
-   * @throws IllegalArgumentException when {@code config} allows numbers
+   * @throws IllegalArgumentException when {@code config} enables the compression
    */
   static void requireWholePaths(Config config) {
     var max = config.getString(COMPRESSED_PATHS);
@@ -93,13 +92,13 @@ final class ArteryTransport implements NodeTransport {
     endpoint.tell(message, ActorRef.noSender());
   }
 
-  /** Artery connects when there is something to send. */
+  /** Always true, because Artery connects on demand. */
   @Override
   public boolean isReady(Address node) {
     return true;
   }
 
-  /** Artery connects again by itself. */
+  /** Does nothing, because Artery reconnects by itself. */
   @Override
   public void reconnect(Address node) {}
 
@@ -125,7 +124,7 @@ final class ArteryTransport implements NodeTransport {
         RaftDispatchers.PEERS);
   }
 
-  /** Artery publishes the messages that it drops because a send queue is full. */
+  /** Reports the messages that Artery drops because a send queue is full. Artery publishes them on the event stream. */
   private static void watchSendQueues(ActorSystem<?> system, Listener listener) {
     var watch =
         Behaviors.<Dropped>receiveMessage(

@@ -80,7 +80,7 @@ final class ClientMessageFormat {
           Map.entry("explanation", Explanation.class),
           Map.entry("raft-status", RaftStatus.class));
 
-  /** The names of replies that carry a state machine's result. */
+  /** The type names of replies that carry a state machine's result. */
   private static final Set<String> RESULTS = Set.of("result", "result-with-index");
 
   private static final ObjectMapper CBOR = ClientMessageCbor.mapper();
@@ -164,7 +164,7 @@ final class ClientMessageFormat {
   }
 
   /**
-   * The reply as the peer gave it.
+   * Deserializes a reply into the object that the peer sent.
    *
    * @throws IOException when it can't be read, for example because the result's class is unknown on
    *     this node
@@ -282,7 +282,7 @@ final class ClientMessageFormat {
       return mapper;
     }
 
-    /** These class names are part of the format. */
+    /** The subtypes of a sealed type by their simple class names. The names are part of the wire format, so the classes must not be renamed. */
     private static Map<String, Class<?>> byName(Class<?> sealed) {
       var types = new LinkedHashMap<String, Class<?>>();
       for (var type : sealed.getPermittedSubclasses()) {
@@ -323,7 +323,7 @@ final class ClientMessageFormat {
       }
     }
 
-    /** Writes a placeholder. */
+    /** Writes a placeholder instead of the actor to reply to. */
     @SuppressWarnings("rawtypes") // Jackson needs the raw class.
     static final class ReplyToSerializer extends JsonSerializer<ActorRef> {
       @Override

@@ -33,7 +33,7 @@ final class ClusterCheckHandler extends ChannelInboundHandlerAdapter {
   static CompletableFuture<Void> addTo(Channel channel, SSLEngine engine) {
     var handler = new SslHandler(engine);
     var check = new ClusterCheckHandler(handler);
-    // In this order, because the SslHandler begins the handshake when it is added.
+    // The check is added first, because the SslHandler begins the handshake when it is added.
     channel.pipeline().addFirst(check).addFirst(handler);
     // No handshake begins if the channel is closed already.
     channel

@@ -15,8 +15,7 @@ import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
  */
 public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   /**
-   * The prefix of the log source of a stream's log stage, with which Artery logs failed
-   * connections.
+   * The log source of a stream's {@code log} stage begins with this prefix. Artery logs failed connections with such a stage.
    */
   private static final String STREAM = "org.apache.pekko.stream.Log(";
 
@@ -39,23 +38,23 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
         && (!logSource.startsWith(STREAM) || windows.isOpen());
   }
 
-  /** Passes messages for 200 ms, and then blocks them for the rest of a minute. */
+  /** A rate limiter: passes warnings for 200 ms, and then blocks them for the rest of a minute. */
   static final class Windows {
     private static final long OPEN = Duration.ofMillis(200).toNanos();
-    private static final long BETWEEN = Duration.ofMinutes(1).toNanos();
+    private static final long PERIOD = Duration.ofMinutes(1).toNanos();
 
     private final LongSupplier nanoTime;
     private final AtomicLong opened;
 
     Windows(LongSupplier nanoTime) {
       this.nanoTime = nanoTime;
-      this.opened = new AtomicLong(nanoTime.getAsLong() - BETWEEN);
+      this.opened = new AtomicLong(nanoTime.getAsLong() - PERIOD);
     }
 
     boolean isOpen() {
       var now = nanoTime.getAsLong();
       var last = opened.get();
-      return now - last < OPEN || now - last >= BETWEEN && opened.compareAndSet(last, now);
+      return now - last < OPEN || now - last >= PERIOD && opened.compareAndSet(last, now);
     }
   }
 }

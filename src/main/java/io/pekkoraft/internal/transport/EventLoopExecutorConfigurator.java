@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigurator {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoopExecutorConfigurator.class);
 
-  /** The longest time for which an actor should run without a break. */
+  /** An actor that occupies a thread for longer than this at a time causes a warning. */
   private static final long MAX_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -53,8 +53,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     private final AtomicBoolean isShutdown = new AtomicBoolean();
 
     /**
-     * The time of the last warning. Initially the start, because actors are slow while the JVM
-     * loads their classes.
+     * The time of the last warning. Initially the time of the start, which suppresses warnings in the first minute, when actors are slow because the JVM loads their classes.
      */
     private final AtomicLong warnedAt = new AtomicLong(System.nanoTime());
 
@@ -70,8 +69,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     }
 
     /**
-     * Passes a fatal error, such as a lack of memory, to Pekko. The loop itself would log it and
-     * continue.
+     * Runs a task, and passes a fatal error, such as an {@code OutOfMemoryError}, to Pekko. The event loop itself would only log the error and continue.
      */
     private void run(Runnable task) {
       var began = System.nanoTime();
@@ -100,8 +98,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     }
 
     /**
-     * The uid of the topmost ancestor on the same dispatcher, so that all its descendants have the
-     * same key.
+     * The key that selects an actor's event loop: the uid of its topmost ancestor on the same dispatcher, so that all descendants of that ancestor share one loop.
      */
     private static int key(Mailbox mailbox) {
       var top = mailbox.actor();

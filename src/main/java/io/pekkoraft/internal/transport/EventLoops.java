@@ -41,7 +41,7 @@ final class EventLoops {
   /**
    * The threads of an actor system. The caller has to {@link #release} them.
    *
-   * @param settings those of the actor system, which identify it
+   * @param settings the settings of the actor system, which serve as its identity
    */
   static EventLoops acquire(ActorSystem.Settings settings) {
     synchronized (RUNNING) {
@@ -66,7 +66,7 @@ final class EventLoops {
     return group;
   }
 
-  /** The same loop for each call with this key. */
+  /** The loop for a key. The same key always gets the same loop. */
   EventLoop loop(int key) {
     return loops[Math.floorMod(key, loops.length)];
   }

@@ -26,7 +26,7 @@ final class FrameDecoder extends LengthFieldBasedFrameDecoder {
               + size
               + " bytes; at most "
               + MAX_HELLO_BYTES
-              + " are allowed. Only nodes of Pekko Raft may connect to this port.");
+              + " are allowed. The sender is probably not a node of Pekko Raft.");
     }
     return size;
   }

@@ -90,7 +90,7 @@ final class FrameFormat {
    *
    * @param type the first byte after the checksum
    * @param from the node that has sent the frame
-   * @param content the rest
+   * @param content the bytes of the frame after the type
    * @throws NotSerializableException when the type is unknown or the content malformed
    */
   NodeMessage read(int type, String from, ByteBuf content) throws NotSerializableException {

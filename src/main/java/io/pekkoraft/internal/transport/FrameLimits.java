@@ -41,7 +41,7 @@ record FrameLimits(int ordinary, int largest, String setting) {
 
   /**
    * @param key the name of a setting
-   * @param bytes its value
+   * @param bytes the value of the setting, a message size
    * @throws IllegalArgumentException when a message of this size can't be sent
    */
   void requireRoomFor(String key, long bytes) {

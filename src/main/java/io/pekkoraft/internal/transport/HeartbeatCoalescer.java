@@ -19,7 +19,7 @@ import org.apache.pekko.actor.Address;
  * Thread-safe.
  */
 final class HeartbeatCoalescer {
-  /** The maximum size of a serialized heartbeat or reply in bytes, without the names in it. */
+  /** The maximum size of a serialized heartbeat or reply in bytes, not counting the names of its group and peers. */
   private static final int MAX_HEARTBEAT_BYTES = 224;
 
   private final Sender sender;
@@ -102,8 +102,7 @@ final class HeartbeatCoalescer {
   }
 
   /**
-   * The maximum size of a serialized heartbeat or reply, in bytes. The names are ASCII, one byte a
-   * character. The sender's name occurs twice.
+   * The maximum size of a serialized heartbeat or reply, in bytes. The names of the group and the peers are ASCII, one byte per character. The sender's name occurs twice.
    */
   static int bytes(PeerDelivery delivery) {
     return MAX_HEARTBEAT_BYTES
@@ -121,7 +120,7 @@ final class HeartbeatCoalescer {
     /** The number of heartbeats that are remembered; replies to older ones are sent at once. */
     static final int CAPACITY = 1 << 16;
 
-    /** By follower. */
+    /** The latest unanswered heartbeat of each follower. */
     private final Map<PeerKey, Heartbeat> heartbeats = new LinkedHashMap<>();
 
     /** The fields that identify a heartbeat and that its reply repeats. */

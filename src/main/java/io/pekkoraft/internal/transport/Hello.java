@@ -16,7 +16,7 @@ import java.net.ProtocolException;
  * @param to the address under which that node knows the receiver
  */
 record Hello(String from, String to) {
-  /** The frame type; those of messages start with 1. */
+  /** The frame type of a hello. The frame types of messages start at 1. */
   static final int TYPE = 0;
 
   private static final String PROTOCOL = "pekko-raft/1";

@@ -83,7 +83,9 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
       throw new ProtocolException(
           "The node sent a message in the name of "
               + PrintableText.line(message.from())
-              + ". Check which programs can connect to this port, or set pekko-raft.tls.");
+              + ". Check which programs can connect to "
+              + context.channel().localAddress()
+              + ", or set pekko-raft.tls.");
     }
     listener.received(message);
   }
@@ -91,7 +93,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private String readHello(int type, ByteBuf content) throws IOException {
     if (type != Hello.TYPE) {
       throw new ProtocolException(
-          "The first frame is not a hello. Only nodes of Pekko Raft may connect to this port.");
+          "The first frame is not a hello. The sender is probably not a node of Pekko Raft.");
     }
     var hello = Hello.read(ByteBufUtil.getBytes(content));
     if (!hello.to().equals(self)) {
@@ -103,7 +105,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
               + ". Correct the address of this node in the settings of the other one, or"
               + " pekko.remote.artery.canonical here.");
     }
-    if (!PrintableText.isPrintable(hello.from())) { // The address is logged.
+    if (!PrintableText.isPrintable(hello.from())) { // The address will appear in log lines.
       throw new ProtocolException(
           "The node's address "
               + PrintableText.line(hello.from())

@@ -171,7 +171,8 @@ final class InboundMessageHandler {
     if (from.isEmpty()) {
       dropFromUnknownSender(delivery);
     } else if (accepts(from.get(), delivery)) {
-      unanswered.add(delivery); // First, because the peer replies on another thread.
+      // Before the delivery: the peer may reply at once on another thread.
+      unanswered.add(delivery);
       tell(delivery);
     }
   }

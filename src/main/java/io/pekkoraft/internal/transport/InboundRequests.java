@@ -41,10 +41,10 @@ import org.apache.pekko.pattern.StatusReply;
 final class InboundRequests {
   private static final Duration RESEND_DELAY = Duration.ofMillis(50);
 
-  /** The maximum size of the replies that wait to be sent again; a larger one waits alone. */
+  /** The maximum total size of the replies that wait to be sent again. A single reply may exceed it if no other reply is waiting. */
   static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 
-  /** The number of nodes whose requests are remembered, which takes up to 16 KiB for each. */
+  /** The maximum number of nodes whose requests are deduplicated. Each takes up to 16 KiB of memory. */
   static final int MAX_NODES = 1000;
 
   private final Scheduler scheduler;
@@ -55,7 +55,7 @@ final class InboundRequests {
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong unsentBytes = new AtomicLong();
 
-  /** By node, in the order of their last requests. */
+  /** The deduplicator of each node, the least recently used first. */
   private final Map<Address, RequestDeduplicator> deduplicators =
       new LinkedHashMap<>(16, 0.75f, true);
 
@@ -169,7 +169,7 @@ final class InboundRequests {
         .map(reply -> inTime(reply, serviceRequest));
   }
 
-  /** A service that never replies must not keep a request in flight forever. */
+  /** Adds the request's timeout to a reply, so that a service that never replies does not keep the request in flight forever. */
   private CompletionStage<Object> inTime(CompletionStage<?> reply, ServiceRequest request) {
     var bounded = new CompletableFuture<Object>();
     reply.whenComplete(Ask.completing(bounded));
@@ -236,8 +236,7 @@ final class InboundRequests {
   }
 
   /**
-   * Sends a reply again later, because the requester may still be waiting for it. It is dropped if
-   * too many replies wait.
+   * Retries a reply that could not be sent, because the requester may still be waiting for it. The reply is dropped if the waiting replies would exceed {@link #MAX_UNSENT_BYTES}.
    */
   void notSent(Address to, Reply reply) {
     var bytes = reply.content().length;
@@ -262,18 +261,17 @@ final class InboundRequests {
   /**
    * Recognizes duplicates of one node's requests. Each process of the node has a uid and numbers
    * its requests. Uids have no order, and a request of an old process may arrive after those of the
-   * restarted one, so the last two uids each have a window. Requests with a remembered earlier uid
-   * count as duplicates, because their requesters are gone.
+   * restarted one, so a sliding window of request numbers is kept for each of the last two uids. Requests with one of the uids before those count as duplicates, because the processes that sent them have ended.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
 
-    /** The number of uids without a window that are remembered. */
+    /** The maximum number of earlier uids that are remembered after their windows were discarded. */
     static final int MAX_FORMER = 16;
 
     private static final int MAX_WINDOWS = 2;
 
-    /** By uid, in the order of their first requests. */
+    /** The window of each uid, in the order in which the uids were first seen. */
     private final Map<Long, Window> windows = new LinkedHashMap<>();
 
     private final Deque<Long> former = new ArrayDeque<>();

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 public record NodeCounters(
     long unknownSenders, long unknownReceivers, long late, long malformed, long failed) {
 
-  /** Counts the messages of {@link NodeCounters}. Thread-safe. */
+  /** The live counters, of which a {@link NodeCounters} is a snapshot. Thread-safe. */
   static final class DropCounters {
     private static final Logger LOG = LoggerFactory.getLogger(DropCounters.class);
 
@@ -56,7 +56,7 @@ public record NodeCounters(
       count(failed, message, cause);
     }
 
-    /** Logs only the first case as a warning, because many may follow. */
+    /** Logs only the first occurrence as a warning, because many may follow. */
     private static void count(AtomicLong counter, String message, Throwable cause) {
       if (counter.getAndIncrement() == 0) {
         LOG.warn("{}. Further cases are logged at DEBUG", message, cause);

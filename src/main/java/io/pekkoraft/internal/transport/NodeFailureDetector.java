@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
 
-  /** The maximum number of announcements that a node gets with a ping. */
+  /** The maximum number of peer announcements that are sent to a node along with each ping. */
   private static final int ANNOUNCEMENTS_PER_PING = 20;
 
   private final NodeTransport nodeTransport;
@@ -39,8 +39,7 @@ final class NodeFailureDetector {
   private final List<Consumer<NodeEvent>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * The peers of this node that are announced, the next one first. They are announced repeatedly,
-   * because a node that was restarted does not know them.
+   * The announcements of this node's peers, in the order in which they are sent. They are repeated in rotation, because a node that has restarted no longer knows the peers.
    */
   private final Deque<PeerAnnouncement> announcements = new ArrayDeque<>();
 
@@ -135,7 +134,7 @@ final class NodeFailureDetector {
     liveness.pinged(from, clock.now());
   }
 
-  /** Whether the node has sent a ping lately, so that it still waits for replies. */
+  /** Whether the node has sent a ping recently. If so, it is running and may still be waiting for replies to its requests. */
   synchronized boolean hasPinged(Address node) {
     return liveness.hasPinged(node);
   }

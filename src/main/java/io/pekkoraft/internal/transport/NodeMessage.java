@@ -29,13 +29,13 @@ sealed interface NodeMessage {
    * Identifies a request among those of all nodes.
    *
    * @param requesterUid the uid of the requesting node
-   * @param number numbers the requests of that node
+   * @param number the sequence number of the request on that node
    */
   record RequestId(long requesterUid, long number) {}
 
   /** A request to another node. */
   sealed interface NodeRequest extends NodeMessage {
-    /** The maximum timeout, which is within the range of timers. */
+    /** The maximum timeout of a request. The scheduler rejects delays that are far too long. */
     Duration MAX_TIMEOUT = Duration.ofDays(1);
 
     /** The id of the request, which the reply repeats. */
@@ -53,14 +53,14 @@ sealed interface NodeMessage {
   /**
    * Delivers heartbeats of many groups, or replies to them.
    *
-   * @param deliveries all from the same node
+   * @param deliveries the messages, all sent by peers on the node {@code from}
    */
   record CoalescedMessages(String from, List<PeerDelivery> deliveries) implements NodeMessage {}
 
   /**
    * Sends a client's request to a peer on the receiving node.
    *
-   * @param request as {@link ClientMessageFormat} writes it
+   * @param request the request, serialized by {@link ClientMessageFormat}
    */
   record ClientRequest(
       String from, RequestId id, String group, PeerId to, long timeoutMillis, byte[] request)
@@ -78,8 +78,7 @@ sealed interface NodeMessage {
   /**
    * Replies to a {@link NodeRequest}.
    *
-   * @param content as {@link ClientMessageFormat} writes it; empty when the peer or service does
-   *     not run there or does not know the request, which has then certainly had no effect
+   * @param content the reply, serialized by {@link ClientMessageFormat}. Empty if the peer or service does not run on the replying node, or does not know the request; in these cases the request has certainly had no effect
    */
   record Reply(String from, RequestId id, byte[] content) implements NodeMessage {}
 

@@ -32,7 +32,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 /**
  * Serializes messages between endpoints: the fields in order, as {@link DataOutputStream} writes
  * them, and messages between peers as {@link RaftSerializer} does. The format of a manifest never
- * changes; another format gets a new manifest.
+ * changes; a new format gets a new manifest.
  */
 public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String PEER_DELIVERY = "peer-delivery/1";
@@ -57,7 +57,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           NodeLeaving.class, NODE_LEAVING,
           PeerAnnouncement.class, PEER_ANNOUNCEMENT);
 
-  /** Frames contain the place of a manifest in this list, so new ones are added at the end. */
+  /** Frames identify a manifest by its position in this list, so add new manifests only at the end. */
   static final List<String> TYPES =
       List.of(
           PEER_DELIVERY,
@@ -183,7 +183,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
     var size = in.readInt();
-    var bytes = in.readNBytes(size); // A wrong size can't exhaust the memory.
+    var bytes = in.readNBytes(size); // Allocates as it reads, so a wrong size can't exhaust memory.
     if (bytes.length < size) {
       throw new EOFException(
           "A coalesced message should have " + size + " bytes, but has only " + bytes.length + ".");

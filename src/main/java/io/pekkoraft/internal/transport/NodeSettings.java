@@ -11,8 +11,7 @@ import java.util.Optional;
  *
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
- * @param maxUnreachableAfter the maximum of that time, which grows with the response times; never
- *     less than {@code unreachableAfter}
+ * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while nodes respond slowly; never less than {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
  * @param maxPending the maximum number of requests in flight to other nodes, and of those from
  *     other nodes
@@ -58,8 +57,7 @@ public record NodeSettings(
   }
 
   /**
-   * @throws IllegalArgumentException when the heartbeats of a group with this interval would wait
-   *     too long
+   * @throws IllegalArgumentException when {@code heartbeatWait} exceeds half of a group's heartbeat interval
    */
   void requireShortWait(Duration heartbeatInterval) {
     if (heartbeatWait.isPresent()

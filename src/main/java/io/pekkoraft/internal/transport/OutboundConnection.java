@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 
 /**
  * The connection over which this node sends messages to another one. Without a connection, messages
- * are refused, so that none waits for a node that is down. Thread-safe.
+ * are refused instead of queued, so that they do not pile up for a node that is down. Thread-safe.
  */
 final class OutboundConnection {
   private static final long MIN_BACKOFF = Duration.ofMillis(50).toNanos();
@@ -104,7 +104,7 @@ final class OutboundConnection {
   }
 
   private void flush() {
-    // First, so that a frame which is added after the loop schedules another flush.
+    // Reset before the queue is drained, so that a frame added later schedules another flush.
     isFlushScheduled.set(false);
     var current = channel;
     if (current == null) {
@@ -159,7 +159,7 @@ final class OutboundConnection {
       channel = null;
       isShort = nanoTime.getAsLong() - connectedAt < MAX_BACKOFF;
       if (isShort) {
-        scheduleNext(); // With a backoff, because the node may close every connection.
+        scheduleNext(); // Back off, because the other node may close every connection at once.
       } else {
         connectAfter = nanoTime.getAsLong();
         backoff = MIN_BACKOFF;
@@ -203,7 +203,7 @@ final class OutboundConnection {
     backoff = Math.min(2 * backoff, MAX_BACKOFF);
   }
 
-  /** Closes the channel, so that the next message establishes another one. */
+  /** Closes the channel, so that the next message triggers a new connection. */
   void reset() {
     var current = channel;
     if (current != null) {

@@ -92,7 +92,7 @@ final class OutboundRequests {
   }
 
   /**
-   * @return the reply or an error status; fails with a {@link TimeoutException} if there is none
+   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives in time
    */
   CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -113,7 +113,7 @@ final class OutboundRequests {
   }
 
   /**
-   * @return the reply or an error status; fails with a {@link TimeoutException} if there is none
+   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives in time
    */
   CompletableFuture<Object> call(Address node, String service, byte[] content, Duration timeout) {
     return ask(
@@ -139,7 +139,8 @@ final class OutboundRequests {
     }
     var number = numbers.incrementAndGet();
     var nodeRequest = message.apply(new RequestId(nodeTransport.uid(), number));
-    inFlight.put(number, request); // Before the timer starts.
+    // Before the timer starts, so that the timeout finds the request.
+    inFlight.put(number, request);
     inQueue.incrementAndGet();
     var timer =
         scheduler.run(nodeRequest.timeout(), () -> late(number, request, nodeRequest.timeout()));

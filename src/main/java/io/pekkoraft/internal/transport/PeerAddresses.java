@@ -23,16 +23,16 @@ final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> groups = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerKey, Address> announced = new ConcurrentHashMap<>();
 
-  /** Those of {@link #announced} that were announced since the last {@link #forgetSilentPeers}. */
+  /** The peers in {@link #announced} that were announced since the last {@link #forgetSilentPeers}. */
   private final Set<PeerKey> recentlyAnnounced = ConcurrentHashMap.newKeySet();
 
   /** The locators of all groups, without duplicates: thousands of groups may share one. */
   private volatile Set<PeerLocator> locators = Set.of();
 
-  /** The nodes that may become clients, by their addresses as text. */
+  /** The nodes that the locators allow as clients, keyed by their addresses as text. */
   private volatile Map<String, Address> possibleClients = Map.of();
 
-  /** Those of {@link #possibleClients} that have sent a message. */
+  /** The nodes in {@link #possibleClients} that have sent a message. */
   private final Set<Address> clients = ConcurrentHashMap.newKeySet();
 
   /** The nodes of listed and announced peers, and the clients, by their addresses as text. */
@@ -62,8 +62,7 @@ final class PeerAddresses {
   }
 
   /**
-   * Records the node of an announced peer that the locator does not list. It changes only when the
-   * previous one is not reachable.
+   * Records the node of an announced peer that the locator does not list. A node that is already recorded for the peer is replaced only if it is unreachable.
    *
    * @return whether the node of the peer has changed
    */
@@ -126,7 +125,7 @@ final class PeerAddresses {
   }
 
   /**
-   * Reads the locators again. Doing so for each message would take too long. Synchronized, so that
+   * Updates the cached nodes from the locators. They are cached because asking the locators for each message would take too long. Synchronized, so that
    * the result of an earlier call does not replace that of a later one.
    */
   synchronized void refresh() {

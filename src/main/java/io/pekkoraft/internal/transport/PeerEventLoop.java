@@ -18,26 +18,23 @@ import scala.concurrent.BlockContext;
 import scala.concurrent.CanAwait;
 
 /**
- * An event loop whose tasks may block, for example until a file is synced, if they say so with
- * Scala's {@code blocking}. Short calls need no other thread. During a long call, a second thread
- * runs the loop, so that a stalled disk delays neither heartbeats nor other groups.
+ * An event loop whose tasks may block, for example until a file is synced, if they wrap the call in Scala's {@code blocking}. The loop normally runs on its first thread, and simply waits for a short blocking call. During a long call, a second thread takes over the loop, so that a stalled disk delays neither heartbeats nor other groups.
  */
 final class PeerEventLoop extends SingleThreadIoEventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(PeerEventLoop.class);
 
   /**
-   * How long the loop runs tasks before it reads from the network again. Busy actors always have
-   * another task.
+   * How long the loop runs tasks before it reads from the network again. Without this limit, busy actors would starve the network I/O.
    */
   private static final long MAX_TASK_MILLIS = 1;
 
-  /** After this time, the second thread runs the loop. */
+  /** When a blocking call has taken this long, the second thread takes over the loop. */
   private static final long LONG_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** The {@link #runner} while the first thread blocks. */
-  private static final Thread NOBODY = new Thread("nobody");
+  /** The value of {@link #runner} while the first thread is in a blocking call and the second has not taken over. This thread is never started. */
+  private static final Thread NO_RUNNER = new Thread("no-runner");
 
-  /** The thread that runs the loop, or null for the first one. */
+  /** The thread that runs the loop; null stands for the first thread. */
   private final AtomicReference<Thread> runner = new AtomicReference<>();
 
   private final SecondThread second = new SecondThread();
@@ -47,7 +44,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private boolean isReading;
 
   /**
-   * @param first starts the first thread. Tasks may block if it is one of {@link #threads}
+   * @param first starts the first thread. Tasks may block only if that thread comes from the factory {@link #threads}
    */
   PeerEventLoop(IoEventLoopGroup parent, Executor first, IoHandlerFactory io) {
     super(
@@ -96,7 +93,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     try {
       return call.apply();
     } finally {
-      if (!runner.compareAndSet(NOBODY, null)) {
+      if (!runner.compareAndSet(NO_RUNNER, null)) {
         hasFirstReturned = true;
         try {
           execute(() -> {}); // Wakes the second thread.
@@ -120,11 +117,11 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     }
   }
 
-  /** Runs the loop during long calls. While there are calls, it looks at the clock every 10 ms. */
+  /** Runs the loop during long blocking calls. While blocking calls occur, it wakes about every 10 ms to check whether the current one has become long. */
   private final class SecondThread extends FastThreadLocalThread implements BlockContext {
     private final Semaphore hasStopped = new Semaphore(0);
 
-    /** When the last call that has begun counts as long. */
+    /** The time at which the latest blocking call counts as long, by {@link System#nanoTime}. */
     private volatile long takeOverAt;
 
     private volatile boolean isAsleep;
@@ -139,7 +136,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         isStarted = true;
         terminationFuture().addListener(ended -> LockSupport.unpark(this));
       }
-      runner.set(NOBODY);
+      runner.set(NO_RUNNER);
       if (isAsleep) {
         LockSupport.unpark(this);
       }
@@ -152,7 +149,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         var wait = takeOverAt - System.nanoTime();
         if (wait > 0) {
           LockSupport.parkNanos(this, wait);
-        } else if (runner.compareAndSet(NOBODY, this)) {
+        } else if (runner.compareAndSet(NO_RUNNER, this)) {
           runLoop();
         } else {
           isAsleep = true;

@@ -25,7 +25,7 @@ public interface PeerLocator {
   /** The nodes that may run peers. */
   Set<Address> nodes();
 
-  /** Nodes that may run no peers and still send requests to this one. */
+  /** Nodes that may send requests to this one even if they run no peers. */
   default Set<Address> clients() {
     return Set.of();
   }

@@ -8,7 +8,7 @@ import org.apache.pekko.actor.Address;
 /**
  * Detects that the process of another node has ended: the node refuses connections, and its own
  * connections to this node have closed. One of these signs alone may come from a firewall or a
- * proxy. When both are there, all messages of the node have been received. Thread-safe.
+ * proxy. When both signs are present, all messages of the node have been received. Thread-safe.
  */
 final class ProcessEndDetector {
   private final Consumer<Address> onEnd;
@@ -16,7 +16,7 @@ final class ProcessEndDetector {
   /** The number of open connections from each node. */
   private final Map<String, Integer> inbound = new HashMap<>();
 
-  /** The nodes that have refused the last connection, by the text of their address. */
+  /** The nodes that have refused the last connection attempt, keyed by their address as text. */
   private final Map<String, Address> refusing = new HashMap<>();
 
   /**

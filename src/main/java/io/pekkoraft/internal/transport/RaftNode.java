@@ -42,7 +42,7 @@ public final class RaftNode implements Extension {
    */
   private static final Duration LINGER = Duration.ofMillis(50);
 
-  /** The interval at which announced peers are forgotten, unless they were announced again. */
+  /** The interval of the cleanup that forgets peers which were not announced again since its last run. */
   private static final Duration MAX_SILENCE_OF_PEERS = Duration.ofMinutes(10);
 
   private final Scheduler scheduler;
@@ -95,7 +95,7 @@ public final class RaftNode implements Extension {
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
-            // Leadership was transferred in the phase before.
+            // The previous phase has already transferred leadership.
             CoordinatedShutdown.PhaseServiceUnbind(), "pekko-raft-announce-leaving", this::leave);
     scheduler.scheduleWithFixedDelay(
         Duration.ZERO, settings.pingInterval(), nodeFailureDetector::tick, dispatcher);
@@ -116,7 +116,7 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Ends the connections of this library at once, as if the process was killed. Has no effect on
+   * Closes the connections of this library at once, as if the process was killed. Has no effect on
    * Pekko's remoting. For demos and tests.
    */
   public void disconnect() {
@@ -296,10 +296,9 @@ public final class RaftNode implements Extension {
    *
    * @param request its {@code replyTo} is ignored; the future gets the reply
    * @param timeout the timeout, at most one day
-   * @return the reply as the peer gave it. Fails with a {@link
+   * @return the peer's reply. Fails with a {@link
    *     java.util.concurrent.TimeoutException} after {@code timeout}. If the node can't be reached
-   *     or restarts meanwhile, a {@code ClientMessage.Request} gets a status with the failure, and
-   *     any other message fails at once. Callbacks must not block
+   *     or restarts meanwhile, a {@code ClientMessage.Request} is answered with an error {@code StatusReply}; for any other message, the future fails at once. Callbacks must not block
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -314,8 +313,7 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>Later requests may overtake one that Artery sends as a large message, or that failed with an
-   * unknown outcome.
+   * <p>A request may be overtaken by later ones if Artery sends it as a large message, or if it has failed with an unknown outcome.
    *
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the peer that served the request,
    *     or with the failure; fails like {@link #ask}

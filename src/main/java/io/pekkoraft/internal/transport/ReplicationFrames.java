@@ -18,8 +18,7 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The content of the most frequent frames: {@link AppendEntries} and {@link AppendAccepted}. The
- * format of a type never changes; another format gets a new type.
+ * The content of the most frequent frames: {@link AppendEntries} and {@link AppendAccepted}. The format of a frame type never changes; a new format gets a new frame type.
  */
 final class ReplicationFrames {
   static final int APPEND_ENTRIES = 101;
@@ -30,7 +29,7 @@ final class ReplicationFrames {
 
   private ReplicationFrames() {}
 
-  /** The type of the frame for a message, or 0 if it has another format. */
+  /** The frame type for a message, or 0 if this class has no format for the message. */
   static int type(NodeMessage message) {
     if (message instanceof PeerDelivery delivery) {
       if (delivery.message() instanceof AppendEntries) {

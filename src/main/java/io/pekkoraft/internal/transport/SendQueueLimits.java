@@ -12,7 +12,7 @@ import com.typesafe.config.Config;
  * @param large the limit for requests on the stream for large messages
  */
 record SendQueueLimits(int ordinary, int large) {
-  /** For a transport that refuses messages itself. */
+  /** No limit, for a transport that refuses messages itself when its send buffer is full. */
   static final SendQueueLimits NONE = new SendQueueLimits(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
   private static final String ADVANCED = "pekko.remote.artery.advanced.";

@@ -39,7 +39,7 @@ record SerializedRaftException(
     }
   }
 
-  /** Converts an exception. One that is no {@link RaftException} becomes an OUTCOME_UNKNOWN. */
+  /** Converts an exception. An exception that is not a {@link RaftException} gets the type {@code OUTCOME_UNKNOWN}. */
   static SerializedRaftException of(Throwable failure) {
     var type =
         Arrays.stream(Type.values()).filter(one -> one.exception.isInstance(failure)).findFirst();
@@ -59,7 +59,7 @@ record SerializedRaftException(
         : Optional.empty();
   }
 
-  /** An unknown reason from a newer version becomes an {@link OutcomeUnknown}. */
+  /** Recreates the exception. A refusal whose reason this version does not know becomes an {@link OutcomeUnknown}. */
   RaftException asException() {
     return switch (type) {
       case NOT_LEADER -> new NotLeader(message, leader);
@@ -87,7 +87,7 @@ record SerializedRaftException(
     return new OutcomeUnknown(
         "The request was refused for a reason that this node does not know ("
             + reason.orElse("none given")
-            + "). If the other node has a newer version, upgrade this one too: "
+            + "). If the other node has a newer version, upgrade this one too. Its message was: "
             + message);
   }
 }

@@ -44,8 +44,8 @@ record Sockets(
   }
 
   EventLoopGroup newLoops(String threadName, int threads) {
-    // With several loops, a task that blocks would delay a part of the groups, although the other
-    // loops have time.
+    // Only a single loop lets tasks block. With several loops, a blocking task would delay the
+    // groups on its loop even while the other loops are idle.
     var factory =
         threads == 1
             ? PeerEventLoop.threads(threadName)

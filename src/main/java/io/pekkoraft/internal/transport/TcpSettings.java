@@ -14,7 +14,7 @@ import org.apache.pekko.actor.Address;
  * The settings {@code pekko-raft.node.tcp}, see {@code reference.conf}. Public for {@link
  * SettingsReader}.
  *
- * @param portOffset the port for TCP connections between nodes, minus the node's Artery port
+ * @param portOffset the number that is added to a node's Artery port to get its port for these connections
  * @param maxFrameBytes the maximum size of a message, in bytes
  * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node
  */
@@ -47,7 +47,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
   }
 
   /**
-   * Empty when {@code pekko-raft.node.transport} is {@code artery}.
+   * Reads the settings; empty when {@code pekko-raft.node.transport} is {@code artery}.
    *
    * @throws IllegalArgumentException when a setting is invalid
    * @throws IllegalStateException when Netty is missing
@@ -68,7 +68,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
 
   /**
    * The host and port on which the node {@code self} listens. Like Artery's, they can differ from
-   * the address that the other nodes know, for example behind a network address translation.
+   * the address that the other nodes know, for example behind NAT.
    *
    * @throws IllegalArgumentException when the port is out of range, or when this machine's own host
    *     name is needed and can't be resolved
@@ -102,7 +102,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
     }
   }
 
-  /** The local address of connections to other nodes; empty for any. */
+  /** The local address of connections to other nodes; empty if the operating system chooses it. */
   static Optional<SocketAddress> localAddress(Config config) {
     var host = config.getString(ARTERY + "advanced.tcp.outbound-client-hostname");
     return host.isEmpty() ? Optional.empty() : Optional.of(new InetSocketAddress(host, 0));
@@ -111,7 +111,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
   /**
    * The number of threads for the connections; half of the cores if the setting is {@code auto}.
    *
-   * @throws IllegalArgumentException when it is out of range
+   * @throws IllegalArgumentException when the setting is out of range
    */
   static int threads(Config config) {
     if (config.getString(THREADS).equals("auto")) {
@@ -134,7 +134,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
     return port(node, (Integer) node.port().get());
   }
 
-  /** The same as {@link #port(Address)}, for log lines: a port out of range is returned as well. */
+  /** Like {@link #port(Address)}, but does not throw if the port is out of range. For log lines. */
   int uncheckedPort(Address node) {
     return (Integer) node.port().get() + portOffset;
   }

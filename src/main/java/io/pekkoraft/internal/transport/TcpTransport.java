@@ -44,7 +44,7 @@ final class TcpTransport implements NodeTransport {
   private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
   private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
-  /** Nodes ping each other, so a silent connection has been lost. */
+  /** An inbound connection is closed after this time without data. Nodes ping each other, so such a connection is dead. */
   private static final int MAX_SILENCE_SECONDS = 30;
 
   private static final int UNACKNOWLEDGED_MILLIS = 5000;
@@ -60,12 +60,12 @@ final class TcpTransport implements NodeTransport {
   private final Sockets sockets = Sockets.best();
   private final EventLoops loops;
 
-  /** Has its own thread, because {@link #start} waits for it, perhaps on one of {@link #loops}. */
+  /** Binds the port and accepts connections. It has its own thread, because {@link #start} blocks until the port is bound and may itself run on a thread of {@link #loops}. */
   private final EventLoopGroup acceptLoop;
 
   private final ConcurrentMap<Address, OutboundConnection> outbound = new ConcurrentHashMap<>();
 
-  /** Also closes each channel that is added after it was closed. */
+  /** All open channels. Once this group is closed, it also closes each channel that is added later. */
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -81,7 +81,7 @@ final class TcpTransport implements NodeTransport {
     this.self = self.toString();
     this.uid = uid;
     this.settings = settings;
-    settings.port(self); // Throws if the other nodes can't connect to it.
+    settings.port(self); // Throws if the port that other nodes would connect to is out of range.
     this.bindAddress = settings.bindAddress(system.settings().config(), self);
     this.localAddress = TcpSettings.localAddress(system.settings().config());
     this.format = new FrameFormat(new NodeMessageSerializer(system));
@@ -206,7 +206,7 @@ final class TcpTransport implements NodeTransport {
   }
 
   /**
-   * Resolves the name again for each attempt, because a restarted node may have another address.
+   * Resolves the host name again for each attempt, because a restarted node may have a different IP address.
    */
   private void connect(Address node, OutboundConnection connection) {
     CompletableFuture.supplyAsync(
@@ -225,7 +225,7 @@ final class TcpTransport implements NodeTransport {
     bootstrap
         .group(loops.group())
         .channel(sockets.client())
-        .disableResolver() // It would block the loop.
+        .disableResolver() // Netty's resolver would block the event loop.
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .option(
@@ -248,7 +248,7 @@ final class TcpTransport implements NodeTransport {
             });
   }
 
-  /** Only this node sends messages on this connection. */
+  /** Sets up an outbound connection. It needs no decoder, because only this node sends on it. */
   private void addOutbound(ChannelPipeline pipeline) {
     channels.add(pipeline.channel());
     pipeline.addLast(

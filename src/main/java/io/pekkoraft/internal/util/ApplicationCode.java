@@ -37,8 +37,7 @@ public final class ApplicationCode {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The number of characters after which messages are cut off. Messages are logged, sent and
-     * replicated, and an application may put a whole state into one.
+     * The number of characters after which messages are cut off. Exception messages are logged, sent and replicated, and an application may put its whole state into one.
      */
     static final int MAX_MESSAGE = 2000;
 
@@ -61,7 +60,7 @@ public final class ApplicationCode {
       if (!(thrown instanceof Exception || thrown instanceof AssertionError)) {
         return false;
       }
-      // Serializers and reflection wrap such errors in exceptions.
+      // Check the causes too: serializers and reflection wrap JVM errors in exceptions.
       return Causes.of(thrown).stream()
           .noneMatch(
               cause ->

@@ -34,7 +34,7 @@ public final class Ask implements Extension {
   private volatile LongSupplier clock = System::nanoTime;
   private volatile boolean hasTerminated;
 
-  /** The time at which timeouts are checked. */
+  /** A scheduled check for timeouts, due at the time {@code at}. */
   private record Check(long at) {}
 
   private Ask(ActorSystem<?> system) {
@@ -51,7 +51,7 @@ public final class Ask implements Extension {
     return clock.getAsLong();
   }
 
-  /** Uses virtual time, and no thread outside of the actor system. For simulations. */
+  /** Uses virtual time, and no thread outside the actor system. For simulations. */
   public void simulate(LongSupplier nanoTime) {
     clock = nanoTime;
     CallbackExecutor.get(system).useAfterTermination(Runnable::run);
@@ -120,11 +120,10 @@ public final class Ask implements Extension {
   }
 
   /**
-   * Waits for a reply that does not arrive as a message to a local reference.
+   * Applies a timeout to a reply that does not come from a local actor, such as one from another node.
    *
-   * @param callback as in {@link #ask(ActorRef, Function, Duration, Executor, BiConsumer)}, or with
-   *     the failure that is passed to the result
-   * @return must be called with the reply, or with a failure
+   * @param callback called once, with the reply, with a {@link TimeoutException}, or with the failure that is passed to the returned function
+   * @return the function to which the caller must pass the reply or a failure
    */
   public <R> BiConsumer<@Nullable R, @Nullable Throwable> expect(
       Duration timeout, Executor executor, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
@@ -185,7 +184,8 @@ public final class Ask implements Extension {
 
   /** Ends all requests, because timers and dispatchers end with the actor system. */
   private void terminated() {
-    hasTerminated = true; // Before the loop: a request that is added later sees it.
+    // Set first, so that a concurrent add() sees it if the loop misses its request.
+    hasTerminated = true;
     pending.forEach(this::end);
   }
 
@@ -198,7 +198,7 @@ public final class Ask implements Extension {
 
   private record Failure(Throwable cause) {}
 
-  /** A request without a reply, and the reference to which the reply is sent. */
+  /** A request that waits for its reply. It also serves as the request's {@code replyTo}. */
   private final class Pending<R> extends SlotSet.Element
       implements ActorRef<R>, InternalRecipientRef<R>, Runnable {
     /** The actor that was asked; null for a reply that is expected from elsewhere. */

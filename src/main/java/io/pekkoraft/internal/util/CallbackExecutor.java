@@ -17,7 +17,7 @@ import scala.concurrent.ExecutionContextExecutor;
  * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}, many of them in one task
  * of the dispatcher. A task for each one would cost more than most callbacks do.
  *
- * <p>A callback may block: when others have waited for {@link #MAX_WAIT}, another task runs them.
+ * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT}, an additional task runs them.
  * After the actor system has terminated, callbacks run in the common pool, because dispatchers and
  * timers have ended.
  */
@@ -41,7 +41,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private volatile Executor afterTermination = ForkJoinPool.commonPool();
   private volatile boolean hasTerminated;
 
-  /** Whether the callbacks that were waiting when the check was scheduled have not all begun. */
+  /** True from the time a check is scheduled until all callbacks that were queued at that time have started. */
   private volatile boolean isBehind;
 
   private CallbackExecutor(ActorSystem<?> system) {
@@ -63,7 +63,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   private void terminated() {
-    hasTerminated = true; // Before the loop: a callback that is added later sees it.
+    // Set first, so that a concurrent execute() sees it if the loop misses its callback.
+    hasTerminated = true;
     for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
       afterTermination.execute(next);
     }
@@ -129,7 +130,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private void check() {
     if (isBehind) {
       var last = current.get();
-      // If a task has not begun, no thread is free, and more tasks would pile up.
+      // If the last task has not begun, no thread is free, and more tasks would only pile up.
       if (last == null || last.hasBegun) {
         var task = new Task();
         current.set(task);

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** Finds the causes of an exception. */
 public final class Causes {
-  /** Ends the search in a cycle: an exception may be one of its own causes. */
+  /** The maximum length of a chain of causes. It is needed because the chain may contain a cycle. */
   private static final int MAX = 100;
 
   private Causes() {}
@@ -18,7 +18,7 @@ public final class Causes {
   }
 
   /**
-   * The original failure of a stage. Later stages wrap it in a {@link CompletionException}. Null if
+   * The original failure of a {@code CompletionStage}, which dependent stages wrap in a {@link CompletionException}. Null if
    * {@code failure} is null.
    */
   public static Throwable unwrapped(Throwable failure) {

@@ -5,7 +5,7 @@ import java.util.Map;
 
 /**
  * The handlers of an application's commands or queries, by type. A handler for the exact class
- * takes precedence; among the others, the first that was added does.
+ * takes precedence; otherwise the first added handler for a supertype is used.
  */
 public final class HandlersByType<Handler> {
   private final String kind;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.util;
 import java.util.regex.Pattern;
 
 /**
- * The rule for names that are also names of directories.
+ * Validates names that are also used as directory names.
  *
  * @param subject the start of the error message, such as {@code A group name}
  * @param maxLength the maximum length, in characters

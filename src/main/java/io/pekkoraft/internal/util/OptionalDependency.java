@@ -2,7 +2,7 @@ package io.pekkoraft.internal.util;
 
 import java.util.List;
 
-/** The dependencies that only some features need, so that applications add them themselves. */
+/** The dependencies that only some features need. An application that uses such a feature has to add the dependency itself. */
 public enum OptionalDependency {
   CLUSTER_SHARDING(
       "org.apache.pekko:pekko-cluster-sharding-typed_2.13",

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.util;
 
 /**
- * Escapes text from outside for log lines and terminals. An id, a header or an exception message
+ * Escapes untrusted text for log lines and terminals. An id, a header or an exception message
  * may contain control characters, which could forge log lines or control a terminal.
  */
 public final class PrintableText {

@@ -13,7 +13,7 @@ public final class Records {
   }
 
   /**
-   * Returns a copy of a record with one changed value.
+   * Returns a copy of a record in which one component has a new value.
    *
    * @param component the name of the component that changes
    * @throws RuntimeException if the record does not accept the value

@@ -22,12 +22,12 @@ public final class SettingsReader {
   private SettingsReader() {}
 
   /**
-   * Reads a record. The key of a component is its name: {@code maxPending} is {@code max-pending},
+   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is {@code max-pending},
    * and {@code maxPendingBytes} is {@code max-pending-size}. A component that is a record has a
    * section of its own.
    *
    * @param raft the section {@code pekko-raft}
-   * @param section the path of the record below it
+   * @param section the path of the record's section, relative to {@code raft}
    * @throws IllegalArgumentException if the record does not accept a value
    */
   public static <R extends Record> R read(Class<R> type, Config raft, String section) {
@@ -64,7 +64,7 @@ public final class SettingsReader {
         : Optional.of(config.getDuration(key));
   }
 
-  /** A value as in a configuration file: {@code 150ms} instead of {@code PT0.15S}. */
+  /** Formats a value as in a configuration file: {@code 150ms} instead of {@code PT0.15S}. */
   public static String text(Object value) {
     if (!(value instanceof Duration duration)) {
       return String.valueOf(value);
