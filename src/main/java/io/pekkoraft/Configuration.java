@@ -24,8 +24,7 @@ import java.util.function.Predicate;
  * @param learners the peers that receive the log and do not vote (thesis §4.2.1). An outgoing voter
  *     may be among them: it votes until the joint configuration is left, and is a learner
  *     afterwards
- * @param incarnations the known incarnation of each peer. It does not change while the peer belongs
- *     to the group; votes and acknowledgements of another incarnation do not count
+ * @param incarnations the incarnation that the group has recorded for each peer, where it knows one. A recorded incarnation does not change while the peer belongs to the group; votes and acknowledgements from another incarnation of the peer do not count
  */
 public record Configuration(
     SortedSet<PeerId> voters,
@@ -80,7 +79,7 @@ public record Configuration(
   }
 
   /**
-   * A simple configuration with these peers as voters, and no learners.
+   * A configuration that is not joint, with these peers as voters and no learners.
    *
    * @throws IllegalArgumentException if there is no peer, or more than {@link #MAX_PEERS}
    */
@@ -166,8 +165,7 @@ public record Configuration(
   }
 
   /**
-   * The same configuration with further known incarnations of its peers. Those that were known
-   * before do not change.
+   * This configuration with the incarnations in {@code more} added. Incarnations that it already has are kept, and those of peers outside the configuration are ignored.
    */
   public Configuration withIncarnations(Map<PeerId, Incarnation> more) {
     var all = new TreeMap<>(more);
@@ -207,8 +205,7 @@ public record Configuration(
 
   /**
    * The configuration that a leader appends to the log to start {@code change}. It is a joint
-   * configuration if the voters change. Otherwise it is the final configuration, because all
-   * majorities stay the same.
+   * configuration if the voters change. If only learners change, it is already the final configuration, because the quorums stay the same.
    *
    * @throws ChangeRefused if the change is not possible. The version of {@code change} is not
    *     checked here
@@ -273,8 +270,7 @@ public record Configuration(
   }
 
   /**
-   * Whether this configuration may directly follow {@code previous} in a log. This ensures that
-   * each majority of one has a peer in common with each majority of the other (§6), and that known
+   * Whether this configuration may directly follow {@code previous} in a log. The rule ensures that each quorum of one configuration overlaps with each quorum of the other (§6), and that known
    * incarnations do not change.
    */
   public boolean mayFollow(Configuration previous) {

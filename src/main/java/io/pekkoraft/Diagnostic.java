@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /**
  * One finding of an {@link Explanation}, as typed values for programs and as text for people. New
- * versions may add subtypes and record components: always have a default branch.
+ * versions may add subtypes and record components: code that distinguishes the subtypes needs a default branch.
  */
 public sealed interface Diagnostic {
   /**
@@ -76,7 +76,7 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** The peer recovers from its journal and its latest snapshot. */
+  /** The peer is still recovering from its journal and its latest snapshot. */
   record Recovering(Duration since) implements Diagnostic {
     @Override
     public String description() {
@@ -193,7 +193,7 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The last snapshot of the peer failed, so its log grows. When it reaches {@code
+   * The peer's last attempt to take a snapshot failed, so its log keeps growing. When the log reaches {@code
    * pekko-raft.snapshots.max-log-size}, a leader refuses commands.
    */
   record SnapshotFailed(String reason) implements Diagnostic {
@@ -228,7 +228,7 @@ public sealed interface Diagnostic {
 
   // Findings of a peer that does not lead.
 
-  /** The peer has known no leader for this long. */
+  /** The peer has known no leader for the duration {@code since}. */
   record NoLeader(Duration since) implements Diagnostic {
     @Override
     public String description() {
@@ -351,7 +351,7 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** A follower has not answered the leader for this long. The leader has a quorum without it. */
+  /** A follower has not answered the leader for the duration {@code since}. The leader still has a quorum without this follower. */
   record FollowerSilent(PeerId follower, Duration since) implements Diagnostic {
     @Override
     public String description() {

@@ -5,13 +5,12 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * The range of the election timeout. Each wait is a new random duration in this range, so that
+ * The range of the election timeout. Each election timeout is drawn at random from this range, so that
  * peers rarely become candidates at the same time (§5.2).
  *
  * @param min the shortest timeout, inclusive
  * @param max the longest timeout, exclusive
- * @param maxExtensionFactor the maximum factor by which both limits are extended on a busy machine;
- *     1 turns this off
+ * @param maxExtensionFactor the maximum factor by which {@code min} and {@code max} are extended when a busy machine delays messages or timers; 1 turns the extension off
  */
 public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
   /** A timeout that is not extended on a busy machine. */
@@ -37,8 +36,8 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The additional wait of a peer before it becomes a candidate, if {@code rank} voters have a
-   * higher priority (see {@link LeaderPriorities}). It is at most {@code max}, so that a group soon
+   * The additional time that a peer waits before it becomes a candidate, if {@code rank} voters have a
+   * higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so that a group soon
    * has a leader when its preferred peers are down.
    */
   public Duration priorityDelay(int rank) {
@@ -72,7 +71,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   public ElectionTimeout extendedFor(Duration silence) {
     var needed = needed(silence);
     if (needed.compareTo(min) <= 0) {
-      return this; // The usual case. It has to be fast, because each message of a leader gets here.
+      return this; // The usual case. It must be fast: it runs for each message from the leader.
     }
     var longest = min.multipliedBy(maxExtensionFactor);
     return atLeast(needed.compareTo(longest) < 0 ? needed : longest);
@@ -83,12 +82,12 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
     return needed(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
   }
 
-  /** The value of {@code min} for a running peer that was silent for {@code silence}. */
+  /** The {@code min} that is needed to tolerate {@code silence} from a running peer: twice the silence. */
   private static Duration needed(Duration silence) {
     return silence.plus(silence);
   }
 
-  /** Extends both limits in proportion, so that {@code min} is at least {@code least}. */
+  /** Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code least}. */
   public ElectionTimeout atLeast(Duration least) {
     if (least.compareTo(min) <= 0) {
       return this;

@@ -7,8 +7,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The priorities of peers as leaders. They influence which peer becomes a candidate first, and a
- * leader can transfer leadership to a peer with a higher priority. Votes do not depend on them.
+ * The leader priority of each peer. Priorities influence which peer becomes a candidate first, and a
+ * leader can transfer leadership to a peer with a higher priority. Priorities do not affect how a peer votes.
  *
  * @param byPeer the priorities: a higher number is preferred; a peer that is not listed has 0
  */
@@ -24,7 +24,7 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
   /** The number of {@code voters} with a higher priority than {@code peer}. */
   public int rank(PeerId peer, Set<PeerId> voters) {
     if (byPeer.isEmpty()) {
-      return 0; // The common case. This method is called for each message of a leader.
+      return 0; // The common case. It must be fast: it runs for each message from the leader.
     }
     var own = of(peer);
     var rank = 0;

@@ -20,8 +20,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
    */
   public enum Kind {
     /**
-     * No operation. A leader appends it at the start of its term to commit the entries before it
-     * (§8), and later to compare the states of the peers after it ({@code
+     * No operation. A leader appends one at the start of its term, to commit the entries of earlier terms (§8). It also appends one to mark the index at which the peers' states are compared ({@code
      * pekko-raft.monitoring.state-check}).
      */
     NO_OP(0),

@@ -8,7 +8,7 @@ import java.util.Optional;
  * The status of one peer together with the end of its log, for monitoring. New versions may add
  * record components.
  *
- * @param electionTimeout the election timeout, if one is running
+ * @param electionTimeout the countdown of the election timer; empty if the timer is not running
  * @param snapshot the last entry that the current snapshot includes; empty without a snapshot
  * @param first the index of the first entry of {@code tail}
  * @param tail the last entries of the log, at most as many as requested

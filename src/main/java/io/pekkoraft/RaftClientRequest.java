@@ -28,7 +28,7 @@ public sealed interface RaftClientRequest {
   /**
    * Answers a query from the state.
    *
-   * @param consistency which recent writes the read may miss
+   * @param consistency determines whether the read may miss recent writes
    */
   record Read<R>(Query<R> query, ReadConsistency consistency, ActorRef<StatusReply<R>> replyTo)
       implements RaftClientRequest {
@@ -40,8 +40,7 @@ public sealed interface RaftClientRequest {
   }
 
   /**
-   * Accepts no further requests, waits for the replies to those in flight, closes the session and
-   * stops.
+   * Closes the client: it accepts no further requests, waits for the replies to those in flight, closes its session and stops.
    *
    * @param replyTo receives {@link Done} when the client has stopped
    */

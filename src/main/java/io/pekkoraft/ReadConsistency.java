@@ -25,19 +25,17 @@ public sealed interface ReadConsistency {
   record Lease() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged before the read was sent, at any peer. A follower asks
-   * its leader for the commit index and answers when it has applied it.
+   * Sees every write that was acknowledged before the read was sent. Any peer can answer: a follower asks its leader for the commit index, and answers when it has applied the log through that index.
    */
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code atMost} ago, at any peer. A peer whose
-   * state may be older asks its leader first.
+   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; a peer whose state may be older than that first asks its leader for the commit index.
    *
    * @param atMost from 0 to 36500 days
    */
   record Stale(Duration atMost) implements ReadConsistency {
-    /** A {@code long} can hold 292 years in nanoseconds. */
+    /** 100 years, so that the duration in nanoseconds fits into a {@code long} (292 years). */
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
     public Stale {
@@ -58,7 +56,7 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least all writes up to {@code index}, at any peer. Suits a client that has seen this
+   * Sees at least all writes up to {@code index}. Any peer can answer. Suits a client that has seen this
    * index in an earlier {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
@@ -68,8 +66,7 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least everything that the same {@link RaftClient} has written or read before, at any
-   * peer, so its reads never return an older state. Only a {@link RaftClient} supports this. A peer
+   * Sees at least everything that the same {@link RaftClient} has written or read before (read-your-writes and monotonic reads). Any peer can answer. Only a {@link RaftClient} supports this consistency. A peer
    * or a {@link io.pekkoraft.javadsl.RaftGroup} treats it as {@link #follower()}.
    */
   record Session() implements ReadConsistency {}

@@ -25,7 +25,7 @@ public record SerialNumber(SessionId session, long sequence, long lowestUnanswer
   }
 
   /**
-   * Checks that {@code sequence} is a possible number of a command.
+   * Checks that {@code sequence} is a valid sequence number.
    *
    * @throws IllegalArgumentException if it is not
    */

@@ -44,14 +44,14 @@ public interface SnapshotFormat<State> {
   /**
    * Returns the object that is passed to {@link #write} later, on another thread, while the peer
    * applies further commands. The peer waits only for this call. The default returns the immutable
-   * {@code state} itself. For a state outside of the heap, return a view of its current content
+   * {@code state} itself. For a state that is stored off-heap, return a view of its current content
    * that later commands do not change.
    */
   default State freeze(State state) {
     return state;
   }
 
-  /** Called when {@code frozen} is no longer needed, whether it was written or not. */
+  /** Called when {@code frozen}, a result of {@link #freeze}, is no longer needed, whether it was written or not. */
   default void release(State frozen) {}
 
   /**
@@ -61,12 +61,10 @@ public interface SnapshotFormat<State> {
    * with the object that {@link #freeze} has returned.
    *
    * <p>An implementation whose output depends only on the content of the state can return {@link
-   * #digestOfBytes}. This excludes a {@code HashMap} or a {@code Set.of} that is written in
-   * iteration order.
+   * #digestOfBytes}. That is not the case if it writes a {@code HashMap} or a {@code Set.of} in iteration order, which can differ between peers.
    *
    * @param maxSize the maximum number of bytes of the state to read
-   * @return empty if the state is larger or, as by default, digests are not supported; such a state
-   *     is not compared
+   * @return the digest; empty if the state is larger than {@code maxSize}, or if the format does not support digests (the default). A state without a digest is not compared
    */
   default OptionalLong digest(State frozen, long maxSize) throws IOException {
     return OptionalLong.empty();

@@ -1,7 +1,7 @@
 package io.pekkoraft;
 
 /**
- * A configuration together with its version. Snapshots contain both, because they replace the log
+ * A configuration together with its version. A snapshot contains both, because it replaces the log
  * entry that defines the version.
  *
  * @param version the log index from which the configuration applies; {@link LogIndex#ZERO} for the
@@ -14,7 +14,7 @@ public record VersionedConfiguration(LogIndex version, Configuration configurati
   }
 
   /**
-   * Begins a change of this configuration. The leader refuses it if its own configuration has
+   * Creates an empty change that is based on this configuration. The leader refuses the change if its own configuration has
    * another version.
    */
   public MembershipChange change() {

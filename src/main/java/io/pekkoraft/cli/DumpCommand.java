@@ -30,8 +30,8 @@ import picocli.CommandLine.ParentCommand;
     name = "dump",
     description = {
       "Prints the events in each peer's journal, in the order in which they were written.",
-      "Among them are terms, votes and entries, also entries that were replaced later. With --from"
-          + " or --to, only entries."
+      "The events include terms, votes and entries, even those that were replaced later. With"
+          + " --from or --to, only entries are printed."
     })
 final class DumpCommand implements Callable<Integer> {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
@@ -237,7 +237,7 @@ final class DumpCommand implements Callable<Integer> {
   }
 
   /**
-   * A command begins with the id of its serializer (4 bytes), the size of the manifest (2) and the
+   * A serialized command begins with the id of its serializer (4 bytes), the size of the manifest (2 bytes) and the
    * manifest.
    */
   private static String commandAsText(Bytes command) {

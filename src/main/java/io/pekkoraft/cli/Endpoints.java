@@ -91,7 +91,7 @@ final class Endpoints {
   }
 
   /**
-   * @param field a field by which the JSON of a node's response is recognized
+   * @param field a JSON field that a successful response must contain to count as coming from a Pekko Raft node
    */
   Response get(String path, String field) {
     return ask(
@@ -100,7 +100,7 @@ final class Endpoints {
   }
 
   /**
-   * @param expected whether a successful response comes from a node
+   * @param expected tests whether a successful response comes from a Pekko Raft node
    */
   Response post(String path, JsonNode body, Predicate<Response> expected) {
     var bytes = body.toString().getBytes(StandardCharsets.UTF_8);
@@ -121,7 +121,7 @@ final class Endpoints {
 
   /**
    * @param headers values by name
-   * @param expected whether a successful response comes from a node, and not from another server or
+   * @param expected tests whether a successful response comes from a Pekko Raft node, and not from another server or
    *     a proxy
    */
   record EndpointRequest(
@@ -148,10 +148,9 @@ final class Endpoints {
   }
 
   /**
-   * Sends a request to one endpoint after the other, until a node responds with another status than
-   * 503.
+   * Sends a request to one endpoint after the other, until a node responds with a status other than 503.
    *
-   * @return the response; 503 if no node gave another one
+   * @return the response; 503 if every node that responded returned 503
    * @throws CommandException when no node responds, or when the request may have taken effect
    *     without a response
    */
@@ -214,7 +213,7 @@ final class Endpoints {
     return request.build();
   }
 
-  /** Appends the path to that of the endpoint, because a proxy may serve a node under a prefix. */
+  /** Appends {@code path} to the endpoint's own path, because a proxy may serve a node under a prefix. */
   private static URI resolve(URI endpoint, String path) {
     return URI.create(endpoint.toString().replaceFirst("/+$", "") + path);
   }

@@ -11,7 +11,7 @@ final class ExitCode {
   /** The command line is invalid. */
   static final int USAGE = 2;
 
-  /** No node answered, or no leader could read. The request had no effect. */
+  /** No node answered, or no leader was available for a read. The request had no effect. */
   static final int NOT_REACHABLE = 3;
 
   /** It is unknown whether the request took effect. */
@@ -20,7 +20,7 @@ final class ExitCode {
   /** A data directory is damaged. */
   static final int DAMAGED = 5;
 
-  /** The node was removed from the cluster and has to be restarted. */
+  /** The cluster has downed the node, which has to be restarted. */
   static final int DOWNED = 6;
 
   /** The output could not be written; the request may have taken effect. */

@@ -31,7 +31,7 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
 /**
- * Makes a peer the only member of a new group, to recover when no majority of the disks is left.
+ * Makes a peer the only member of a new group, to recover when so many disks are permanently lost that the group has no quorum left.
  */
 @Command(
     name = "force-new-group",
@@ -167,7 +167,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   private static Behavior<SelfMessage> forcing(PeerName peer, CompletableFuture<GroupId> forced) {
     return Behaviors.setup(
         context -> {
-          // An odd number, because 0 is GroupId.NONE.
+          // Setting the lowest bit avoids 0, which is GroupId.NONE.
           var group = GroupId.of(new SecureRandom().nextLong() | 1);
           var self = PeerId.of(peer.peer());
           var store =

@@ -41,7 +41,7 @@ final class JournalCommand implements Runnable {
     return spec.commandLine().getErr();
   }
 
-  /** A command that reads the whole directory first. */
+  /** A subcommand that verifies the whole data directory before it acts. */
   abstract static class DirectoryCommand implements Callable<Integer> {
     @ParentCommand JournalCommand journal;
 

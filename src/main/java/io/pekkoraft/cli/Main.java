@@ -49,7 +49,7 @@ import picocli.CommandLine.ScopeType;
       "0:Success.",
       "1:The request was refused or failed.",
       "2:The command line is invalid.",
-      "3:No node answered, or no leader could read. The request had no effect.",
+      "3:No node answered, or no leader was available for a read. The request had no effect.",
       "4:It is unknown whether the request took effect.",
       "5:The data directory is damaged.",
       "6:The node was removed from the cluster and has to be restarted.",
@@ -63,7 +63,7 @@ public final class Main implements Runnable {
   public static void main(String[] args) {
     var exitCode =
         execute(commandLine().setOut(StandardOutput.standard()), args, Arguments::asTyped);
-    if (exitCode != ExitCode.OK) { // Otherwise, servers may be running.
+    if (exitCode != ExitCode.OK) { // After a success, a started server must keep running.
       System.exit(exitCode);
     }
   }
@@ -155,7 +155,7 @@ public final class Main implements Runnable {
     }
 
     /**
-     * @param commandLine the file in which Linux has the process's arguments, each followed by a
+     * @param commandLine the Linux file that contains the process's arguments, each followed by a
      *     NUL
      */
     static String[] asTyped(String[] arguments, Path commandLine) {

@@ -53,7 +53,7 @@ final class NodeCommand implements Runnable {
       names = "--join",
       description =
           "Joins an existing group; add this node there with `ctl add`. Nodes whose --cluster does"
-              + " not list this node learn its address from it.")
+              + " not list this node learn its address when it announces itself.")
   private boolean joins;
 
   @Option(

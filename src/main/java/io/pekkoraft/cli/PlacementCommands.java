@@ -21,7 +21,7 @@ final class PlacementCommands {
   private static final int NOT_FOUND = 404;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** The number of polls without a move after which the command says why it may be waiting. */
+  /** After this many consecutive polls without a move in progress, the command prints possible reasons. */
   private static final int IDLE_POLLS = 20;
 
   private PlacementCommands() {}
@@ -106,10 +106,10 @@ final class PlacementCommands {
       if (idle == IDLE_POLLS) {
         bar.explain(
             placement.path("paused").asBoolean()
-                ? "No replica is moved, because the placement is paused. Continue with `ctl"
+                ? "No replica is being moved, because the placement is paused. Continue with `ctl"
                     + " placement resume`."
-                : "No replica is moved. Perhaps too few other nodes are running, or groups have no"
-                    + " leader. `ctl explain` prints the reason for the latter.");
+                : "No replica is being moved. Too few other nodes may be running, or groups may"
+                    + " have no leader. `ctl explain` prints why a group has no leader.");
       }
       TimeUnit.MILLISECONDS.sleep(ProgressBar.INTERVAL_MILLIS);
       placement = poll(ctl);
@@ -139,7 +139,7 @@ final class PlacementCommands {
   static final class Placement extends CtlCommand.Subcommand {
     @Option(
         names = "--wait",
-        description = "Waits until all nodes have their share, and shows the progress.")
+        description = "Waits until replicas and leaders are balanced across the nodes, and shows the progress.")
     private boolean waits;
 
     @Override
@@ -205,7 +205,7 @@ final class PlacementCommands {
       description = {
         "Moves all replicas of entities from a node to other nodes, and waits until the node can be"
             + " stopped for good.",
-        "Ctrl-C ends only the waiting."
+        "Ctrl-C only stops waiting; the node keeps draining."
       })
   static final class Drain extends CtlCommand.Subcommand {
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
@@ -226,7 +226,7 @@ final class PlacementCommands {
       return ctl.show(last, () -> ctl.println(name + " can be stopped for good."));
     }
 
-    /** How many replicas are left; at least 1 until the node can be stopped. */
+    /** The number of replicas left on the node; at least 1 until the node can be stopped. */
     private int replicas(JsonNode placement) {
       return StreamSupport.stream(placement.path(STORES).spliterator(), false)
           .filter(store -> store.path("node").asText().equals(name))
@@ -236,7 +236,7 @@ final class PlacementCommands {
     }
   }
 
-  @Command(name = "undrain", description = "Lets a node have replicas of entities again.")
+  @Command(name = "undrain", description = "Cancels the draining of a node, so that it gets replicas again.")
   static final class Undrain extends CtlCommand.Subcommand {
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
     private String name;

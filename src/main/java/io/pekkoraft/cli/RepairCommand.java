@@ -13,7 +13,7 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
 /**
- * Removes unused files. It never removes damaged data, which may have votes and acknowledged
+ * Removes unused files. It never removes damaged data, which may contain votes and acknowledged
  * entries.
  */
 @Command(

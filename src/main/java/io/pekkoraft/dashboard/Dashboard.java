@@ -35,8 +35,8 @@ public final class Dashboard {
   /**
    * Other routes of the server that the page can use.
    *
-   * @param keyValue {@code /kv/{key}}
-   * @param peerControls {@code /demo/peers/{id}/stop}, {@code start}, {@code restart}, {@code
+   * @param keyValue whether the server has {@code /kv/{key}}
+   * @param peerControls whether the server has {@code /demo/peers/{id}/stop}, {@code start}, {@code restart}, {@code
    *     isolate} and {@code heal}
    */
   public record Features(boolean keyValue, boolean peerControls) {}
@@ -53,8 +53,7 @@ public final class Dashboard {
    * Creates the route, which must be bound by {@code RaftHttp}.
    *
    * @param name the name of {@code group}
-   * @param label describes a command of the group in at most 48 characters, which everyone with
-   *     access to the page can read; returns empty for commands that should not be shown
+   * @param label describes a command of the group in at most 48 characters, which are visible to every user of the page; returns empty for commands that should not be shown
    * @throws IllegalArgumentException when a setting of {@code pekko-raft.dashboard} is out of range
    */
   public static Route of(
@@ -78,8 +77,7 @@ public final class Dashboard {
   }
 
   /**
-   * {@code GET /raft/events} streams events, states and messages as server-sent events. After the
-   * event in {@code Last-Event-ID}, it continues from the {@link EventHistory}.
+   * {@code GET /raft/events} streams events, states and messages as server-sent events. A client that reconnects with {@code Last-Event-ID} first gets the events that it has missed, from the {@link EventHistory}.
    */
   static final class EventsRoute extends AllDirectives {
     /** The maximum length of an event id. Longer ones are ignored. */
@@ -90,7 +88,7 @@ public final class Dashboard {
     private final Duration timeout;
 
     /**
-     * @param buffer the number of updates that may wait for a client
+     * @param buffer the number of updates that are buffered for each client
      * @param timeout the time after which a client that reads nothing is disconnected
      */
     EventsRoute(ActorRef<GroupObserver.Message> observer, int buffer, Duration timeout) {

@@ -7,12 +7,12 @@ import java.time.Duration;
 /**
  * Settings of the dashboard, from the section {@code pekko-raft.dashboard}.
  *
- * @param frameInterval the time between two states of the peers
+ * @param frameInterval the time between two updates of the peers' states
  * @param messagesInterval the time between two samples of messages
  * @param maxMessages the maximum number of messages of each kind in a sample
  * @param logEntries the number of entries that are shown from the end of each log
- * @param maxPages the maximum number of pages at the same time
- * @param pageBuffer the number of updates that may wait for a page
+ * @param maxPages the maximum number of browser pages that are connected at the same time
+ * @param pageBuffer the number of updates that are buffered for each page
  * @param pageTimeout the time after which a page that reads nothing is disconnected
  * @param keptEvents the number of events that are kept for pages that connect later
  */

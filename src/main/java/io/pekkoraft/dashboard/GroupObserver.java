@@ -29,11 +29,11 @@ import org.apache.pekko.stream.BoundedSourceQueue;
 import org.apache.pekko.stream.QueueOfferResult;
 
 /**
- * Observes a group for the connected pages of the dashboard. It requests the peers' states and
+ * Observes a group for the browser pages that are connected to the dashboard. It requests the peers' states and
  * samples their messages only while a page is connected.
  */
 final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
-  /** How long a peer may take to return its log. After that, only its status is requested. */
+  /** How long to wait for a peer's status and log tail. If there is no reply in this time, the observer asks for the status alone. */
   private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(1);
 
   private final RaftAdmin admin;
@@ -53,7 +53,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   /**
    * Connects a page.
    *
-   * @param after the id of the last event that it has received
+   * @param after the id of the last event that the page has received
    */
   record Watch(BoundedSourceQueue<List<ServerSentEvent>> queue, Optional<String> after)
       implements Message {}
@@ -169,8 +169,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * Asks the peers for their states. The pages do not wait for a peer that has not answered the
-   * last request.
+   * Asks the peers for their states. If a peer has not answered the previous poll, the known states are published first, so that a slow peer does not delay the pages.
    */
   private Behavior<Message> onPoll() {
     if (!awaited.isEmpty()) {
@@ -221,8 +220,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * A connected page. Updates that exceed its buffer are dropped, and the page gets their number
-   * before the next one.
+   * A connected page. Updates that do not fit into its buffer are dropped; the next update that fits tells the page how many were dropped.
    */
   static final class ConnectedPage {
     private final BoundedSourceQueue<List<ServerSentEvent>> queue;
@@ -239,7 +237,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
       return tell(lost == 0 ? List.of(event) : List.of(DashboardMessages.lost(lost), event));
     }
 
-    /** Sends several events as one update, which needs one place in the buffer. */
+    /** Sends several events as one update, which takes only one slot in the buffer. */
     private boolean tell(List<ServerSentEvent> events) {
       var result = queue.offer(events);
       lost = result.isEnqueued() ? 0 : lost + 1;

@@ -19,12 +19,11 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * The states of the peers of a group, as JSON. Times are in milliseconds, those of batches in
- * microseconds.
+ * The states of the peers of a group, as JSON. Times are in milliseconds, except for the latencies of batches, which are in microseconds.
  *
  * @param at the time, in milliseconds since 1970
  * @param isolated the peers that fault injection has disconnected from the others
- * @param times how long the batches since the previous state took
+ * @param times the latencies of the batches of entries that were applied since the previous update
  */
 record GroupStateJson(
     String group,
@@ -111,7 +110,7 @@ record GroupStateJson(
     details.tail().forEach(entry -> terms.add(entry.term().value()));
   }
 
-  /** An entry that is in several logs is added once. */
+  /** Adds the log tail of a peer to {@code entries}. An entry that several peers have is added only once. */
   private static void addEntries(
       ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> added) {
     var index = details.first();

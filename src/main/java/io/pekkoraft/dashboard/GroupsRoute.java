@@ -29,7 +29,7 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * {@code GET /raft/groups} returns the groups whose peers in this actor system answer, by name.
+ * {@code GET /raft/groups} returns the groups that have a responding peer in this actor system, sorted by name.
  * Values that this node doesn't know are {@code null}.
  */
 final class GroupsRoute extends AllDirectives {
@@ -59,7 +59,7 @@ final class GroupsRoute extends AllDirectives {
             get(() -> optionalHeaderValueByName("Accept-Encoding", accepted -> answer(accepted))));
   }
 
-  /** Headers are not parsed on this server, so Pekko HTTP can't negotiate the encoding itself. */
+  /** {@code RaftHttp} turns off the parsing of headers, so Pekko HTTP can't negotiate the encoding itself. */
   private Route answer(Optional<String> accepted) {
     Supplier<Route> plain = () -> completeWithFuture(groups().thenApply(GroupsRoute::ok));
     return accepted.filter(GZIP.asPredicate()).isPresent()

@@ -32,7 +32,7 @@ record Outage(State state, int probed, SortedSet<String> waiting, Duration longe
     return new Outage(State.OUT, shows.size(), new TreeSet<>(shows), Duration.ZERO, 0);
   }
 
-  /** A show has accepted a write that was sent after the kill. Only the first one counts. */
+  /** Records that a show has accepted a write that was sent after the kill. Only the first such write of each show counts. */
   Outage answered(String show, Duration when) {
     if (state != State.OUT || !waiting.contains(show)) {
       return this;
@@ -47,7 +47,7 @@ record Outage(State state, int probed, SortedSet<String> waiting, Duration longe
         failed);
   }
 
-  /** A write has failed. It counts until its show has accepted one. */
+  /** Counts a failed write, unless its show has accepted a write since the kill. */
   Outage failed(String show) {
     return state == State.OUT && waiting.contains(show)
         ? new Outage(state, probed, waiting, longest, failed + 1)

@@ -19,8 +19,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Measures how long shows accept no writes after a node was killed. It repeatedly sells and cancels
- * a seat of each show, until the show has accepted both.
+ * Measures how long the shows of the ticket office accept no writes after a node was killed. The probe repeatedly sells and cancels a seat of each show, until the show has accepted both commands.
  */
 final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   static final Set<String> SHOWS =

@@ -3,7 +3,7 @@ package io.pekkoraft.demo;
 import io.pekkoraft.http.RaftHttp.ProbesBindException;
 import io.pekkoraft.internal.util.Causes;
 
-/** The reason why a program of the demos can't start. */
+/** The reason why a demo, a node or the demo's database can't start. */
 public final class StartupException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -14,7 +14,7 @@ public final class StartupException extends Exception {
   /**
    * The failure of an HTTP server to listen on one of its ports.
    *
-   * @param aboutMainPort the message, unless the probes port is the cause
+   * @param aboutMainPort the message to use, unless the port that failed is {@code pekko-raft.http.probes-port}
    */
   static StartupException ofHttpServer(String aboutMainPort, Throwable failure) {
     return new StartupException(

@@ -29,8 +29,7 @@ import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
- * One run of a ticket office node: an actor system that is a cluster member, with its share of the
- * peers and the plain shows.
+ * One run of a ticket office node: an actor system that is a cluster member, with its share of the Raft peers and of the {@linkplain PlainTicketOffice plain shows}.
  */
 final class TicketOfficeNode {
   static final String SYSTEM = "ticket-office";
@@ -78,7 +77,7 @@ final class TicketOfficeNode {
     return joined;
   }
 
-  /** The URL of its {@link TicketOfficeAdmin}; empty while it does not accept requests. */
+  /** The URL of its {@link TicketOfficeAdmin}; empty while that server does not accept requests. */
   Optional<String> adminUrl() {
     return adminUrl.isDone() && !adminUrl.isCompletedExceptionally()
         ? Optional.of(adminUrl.join())
@@ -166,15 +165,14 @@ final class TicketOfficeNode {
             });
   }
 
-  /** A peer that is being moved does not belong to its group yet, or no longer. */
+  /** Whether the peer has recovered and knows its leader. A peer that is not a member of its group needs no leader: it is being moved to or from this node. */
   private static boolean isServing(RaftStatus status) {
     return status.role() != RaftStatus.Role.RECOVERING
         && (status.leader().isPresent() || !status.isMember());
   }
 
   /**
-   * Imitates {@code kill -9} within this process. The network is disconnected first, because a
-   * terminating actor system tells the others that its actors have stopped.
+   * Imitates {@code kill -9} within this process. The network is disconnected first, because a terminating actor system would otherwise tell the other nodes that its actors have stopped, which a killed process cannot do.
    *
    * @param others the addresses of the other nodes
    */
@@ -231,7 +229,7 @@ final class TicketOfficeNode {
                       other, both, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
     }
 
-    /** A nested Scala object, which can't be named in Java. */
+    /** Returns {@code Direction.Both} by reflection, because Java code can't name this nested Scala object. */
     private static ThrottlerTransportAdapter.Direction both() {
       try {
         return (ThrottlerTransportAdapter.Direction)

@@ -34,7 +34,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The nodes of the ticket office in this process: three, and those that were added. */
+/** The nodes of the ticket office in this process: the initial three, and any that were added later. */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
   private static final int MIN_NODES = 3;
@@ -83,7 +83,7 @@ final class TicketOfficeNodes {
 
   private NodeSlot addSlot(String id) {
     var address = new Address("pekko", TicketOfficeNode.SYSTEM, TicketOfficeNode.HOST, freePort());
-    // The nodes' admin servers have the ports after that of the ticket office, so that each keeps
+    // The nodes' admin servers use the ports that follow the ticket office's port, so each keeps
     // its port when its node restarts.
     var officePort = config.getInt("pekko-raft.demo.port");
     var adminPort = officePort == 0 ? 0 : officePort + 1 + IDS.indexOf(id);
@@ -92,14 +92,14 @@ final class TicketOfficeNodes {
     return slot;
   }
 
-  /** An Artery port for a node. The port for the connections of the library is free, too. */
+  /** Finds a free Artery port for a node, such that the port of the library's TCP transport (this port plus {@code port-offset}) is free too. */
   private int freePort() {
     var offset = config.getInt("pekko-raft.node.tcp.port-offset");
     try (var artery = new ServerSocket(0, 1, InetAddress.getByName(TicketOfficeNode.HOST))) {
       var port = artery.getLocalPort();
       return isFree(port + offset) && ports.add(port) && ports.add(port + offset)
           ? port
-          : freePort(); // Another one, because this one is in use now.
+          : freePort(); // The first port is still bound here, so the retry gets another.
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Can't find a free port on " + TicketOfficeNode.HOST + ": " + e, e);
@@ -178,7 +178,7 @@ final class TicketOfficeNodes {
    * Moves the replicas of a node to the other nodes. Then the node leaves the cluster, and its data
    * is deleted. If the node is killed before that, call this method again when it is running.
    *
-   * @throws ProblemException 409 when it is not running, or fewer than three would keep running
+   * @throws ProblemException 409 when it is not running, or fewer than three nodes would keep running
    */
   synchronized void remove(String id) {
     var node = require(id);
@@ -202,7 +202,7 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Repeats the request until all replicas have moved. A new node may not be in the placement yet.
+   * Repeats the drain request until all replicas have moved. One request is not enough, because a new node may not be in the placement table yet.
    */
   private void drain(String id, TicketOfficeNode node) {
     var placement = node.placement();
@@ -221,7 +221,7 @@ final class TicketOfficeNodes {
             });
   }
 
-  /** A removed node of the same name may still be in the placement. */
+  /** Checks all stores with this node name, because the placement table may still list a removed node of the same name. */
   private static boolean isDrained(PlacementStatus status, String id) {
     var states =
         status.stores().stream()
@@ -433,7 +433,7 @@ final class TicketOfficeNodes {
     }
 
     /**
-     * @param onDowned runs when the node has ended because the cluster has removed it
+     * @param onDowned runs when the node has terminated because the cluster has downed it
      */
     synchronized void markUp(TicketOfficeNode started, Runnable onDowned) {
       starting = false;

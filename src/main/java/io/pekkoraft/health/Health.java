@@ -19,8 +19,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * The health checks of a node. Each check waits for the peers at most {@code
- * pekko-raft.health.timeout}. Thread-safe.
+ * The health checks of a node. Each check waits at most {@code pekko-raft.health.timeout} for the replies of the peers. Thread-safe.
  *
  * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
  * #ID}.
@@ -78,8 +77,7 @@ public class Health implements Extension {
   }
 
   /**
-   * Reports on the peers of this node, except those that are being added or removed and are not
-   * members of their group.
+   * Reports on the peers of this node, except for replicas that are being moved to or from this node and are currently not members of their group.
    */
   private CompletionStage<List<LocalPeerStatus.PeerReport>> settledPeers() {
     return LocalPeerStatus.ask(system, timeout)
@@ -101,7 +99,7 @@ public class Health implements Extension {
   }
 
   /**
-   * Adds a condition for readiness. A node with a condition can be ready without a peer.
+   * Adds a condition for readiness. A node without peers can be ready only if it has at least one condition.
    *
    * @param name the name of the condition; a second one with the same name replaces the first
    * @param problems returns the problems that prevent readiness; called for each health check, on

@@ -5,8 +5,8 @@ import java.util.Objects;
 /**
  * A reason why a node is not ready.
  *
- * @param description a sentence that names the peer, the entity type or another subject
- * @param isElsewhere whether only other nodes or an operator can solve it, so that restarting this
+ * @param description a complete sentence that names the affected object, such as a peer or an entity type
+ * @param isElsewhere whether only other nodes or an operator can solve the problem, so that restarting this
  *     node would not help
  */
 public record ReadinessProblem(String description, boolean isElsewhere) {

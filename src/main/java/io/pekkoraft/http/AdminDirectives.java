@@ -12,9 +12,7 @@ public abstract class AdminDirectives extends AllDirectives {
   protected AdminDirectives() {}
 
   /**
-   * Accepts POST. If {@code pekko-raft.http} has an admin token, the response to a request without
-   * it is 401. The route must be bound by {@link RaftHttp}: other servers don't know the token, and
-   * the response is 500.
+   * Accepts POST. If {@code pekko-raft.http} has an admin token, a request without this token gets status 401. The route must be bound by {@link RaftHttp}: another server doesn't know the token, so each request gets status 500 there.
    */
   protected final Route adminPost(Supplier<Route> inner) {
     return post(

@@ -14,8 +14,7 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Checks whether requests have the admin token of the server. It adds itself to each request, where
- * {@link AdminDirectives} finds it.
+ * Checks whether requests have the admin token of the server. The guard attaches itself to each request as an attribute, so that {@link AdminDirectives} can find it.
  */
 final class AdminGuard extends AllDirectives {
   private static final AttributeKey<AdminGuard> KEY =
@@ -81,8 +80,7 @@ final class AdminGuard extends AllDirectives {
     }
 
     /**
-     * @throws IllegalArgumentException when the secret is not a valid token; the message does not
-     *     contain it
+     * @throws IllegalArgumentException when the secret is not a valid token; the message does not contain the secret
      */
     static AdminToken of(String secret) {
       if (!VALID.matcher(secret).matches()) {

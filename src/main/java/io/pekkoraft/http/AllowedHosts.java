@@ -17,11 +17,10 @@ import org.apache.pekko.http.javadsl.server.Route;
  * neither a loopback name or address nor a configured name.
  *
  * <p>This prevents DNS rebinding. If the host name of a foreign web page resolves to 127.0.0.1, the
- * browser lets the page send requests to this server. Their {@code Host} header has the name of the
- * page.
+ * browser lets the page send requests to this server. The {@code Host} header of these requests still has the page's host name, so they are refused.
  */
 final class AllowedHosts extends AllDirectives {
-  /** The name or address, and a port. */
+  /** Matches a {@code Host} header: a name or address, and an optional port. */
   private static final Pattern HOST = Pattern.compile("(\\[[^\\]]*\\]|[^:]*)(?::[0-9]*)?");
 
   private static final Pattern LOOPBACK =
@@ -42,7 +41,7 @@ final class AllowedHosts extends AllDirectives {
   }
 
   boolean isAllowed(HttpRequest request) {
-    // Every browser sends Host, so a request without it comes from another client.
+    // Every browser sends Host, so a request without it does not come from a web page.
     return request.getHeader("Host").map(HttpHeader::value).map(this::isAllowed).orElse(true);
   }
 

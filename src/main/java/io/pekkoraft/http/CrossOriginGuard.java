@@ -11,9 +11,7 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Rejects changes that come from web pages of another origin. A browser on the same machine can
- * reach a server that needs no token, and sends the origin of the page in {@code Origin} (RFC 6454
- * §7).
+ * Rejects changes that come from web pages of another origin. This prevents cross-site request forgery: through a browser on the same machine, any page could otherwise reach a server that needs no token. The browser sends the page's origin in the {@code Origin} header (RFC 6454 §7).
  */
 final class CrossOriginGuard extends AllDirectives {
   /** Methods that change nothing (RFC 9110 §9.2.1). */
@@ -47,6 +45,6 @@ final class CrossOriginGuard extends AllDirectives {
         StatusCodes.FORBIDDEN,
         "This request comes from a web page of another origin (Origin: "
             + header(request, "Origin").orElse("")
-            + "), which may not change anything. Serve the page from this node's own address.");
+            + "), which is not allowed to make changes. Serve the page from this node's own address.");
   }
 }

@@ -64,7 +64,7 @@ record HttpSettings(
   }
 
   /**
-   * Without a token, accepts only requests to a name of this server.
+   * If there is no admin token, accepts only requests whose {@code Host} header names this server; see {@link AllowedHosts}.
    *
    * @param host the name or address on which the server listens
    */
@@ -101,7 +101,7 @@ record HttpSettings(
 
   private static String read(Path file) {
     try {
-      // Unlike readString, accepts bytes that are not UTF-8. AdminToken then names the fault.
+      // Unlike readString, accepts bytes that are not UTF-8. AdminToken then says what is wrong.
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
       throw new IllegalArgumentException(

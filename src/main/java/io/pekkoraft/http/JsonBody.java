@@ -25,7 +25,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  * fields. Unknown fields are rejected, because a misspelled one would otherwise be ignored.
  */
 final class JsonBody {
-  /** The maximum size for {@link #of}. */
+  /** The maximum size of a body that {@link #of} accepts, in bytes. */
   static final int MAX_BYTES = 64 * 1024;
 
   private static final ObjectMapper JSON =
@@ -62,7 +62,7 @@ final class JsonBody {
     return ((HttpEntity.Strict) request.entity()).getData().toArray();
   }
 
-  /** Like {@link #of}, but limited only by the maximum size of the server. */
+  /** Like {@link #of}, but limited only by the server's maximum body size. */
   static JsonBody ofAnySize(HttpRequest request, String... fields) {
     var bytes = bytes(request);
     if (bytes.length == 0) {
@@ -95,7 +95,7 @@ final class JsonBody {
     return Optional.ofNullable(object.get(field)).map(value -> peer(field, value));
   }
 
-  /** The peers in a list without duplicates; none when the field is missing. */
+  /** The peer ids in a list field, which must not contain duplicates; empty when the field is missing. */
   SortedSet<PeerId> peers(String field) {
     var peers = new TreeSet<PeerId>();
     var list = object.get(field);
@@ -158,7 +158,7 @@ final class JsonBody {
     return value.longValue();
   }
 
-  /** A whole number that is sent as a string, because it may have more than 53 bits. */
+  /** A whole number that is sent as a string, because many JSON tools lose precision in numbers of more than 53 bits. */
   long numberFromText(String field) {
     try {
       return Long.parseLong(text(field));

@@ -27,8 +27,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/resume   moves them again
  * </pre>
  *
- * <p>Every successful response contains the placement. A change may appear in it only after a
- * moment.
+ * <p>Every successful response contains the placement. It may not reflect the requested change yet.
  */
 public final class PlacementRoute extends AdminDirectives {
   private final RaftSharding sharding;

@@ -32,7 +32,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
   private static final ContentType CONTENT_TYPE =
       MediaTypes.applicationWithFixedCharset("problem+json", HttpCharsets.UTF_8).toContentType();
 
-  /** In seconds. */
+  /** The value of the {@code Retry-After} header, in seconds. */
   private static final String RETRY_AFTER = "1";
 
   public Problem {

@@ -20,11 +20,10 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * Reads the whole body of a request into memory for the inner route, and rejects bodies that are
- * too large. Such a body is usually read and discarded before the response is sent, because some
- * clients report an earlier response as a broken connection.
+ * too large. An oversized body is usually read and discarded before the response is sent, because some clients report a broken connection if the response arrives while they are still sending.
  */
 final class RequestBodyLimit extends AllDirectives {
-  /** The multiple of the limit up to which a body is read and discarded. */
+  /** An oversized body is read and discarded only up to this multiple of {@code maxBytes}. */
   private static final int MAX_READ_FACTOR = 8;
 
   private final long maxBytes;

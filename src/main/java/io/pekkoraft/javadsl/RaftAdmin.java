@@ -152,7 +152,7 @@ public final class RaftAdmin {
   // Status.
 
   /**
-   * The status of each peer. Peers that do not answer within {@code client.timeout} are missing.
+   * The status of each peer. Peers that do not answer within {@code client.timeout} are missing from the map.
    */
   public CompletionStage<SortedMap<PeerId, RaftStatus>> status() {
     CompletionStage<SortedMap<PeerId, RaftStatus>> all =
@@ -206,10 +206,9 @@ public final class RaftAdmin {
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
    * includes (§7). Peers do this automatically; call this method for example before a backup.
    *
-   * @param timeout how long to wait for the snapshot. If this time is too short, the peer
-   *     continues, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
+   * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
    * @return the last entry that the snapshot includes, when the snapshot is on disk. {@link
-   *     RaftException.ChangeRefused} tells why there is none; {@link RaftException.OutcomeUnknown}
+   *     RaftException.ChangeRefused} tells why no snapshot was taken; {@link RaftException.OutcomeUnknown}
    *     means that the peer has not answered
    */
   public CompletionStage<LogPosition> takeSnapshot(PeerId peer, Duration timeout) {
@@ -220,14 +219,12 @@ public final class RaftAdmin {
 
   /**
    * Makes all peers skip a committed command that none of them can apply, for example because its
-   * handler overflows the stack. {@link #explain} reports the index of the command. Its client gets
-   * the error {@link RaftException.CommandFailed}, if it is still waiting.
+   * handler overflows the stack. {@link #explain} reports the index of the command. The client that sent the command gets the error {@link RaftException.CommandFailed}, if it is still waiting.
    *
    * <p>A peer that has applied the command may have acknowledged it. Therefore the command is
    * skipped only if each voter confirms that it has not applied it.
    *
-   * @param lost voters that need not confirm this because they are permanently lost. Any
-   *     acknowledgement of the command by such a peer is lost as well
+   * @param lost permanently lost voters, which need not confirm. If such a voter has applied the command and replied to the client, that acknowledged write is lost
    * @return the position of the log entry that skips the command, when this entry is committed.
    *     {@link RaftException.ChangeRefused} tells why the command was not skipped
    */
@@ -277,7 +274,7 @@ public final class RaftAdmin {
   // Peers of this actor system.
 
   /**
-   * Spawns a further peer in this actor system, in addition to those of {@link RaftGroup#spawn}. A
+   * Spawns another peer in this actor system, in addition to those that {@link RaftGroup#spawn} has spawned. A
    * new peer is passive until {@link #changeMembership} adds it to the group. A peer that belonged
    * to the group before recovers from its journal.
    *

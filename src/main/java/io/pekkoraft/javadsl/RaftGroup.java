@@ -59,7 +59,7 @@ public final class RaftGroup {
 
   /**
    * @param peers the known peers of the group, on all nodes
-   * @param own those of them that the guardian has spawned
+   * @param own the peers that {@code guardian}, their parent actor, has spawned in this actor system
    */
   private RaftGroup(
       GroupPeers peers,
@@ -290,7 +290,7 @@ public final class RaftGroup {
 
   /**
    * Provides access to a group whose peers are found by the {@code PeerLocator} that this node uses
-   * for the group. They may change at any time.
+   * for the group. The set of peers may change at any time.
    */
   @InternalApi
   public static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
@@ -302,10 +302,8 @@ public final class RaftGroup {
   }
 
   /**
-   * The same group, for callers whose callbacks never block, such as {@code
-   * ActorContext.pipeToSelf}. A peer's thread may complete the futures of its requests, which saves
-   * a thread switch to {@code pekko-raft.client-dispatcher}. A callback that blocks could therefore
-   * stop peers.
+   * A view of this group for callers whose callbacks never block, such as {@code ActorContext.pipeToSelf}. The futures that the view returns may be completed on a peer's thread, which saves
+   * a thread switch to {@code pekko-raft.client-dispatcher}. A callback that blocks could therefore stall peers.
    */
   public RaftGroup withDirectCallbacks() {
     return new RaftGroup(leader, admin, true);
@@ -361,8 +359,7 @@ public final class RaftGroup {
    * Stops all peers that this object has spawned. If the group has other peers, leaders first try
    * to transfer leadership.
    *
-   * @return completes when all peers have stopped; fails if that takes too long, and can then be
-   *     repeated
+   * @return completes when all peers have stopped; fails if that takes too long, in which case this method can be called again
    */
   public CompletionStage<Done> stop() {
     return admin.stop();

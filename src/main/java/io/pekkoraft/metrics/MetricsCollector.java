@@ -97,7 +97,7 @@ final class MetricsCollector {
     RaftMeter.SNAPSHOTS_SIZE.counter(meterRegistration.registry(), tags).increment(bytes);
   }
 
-  /** The next request is sent after the replies to this one, so that requests can't accumulate. */
+  /** Asks the peers for their status. The next poll is scheduled only when this one has ended, so that polls can't accumulate. */
   private Behavior<Message> poll() {
     context.pipeToSelf(
         LocalPeerStatus.ask(context.getSystem(), interval),
@@ -132,7 +132,7 @@ final class MetricsCollector {
     private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
 
     /**
-     * @param admitted the groups that have gauges of their own
+     * @param admitted tests whether a group has gauges of its own
      */
     PeerStatusGauges(MeterRegistry registry, Predicate<String> admitted) {
       this.admitted = admitted;

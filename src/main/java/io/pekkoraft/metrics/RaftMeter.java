@@ -51,7 +51,7 @@ public enum RaftMeter {
   READS("reads", Kind.COUNTER, "Reads that a peer has answered.", "consistency"),
   CANDIDACIES("candidacies", Kind.COUNTER, "Times that a peer has become a candidate."),
   ELECTION("election", Kind.TIMER, "Time from becoming a candidate to being elected."),
-  WARNINGS("warnings", Kind.COUNTER, "Events that may need an operator.", "event"),
+  WARNINGS("warnings", Kind.COUNTER, "Events that may require action by an operator.", "event"),
   SNAPSHOTS("snapshots", Kind.COUNTER, "Snapshots taken or installed.", "how"),
   SNAPSHOTS_SIZE(
       "snapshots.size",

@@ -9,9 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The current TLS context of a node's certificate. The first new connection after {@code
- * reload-after} causes the files to be read again, so that certificates can be replaced while the
- * node runs. If they can't be read, the previous context stays in use and a warning is logged.
+ * Provides the current TLS context for a node's certificate. The first new connection after {@code pekko-raft.tls.reload-after} has passed causes the PEM files to be read again, so that certificates can be replaced while the
+ * node runs. If the files can't be read, the previous context stays in use and a warning is logged.
  */
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
@@ -22,7 +21,7 @@ public final class TlsContexts {
   private final Executor reader;
   private volatile SSLContext current;
 
-  /** Guarded by this. */
+  /** When the files were last read, by {@code nanoTime}. Guarded by {@code this}. */
   private long readAt;
 
   /**

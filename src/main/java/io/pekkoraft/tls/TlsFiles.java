@@ -127,7 +127,7 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
             KeyFactory.getInstance("RSA").generatePrivate(new PKCS8EncodedKeySpec(pem.bytes()));
       }
     } catch (PEMLoadingException | IOException e) {
-      // Without the cause, which may contain a part of the file.
+      // Reported below without the cause, whose message may contain a part of the private key.
     }
     throw new IllegalArgumentException(
         privateKey

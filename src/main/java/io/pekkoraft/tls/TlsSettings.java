@@ -36,7 +36,7 @@ public record TlsSettings(
    *
    * @param config the configuration of the actor system
    * @throws IllegalArgumentException when only some of the files are configured, one can't be read,
-   *     or a time is invalid
+   *     or {@code reload-after} is out of range
    * @throws IllegalStateException if {@code pekko-pki} is missing
    */
   public static Optional<TlsSettings> of(Config config) {
