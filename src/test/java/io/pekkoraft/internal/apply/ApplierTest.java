@@ -114,7 +114,7 @@ class ApplierTest {
   }
 
   @Test
-  @DisplayName("a state machine that returns null for its unavailable parts has none")
+  @DisplayName("a state machine that returns null for its unavailable parts is treated as having none")
   void unavailableParts() {
     assertThat(applier.unavailableParts()).isEmpty();
   }
@@ -191,8 +191,9 @@ class ApplierTest {
     assertThat(apply(log, 10)).isFalse();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.ZERO);
 
+    // Replaces the uncommitted skip entry.
     log.append(
-        LogPosition.of(1, 1), EntryBatch.of(LogEntry.noOp(Term.of(2)))); // Replaces the skip.
+        LogPosition.of(1, 1), EntryBatch.of(LogEntry.noOp(Term.of(2))));
     apply(log, 10);
     assertThat(applied).containsExactly("1:was deep");
   }

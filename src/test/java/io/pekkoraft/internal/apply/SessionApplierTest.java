@@ -113,7 +113,7 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName("a late copy of a command and a command beyond the limit in flight are not applied")
+  @DisplayName("neither a late copy of a command nor a command beyond max-in-flight is applied")
   void refused() {
     peer.apply(open(0));
     peer.apply(command(2, 2, 0, "a"));
@@ -156,7 +156,8 @@ class SessionApplierTest {
     peer.apply(open(0));
     var first = peer.apply(command(1, 1, 0, "throw")).failure();
     assertThat(first).isInstanceOf(CommandFailed.class).hasMessageContaining("on purpose");
-    peer.apply(command(2, 1, 0, "a")); // The handler would now throw another message.
+    peer.apply(command(2, 1, 0, "a"));
+    // If the handler ran again, its exception would have another message.
 
     var copy = peer.apply(command(1, 1, 0, "throw")).failure();
     assertThat(copy).isInstanceOf(CommandFailed.class).hasMessage(first.getMessage());
@@ -178,7 +179,7 @@ class SessionApplierTest {
 
   @Test
   @DisplayName(
-      "a command whose result can't be serialized takes effect once, and the result is lost")
+      "a command whose result can't be serialized takes effect once, and its result is lost")
   void unserializable() {
     peer.apply(open(0));
 
@@ -203,7 +204,7 @@ class SessionApplierTest {
 
   @Test
   @DisplayName(
-      "a skipped command of a session gets the reply that it was skipped, also when it is repeated")
+      "a skipped command of a session fails with CommandFailed, also when it is repeated")
   void skipped() {
     peer.apply(open(0));
     var overflow = command(1, 1, 0, "overflow");

@@ -90,7 +90,7 @@ final class ClientUnderTest {
     return client;
   }
 
-  // Messages to the client.
+  // Messages that the test sends to the client.
 
   TestInbox<StatusReply<String>> proposes(String command) {
     var inbox = TestInbox.<StatusReply<String>>create();
@@ -148,9 +148,9 @@ final class ClientUnderTest {
     getsReply(sends(type), result);
   }
 
-  // Messages of the client, and its state.
+  // Messages that the client sends, and the client's state.
 
-  /** The only message since the last call. */
+  /** Requires that the client has sent exactly one message since the last call, and returns it. */
   <M> Sent sends(Class<M> type) {
     assertThat(sent).hasSize(1);
     var message = sent.remove(0);

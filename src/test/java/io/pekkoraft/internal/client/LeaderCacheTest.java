@@ -26,7 +26,7 @@ class LeaderCacheTest {
 
   @Test
   @DisplayName(
-      "one request at a time searches for the leader; when it is found, all requests go there")
+      "one request at a time searches for the leader; once the leader is found, all requests are sent to it")
   void oneProbe() {
     asks(0, P1);
     asksNone(1);
@@ -52,7 +52,7 @@ class LeaderCacheTest {
   }
 
   @Test
-  @DisplayName("hints of peers that name each other are not followed forever")
+  @DisplayName("leader hints are not followed forever if peers name each other as the leader")
   void circle() {
     asks(0, P1);
     cache.doesNotLead(P1, Optional.of(P2), 0);

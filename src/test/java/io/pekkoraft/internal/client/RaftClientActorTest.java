@@ -57,8 +57,7 @@ class RaftClientActorTest {
   class SerialNumbersAndLimits {
     @Test
     @DisplayName(
-        "the first command opens a session; each command has a serial number, and names the"
-            + " lowest one without a reply")
+        "the first command opens a session; each command carries its sequence number and the lowest unanswered one")
     void numbers() {
       var client = new ClientUnderTest();
       client.proposes("a");
@@ -79,7 +78,7 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "the limit for commands in flight counts from the first one without a reply; others wait")
+        "max-in-flight counts from the oldest unanswered command; commands beyond the limit wait")
     void window() {
       var client = ClientUnderTest.withSession("client.max-in-flight = 2");
       client.proposes("a");
@@ -128,8 +127,7 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "after a hint, one waiting command is sent to the leader, and the others when it has"
-            + " replied")
+        "after a leader hint, one waiting command is sent to the leader, and the others follow when the leader has replied")
     void leaderHint() {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
@@ -223,7 +221,7 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "a command without a reply has an unknown outcome, and the client no longer needs one")
+        "a command that times out without a reply has an unknown outcome, and no longer counts as unanswered")
     void unknown() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
@@ -364,8 +362,7 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "a read of the session sees at least what the client has seen, and alternates between the"
-            + " peers")
+        "a read with session consistency sees at least what the client has seen, and such reads alternate between the peers")
     void sessionReads() {
       var client = ClientUnderTest.withSession("");
       client.reads(ReadConsistency.session());

@@ -32,7 +32,7 @@ import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Requests without a session. */
+/** Tests the retries of requests that use no client session. */
 class RequestRetrierTest {
   private static final List<PeerId> PEERS = List.of(PeerId.of("p1"), PeerId.of("p2"));
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -44,7 +44,7 @@ class RequestRetrierTest {
    * The outcomes of the requests: a reply, an exception, or for a timeout whether the request had
    * no effect.
    */
-  private final List<Object> ended = new ArrayList<>();
+  private final List<Object> outcomes = new ArrayList<>();
 
   private final RequestRetrier requests =
       new RequestRetrier(
@@ -82,17 +82,17 @@ class RequestRetrierTest {
   private final class Callback implements PendingRequest.Callback<LogPosition> {
     @Override
     public void succeeded(LogPosition reply) {
-      ended.add(reply);
+      outcomes.add(reply);
     }
 
     @Override
     public void failed(Throwable failure) {
-      ended.add(failure);
+      outcomes.add(failure);
     }
 
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-      ended.add(hadNoEffect);
+      outcomes.add(hadNoEffect);
     }
   }
 
@@ -122,14 +122,14 @@ class RequestRetrierTest {
     ask(Retry.AT_MOST_ONCE);
     refuseNext(new NotLeader(Optional.of(PEERS.get(1))));
     requests.hint(PEERS.get(1));
-    sent.remove(); // The search for the leader.
+    sent.remove(); // Removes the request that searches for the leader.
     assertThat(sent).hasSize(1);
     advanceTime(TIMEOUT.minusNanos(1));
     assertThat(sent).hasSize(1);
     var unknown = new OutcomeUnknown("The leader has stepped down.");
     refuseNext(unknown);
     assertThat(sent).isEmpty();
-    assertThat(ended).containsExactly(unknown);
+    assertThat(outcomes).containsExactly(unknown);
   }
 
   @Test
@@ -139,14 +139,14 @@ class RequestRetrierTest {
     ask(Retry.AT_MOST_ONCE);
     refuseNext(new OutcomeUnknown("The node does not answer."));
     assertThat(sent).extracting(Sent::request).hasExactlyElementsOfTypes(GetMembers.class);
-    assertThat(ended).isEmpty();
+    assertThat(outcomes).isEmpty();
     leadsNext();
     assertThat(sent)
         .extracting(Sent::request)
         .hasExactlyElementsOfTypes(TakeSnapshot.class, TakeSnapshot.class);
   }
 
-  /** The peer that was asked for the leader answers as the leader. */
+  /** The peer that was asked for the leader replies that it is the leader itself. */
   private void leadsNext() {
     sent.remove()
         .onReply()
@@ -178,7 +178,7 @@ class RequestRetrierTest {
     ask(Retry.AT_MOST_ONCE);
     var overloaded = new Overloaded("full");
     refuseNext(overloaded);
-    assertThat(ended).containsExactly(overloaded);
+    assertThat(outcomes).containsExactly(overloaded);
   }
 
   @Test
@@ -187,7 +187,7 @@ class RequestRetrierTest {
     ask(Retry.IDEMPOTENT);
     refuseNext(new OutcomeUnknown("The leader has stepped down."));
     assertThat(sent).hasSize(1);
-    assertThat(ended).isEmpty();
+    assertThat(outcomes).isEmpty();
   }
 
   @Test
@@ -203,7 +203,7 @@ class RequestRetrierTest {
   }
 
   @Test
-  @DisplayName("a read that a follower can't serve goes to the leader that it names, at once")
+  @DisplayName("a read that a follower can't serve is sent at once to the leader that the follower names")
   void followerRead() {
     ask(Retry.IDEMPOTENT, Target.ANY_PEER);
     var follower = sent.element().to();
@@ -213,7 +213,7 @@ class RequestRetrierTest {
   }
 
   @Test
-  @DisplayName("an overloaded leader ends the request with an error")
+  @DisplayName("a request fails if the leader is overloaded")
   void overloaded() {
     requests.hint(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);
@@ -222,7 +222,7 @@ class RequestRetrierTest {
     refuseNext(overloaded);
     refuseNext(overloaded);
     assertThat(sent).isEmpty();
-    assertThat(ended).containsExactly(overloaded, overloaded);
+    assertThat(outcomes).containsExactly(overloaded, overloaded);
   }
 
   @Test
@@ -231,10 +231,10 @@ class RequestRetrierTest {
   void timedOut() {
     ask(Retry.AT_MOST_ONCE);
     advanceTime(TIMEOUT);
-    assertThat(ended).containsExactly(true); // Only the search for the leader was sent.
+    assertThat(outcomes).containsExactly(true); // Only the search for the leader was sent.
     requests.hint(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);
     advanceTime(TIMEOUT);
-    assertThat(ended).containsExactly(true, false);
+    assertThat(outcomes).containsExactly(true, false);
   }
 }

@@ -223,7 +223,7 @@ class DiagnosisTest {
   }
 
   @Test
-  @DisplayName("differing states are an obstacle, although the group commits")
+  @DisplayName("state divergence is reported as blocking, although the group still commits")
   void statesDiffer() {
     differing = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
     assertBlocked(leader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));

@@ -23,7 +23,7 @@ class MailboxClockTest {
   }
 
   @Test
-  @DisplayName("the clock stands still while a timer that is due has not been handled")
+  @DisplayName("the clock stops while a timer that is due has not been handled")
   void busy() {
     var began = clock.now();
     clock.expect(Duration.ofNanos(100));

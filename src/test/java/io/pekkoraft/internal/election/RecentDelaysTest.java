@@ -12,7 +12,7 @@ class RecentDelaysTest {
   private final RecentDelays recentDelays = new RecentDelays();
 
   @Test
-  @DisplayName("the longest delay counts for 10 to 20 seconds")
+  @DisplayName("the longest delay is remembered for 10 to 20 seconds")
   void longest() {
     recentDelays.add(Duration.ofNanos(7), 0);
     recentDelays.add(Duration.ofNanos(9), SECOND);

@@ -40,7 +40,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("writes of many ids that wait for a sync share the next one")
+  @DisplayName("writes of many persistence ids that wait for a sync share the next one")
   void groupCommit() {
     try (EventStore store = open(directory)) {
       List<CompletableFuture<Void>> writes = new ArrayList<>();
@@ -203,7 +203,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("the files of deleted events are deleted or used again")
+  @DisplayName("the files of deleted events are deleted or reused")
   void deletesFiles() throws IOException {
     try (EventStore store = open(directory, SMALL_SEGMENT)) {
       for (int last = 20; last <= 1000; last += 20) {
@@ -219,7 +219,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("events of an idle actor are moved, so that the files of a busy one can be deleted")
+  @DisplayName("events of an idle actor are moved, so that the files of a busy actor can be deleted")
   void movesEvents() throws IOException {
     try (EventStore store = open(directory, SMALL_SEGMENT)) {
       append(store, "idle", 1, 5);

@@ -146,7 +146,7 @@ class GroupCommitTest {
   }
 
   @Test
-  @DisplayName("metrics that throw affect no write")
+  @DisplayName("an exception from the metrics does not affect writes")
   void faultyMetrics() {
     var faulty =
         new JournalMetrics() {
@@ -163,7 +163,7 @@ class GroupCommitTest {
   }
 
   @Test
-  @DisplayName("the writer syncs while the disk is fast and its threads may block")
+  @DisplayName("syncs run on the writer executor while the disk is fast and that executor may block, and on slowWriter otherwise")
   void choosesExecutor() {
     var used = new CopyOnWriteArrayList<String>();
     var pool = ForkJoinPool.commonPool();
@@ -259,7 +259,7 @@ class GroupCommitTest {
 
     private static void await(CountDownLatch latch) {
       try {
-        assertThat(latch.await(60, TimeUnit.SECONDS)).as("continued within 60 s").isTrue();
+        assertThat(latch.await(60, TimeUnit.SECONDS)).as("the latch is released within 60 s").isTrue();
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }

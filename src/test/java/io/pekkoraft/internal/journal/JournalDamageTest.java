@@ -99,7 +99,7 @@ class JournalDamageTest {
   }
 
   @Test
-  @DisplayName("the data of a file's previous use is neither read nor taken for damage")
+  @DisplayName("old data in a reused file is neither read nor reported as damage")
   void usedAgain() throws IOException {
     long last = 0;
     for (int round = 0; round < 10; round++) {

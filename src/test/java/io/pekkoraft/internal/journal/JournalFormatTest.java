@@ -63,10 +63,10 @@ class JournalFormatTest {
     assertThat(hex(new Segment.Header(1, 2, 3, 4).encode()))
         .isEqualTo(
             "504b524146540001" // format
-                + "0000000000000001" // journal
-                + "0000000000000002" // number
-                + "0000000000000003" // start
-                + "0000000000000004" // oldest
+                + "0000000000000001" // journal id
+                + "0000000000000002" // segment number
+                + "0000000000000003" // position of the first byte
+                + "0000000000000004" // oldest needed segment
                 + "1f72424d" // checksum
                 + "00000000");
     List<LogRecord> records = List.of(RecordFormat.rejected("a", 2));

@@ -104,7 +104,7 @@ class RandomJournalTest {
         lost++;
       }
     }
-    // If no page differs, the write is behind the former end of the file, and is lost completely.
+    // If no page differs, the write lies beyond the former end of the file, and is lost completely.
     Files.write(file, lost == 0 ? before : after);
   }
 

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A log whose beginning is in a snapshot (§7). Its base is 4@2, and it contains 5@2, 6@3 and 7@3.
+ * Tests a log whose first entries are in a snapshot (§7). Its base is 4@2 (index@term), and it
+ * contains 5@2, 6@3 and 7@3.
  */
 class LogWithBaseTest {
   private static RaftLog log() {
@@ -84,7 +85,7 @@ class LogWithBaseTest {
 
   @ParameterizedTest(name = "{0}@{1}: {2}@{3}")
   @DisplayName(
-      "§5.3 the hint is the last position that could match, and each one before the base could")
+      "§5.3 the conflict hint is the last position that could match; every position before the base could match")
   @CsvSource({
     "9, 3, 7, 3",
     "9, 2, 5, 2",

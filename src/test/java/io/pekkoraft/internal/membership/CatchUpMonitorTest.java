@@ -74,7 +74,7 @@ class CatchUpMonitorTest {
   }
 
   @Test
-  @DisplayName("an installed snapshot does not count as lost")
+  @DisplayName("a snapshot transfer that ends with the installation does not count as restarted")
   void installed() {
     for (var matched = 1; matched < 9; matched++) {
       assertThat(withSnapshot(matched, 0.9, matched - 1)).isEqualTo(Verdict.NOT_YET);

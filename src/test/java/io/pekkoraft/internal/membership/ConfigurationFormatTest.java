@@ -54,7 +54,7 @@ class ConfigurationFormatTest {
   }
 
   @Test
-  @DisplayName("truncated and too long bytes and an unknown format version are rejected")
+  @DisplayName("truncated data, trailing bytes and an unknown format version are rejected")
   void rejectsInvalidBytes() {
     var whole = bytes(ConfigurationFormat.encode(JOINT));
     for (var size = 0; size < whole.length; size++) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the rules of configurations for all configurations of a few peers. */
 class EveryConfigurationTest {
-  // Each configuration and each change has a number with one digit for each peer.
+  // Each configuration and each change is encoded as a number with one digit for each peer.
 
   /** The number of states of a peer: none, voter, learner. */
   private static final int STATES = 3;
@@ -79,8 +79,8 @@ class EveryConfigurationTest {
   }
 
   /**
-   * Whether a majority of one configuration and a majority of the other have no peer in common. A
-   * majority with further peers is also one, so it is enough to compare each set with its
+   * Whether a majority of one configuration and a majority of the other have no peer in common.
+   * Every superset of a majority is a majority, so it is enough to compare each set with its
    * complement.
    */
   private static boolean haveDisjointMajorities(boolean[] first, boolean[] second) {

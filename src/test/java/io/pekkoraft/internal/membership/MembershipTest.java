@@ -47,7 +47,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("an appended configuration is in use at once, and a truncated one no longer")
+  @DisplayName("a configuration is in use from when it is appended until it is truncated")
   void inUse() {
     assertThat(membership.current()).isEqualTo(AB);
     assertThat(membership.version()).isEqualTo(LogIndex.ZERO);
@@ -147,7 +147,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a change that is based on another configuration than the current one is refused")
+  @DisplayName("a change that is not based on the current configuration is refused")
   void stale() {
     membership.appended(index(12), Configuration.of(AB.voters()).withLearners(setOf("c")));
 
@@ -204,7 +204,7 @@ class MembershipTest {
 
   @Test
   @DisplayName(
-      "thesis figure 4.6 a peer that alone has the entry that removes it may become a candidate")
+      "thesis figure 4.6 a peer may become a candidate if no other peer has the entry that removes it")
   void onlyPeerWithRemoval() {
     membership.appended(index(12), AB_TO_B);
     membership.appended(index(13), ONLY_B);

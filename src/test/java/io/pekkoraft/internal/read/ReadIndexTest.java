@@ -83,7 +83,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("a confirmed read waits until the entries of its index are applied")
+  @DisplayName("a confirmed read waits until the entries up to its read index are applied")
   void appliedFirst() {
     reads.add("a");
     reads.begin(1);

@@ -65,7 +65,7 @@ class ProgressTest {
   }
 
   @Test
-  @DisplayName("acknowledged entries stay acknowledged if the snapshot includes fewer")
+  @DisplayName("installing a snapshot with a lower index does not decrease the match index")
   void installedLess() {
     var progress = needingASnapshot();
     progress.accepted(LogIndex.of(18), 0);
@@ -76,7 +76,7 @@ class ProgressTest {
   }
 
   @Test
-  @DisplayName("an acceptance alone does not end a snapshot transfer")
+  @DisplayName("an acknowledgement of entries does not by itself end a snapshot transfer")
   void accepted() {
     var progress = needingASnapshot();
     progress.accepted(LogIndex.of(12), 9);

@@ -31,7 +31,7 @@ class CandidateTest {
   @DisplayName("Pre-candidates (thesis §9.6)")
   class PreCandidates {
     @Test
-    @DisplayName("ask all other voters without a new term and without a vote")
+    @DisplayName("ask all other voters without starting a new term or voting")
     void asks() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).follower();
       peer.electionTimerExpires();
@@ -52,7 +52,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("count the reply of a voter in an older term")
+    @DisplayName("count the reply of a voter that is in an older term")
     void countsAVoterBehind() {
       var peer = given().inTerm(3).preCandidate();
       peer.receives(preVoteReply(P2, Term.of(1), Term.of(3), true));
@@ -71,7 +71,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("follow a newer term in a refusal")
+    @DisplayName("become followers if a refusal has a newer term")
     void followsANewerTerm() {
       var peer = given().inTerm(3).preCandidate();
       peer.receives(preVoteReply(P2, Term.of(7), Term.of(3), false));
@@ -92,7 +92,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("keep asking without a new term while no peer answers")
+    @DisplayName("keep asking without starting a new term while no peer answers")
     void keepsTheTermWhileDisconnected() {
       var peer = given().inTerm(3).preCandidate();
       for (var i = 0; i < 10; i++) {
@@ -193,7 +193,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("follow a newer term in a request and handle the request")
+    @DisplayName("become followers if a request has a newer term, and handle the request")
     void stepsDown() {
       var peer = given().inTerm(3).candidate();
       peer.receives(requestVote(P2, 9, at(0, 0)));
@@ -203,7 +203,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("follow a newer term in a reply")
+    @DisplayName("become followers if a reply has a newer term")
     void stepsDownOnAReply() {
       var peer = given().inTerm(3).candidate();
       peer.receives(refusal(P2, 9));
@@ -237,7 +237,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("name no leader to clients")
+    @DisplayName("give clients no leader hint")
     void refusesClients() {
       var peer = given().candidate();
       assertThat(peer.receivesProposal("x").receiveMessage().getError())

@@ -196,7 +196,7 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName("thesis §4.2.1 ends the change if a new voter makes no progress")
+    @DisplayName("thesis §4.2.1 aborts the change if a new voter makes no progress")
     void tooSlow() {
       var leader = given().replicatingLeader();
       var reply = ask(leader, change().add("p4"));
@@ -207,7 +207,7 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName("thesis §4.2.1 replicates to a learner without counting it")
+    @DisplayName("thesis §4.2.1 replicates to a learner without counting it towards a quorum")
     void learner() {
       var leader = given().replicatingLeader();
       ask(leader, change().addLearner("p4"));

@@ -23,7 +23,7 @@ class ConsistencyCheckTest {
   }
 
   @Test
-  @DisplayName("states are not compared again before they change")
+  @DisplayName("states are not compared again until they have changed")
   void unchanged() {
     leader.heartbeatsFor(Duration.ofMillis(250), accepted(P2, 1));
     assertThat(leader.lastIndex()).isEqualTo(1);

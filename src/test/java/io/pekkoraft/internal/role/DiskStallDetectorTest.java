@@ -75,7 +75,7 @@ class DiskStallDetectorTest {
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
 
     peer.diskRecovers();
-    // The peer was late itself, so its election timeout is longer.
+    // The peer has observed its own delay, so its election timeout has grown.
     peer.receivesNothingFor(Duration.ofSeconds(3));
     assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
   }

@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** When a follower becomes a pre-candidate. */
+/** Tests when a follower becomes a pre-candidate. */
 class ElectionTimerTest {
   @Test
   @DisplayName("§5.2 a follower becomes a pre-candidate when the election timer expires")
@@ -81,7 +81,7 @@ class ElectionTimerTest {
 
   @Test
   @DisplayName(
-      "after a pause, a follower waits for delayed messages before its election timer expires")
+      "after a process pause, a follower waits for delayed messages before its election timer expires")
   void waitsAfterAPause() {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(0, 0)));
@@ -102,7 +102,8 @@ class ElectionTimerTest {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(0, 0)), new PeerDown(P3, UID, false));
     assertThat(follower.status().leader()).contains(P3);
-    follower.receives(new PeerDown(P3, UID, true)); // The leader has answered since.
+    // This report is outdated: the failure detector has heard from the leader since.
+    follower.receives(new PeerDown(P3, UID, true));
     assertThat(follower.status().leader()).contains(P3);
     follower.receivesEndOf(P3);
     assertThat(follower.status().leader()).isEmpty();
@@ -139,7 +140,7 @@ class ElectionTimerTest {
   }
 
   @Test
-  @DisplayName("after a pause, the timer waits for as long as its last timeout")
+  @DisplayName("after a process pause, the timer is restarted with its most recent timeout")
   void lastTimeoutWasShorter() {
     var now = new AtomicLong();
     var timeout = new AtomicReference<>(millis(900));

@@ -194,7 +194,7 @@ class FollowerTest {
 
     @Test
     @DisplayName(
-        "a follower has caught up at the commit index that it first received from its leader")
+        "a follower has caught up when it reaches the first commit index that it received from its leader")
     void catchesUp() {
       var follower = given().inTerm(2).withEntriesOfTerms(1).follower();
       assertThat(follower.status().hasCaughtUp()).as("it knows no leader").isFalse();
@@ -204,7 +204,7 @@ class FollowerTest {
       follower.receives(append(2, P2, at(1, 1), 5, entry(1, "b"), entry(2, "c")));
       assertThat(follower.status().hasCaughtUp()).isFalse();
       follower.receives(append(2, P2, at(2, 3), 5, entry(2, "d")));
-      assertThat(follower.status().hasCaughtUp()).as("it lacks one newer entry").isTrue();
+      assertThat(follower.status().hasCaughtUp()).as("caught up, although it lacks one newer entry").isTrue();
     }
   }
 
@@ -212,7 +212,7 @@ class FollowerTest {
   @DisplayName("Rules for servers (Figure 2)")
   class Rules {
     @Test
-    @DisplayName("all: a newer term in a message is adopted, without a vote")
+    @DisplayName("all servers: adopt a newer term in a message, without a vote")
     void adoptsANewerTerm() {
       var follower = given().inTerm(1).havingVotedFor(P3).follower();
       follower.receives(append(5, P2, at(0, 0)));
@@ -249,7 +249,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("messages of another peer with this peer's own id are ignored")
+    @DisplayName("messages from another peer that uses this peer's id are ignored")
     void ignoresItsOwnId() {
       var follower = given().inTerm(1).follower();
       follower.receives(requestVote(P1, 9, at(9, 9)), append(9, P1, at(0, 0)));

@@ -139,7 +139,7 @@ final class GivenPeer {
     return this;
   }
 
-  // The peer in each role.
+  // Methods that start the peer in each role.
 
   PeerUnderTest follower() {
     return new PeerUnderTest(this);
@@ -179,7 +179,7 @@ final class GivenPeer {
     return peer;
   }
 
-  // For PeerUnderTest.
+  // Methods for PeerUnderTest.
 
   boolean isInGroup() {
     return hasGroup;

@@ -110,7 +110,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a silent founder that is being replaced need not report, but a majority has to")
+  @DisplayName("a silent founder that is being replaced need not report an empty disk, but a majority of the founders must")
   void lostFounder() {
     var p0 = PeerId.of("p0");
     var founders = Configuration.of(List.of(p0, P1, P2));
@@ -132,7 +132,7 @@ class GroupFormationTest {
     var next = newPeer(founders);
     next.moves(p0);
     next.receives(report);
-    assertThat(next.role()).as("the founder may still answer").isEqualTo(Role.JOINING);
+    assertThat(next.role()).as("the silent founder may still answer").isEqualTo(Role.JOINING);
     retriesFor(Duration.ofSeconds(10), next);
     next.receives(report);
     assertThat(next.role()).isEqualTo(Role.FOLLOWER);
@@ -141,7 +141,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a report to an earlier incarnation does not count")
+  @DisplayName("a founder's report that is addressed to an earlier incarnation of this peer does not count")
   void reportToEarlierIncarnation() {
     var peer = newPeer(THREE);
     peer.receives(reportsEmptyDisk(P2, THREE, OWN), reportsEmptyDisk(P3, THREE, EARLIER));
@@ -153,7 +153,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("founders with different lists found no group and report both lists")
+  @DisplayName("founders with different lists of founders do not form a group, and report both lists")
   void differentLists() {
     var peer = newPeer(THREE);
     peer.receives(
@@ -224,7 +224,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("founders that have all lost their disks do not found a second group")
+  @DisplayName("founders that have all lost their disks do not form a second group")
   void allFoundersLostTheirDisks() {
     var peer = newPeer(THREE);
     peer.receives(envelope(GROUP, new IncarnationMismatch(P4, Term.of(1), LogIndex.ZERO, OWN)));
@@ -295,7 +295,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a message of a founder that has lost its disk since does not admit a peer")
+  @DisplayName("a peer is not admitted by a message from a founder that has lost its disk since sending it")
   void founderLostItsDiskMeanwhile() {
     var founded = THREE.withIncarnations(Map.of(P1, OWN, P2, EARLIER, P3, incarnationOf(P3)));
     var peer = newPeer(THREE);
@@ -378,7 +378,7 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a peer that was first started alone reports it when others want to found a group with it")
+      "a peer that was first started as the only founder reports a problem when other peers want to found a group with it")
   void startedAlone() {
     var alone = Configuration.of(List.of(P1));
     var peer = given().in(alone).follower();
@@ -404,7 +404,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a peer reports and answers at most as many foreign peers as a group can have")
+  @DisplayName("a peer reports and answers at most MAX_PEERS peers of other groups")
   void manyForeignPeers() {
     var peer = given().follower();
     for (var round = 0; round < 3; round++) {

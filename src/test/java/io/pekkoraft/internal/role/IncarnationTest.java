@@ -68,7 +68,7 @@ class IncarnationTest {
 
   @Test
   @DisplayName(
-      "a leader accepts only the first incarnation that has answered, also before it is in the log")
+      "a leader accepts only the first incarnation of a peer that answers, even before that incarnation is in the log")
   void firstIncarnationCounts() {
     var leader = given().withoutIncarnations().leader();
     leader.receives(accepted(P2, 0));
@@ -105,7 +105,7 @@ class IncarnationTest {
   }
 
   @Test
-  @DisplayName("a report about another incarnation or without a newer configuration is ignored")
+  @DisplayName("a mismatch report is ignored if it concerns another incarnation or is not based on a newer configuration")
   void otherReports() {
     var follower = given().inTerm(1).follower();
     follower.receives(
@@ -135,7 +135,7 @@ class IncarnationTest {
 
   @Test
   @DisplayName(
-      "a configuration of a deposed leader does not override the report of the current one")
+      "a configuration of a deposed leader does not override the current leader's mismatch report")
   void deposed() {
     var voters = Configuration.of(List.of(P1, P2, P3));
     var follower = given().inTerm(1).withoutIncarnations().follower();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class LeaderCommandsTest {
   @Test
-  @DisplayName("too many pending requests are refused at once, without effect")
+  @DisplayName("requests beyond the limit of pending requests are refused at once, without effect")
   void tooMany() {
     var leader = given().with("proposals.max-pending = 2, reads.max-pending = 1").leader();
     leader.receivesProposal("a");
@@ -32,7 +32,7 @@ class LeaderCommandsTest {
   }
 
   @Test
-  @DisplayName("too many pending bytes are refused at once")
+  @DisplayName("requests beyond the limit of pending bytes are refused at once")
   void tooManyBytes() {
     var leader =
         given().with("proposals { max-pending-size = 10, max-command-size = 10 }").leader();
@@ -58,7 +58,7 @@ class LeaderCommandsTest {
 
   @Test
   @DisplayName(
-      "entries that wait for a slow disk are limited, although the followers commit without it")
+      "the size of the entries that wait for the leader's slow disk is limited, even if the followers' acknowledgements commit them")
   void slowDisk() {
     var leader =
         given().with("proposals { max-pending-size = 100, max-command-size = 100 }").leader();

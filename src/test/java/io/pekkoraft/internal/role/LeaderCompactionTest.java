@@ -190,8 +190,7 @@ class LeaderCompactionTest {
 
     @Test
     @DisplayName(
-        "a log that is full before the snapshot is written is discarded, although a follower needs"
-            + " it")
+        "a log that fills up before the snapshot is written is compacted, although a follower needs its entries")
     void fullBeforeTheSnapshot() {
       var leader =
           leaderWithEmptyFollower(SETTINGS + ", snapshots { max-size = 10, max-log-size = 10 }");

@@ -71,7 +71,7 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "many reads ask only the fastest majority; without its replies, a heartbeat asks all")
+      "with many reads, a round goes only to the fastest majority; if that does not reply, the next heartbeat goes to all followers")
   void asksTheFastestMajority() {
     var leader = leader("");
     leader.receivesRead("?");
@@ -173,7 +173,7 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("a follower's request for a read index is answered after a round of its own")
+  @DisplayName("a follower's request for a read index is answered after a new heartbeat round is confirmed")
   void followersRead() {
     var leader = leader("");
     leader.receives(new ReadIndexRequest(P3, Term.of(1), 7));

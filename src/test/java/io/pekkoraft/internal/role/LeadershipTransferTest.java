@@ -131,7 +131,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("without a given successor, the peer with most of the log is chosen")
+  @DisplayName("if no successor is given, the peer with the highest match index is chosen")
   void mostOfTheLog() {
     var leader = given().leader();
     leader.receives(accepted(P3, 1), accepted(P2, 0));
@@ -185,7 +185,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a peer that is asked to take over starts an election that mentions the transfer")
+  @DisplayName("a peer that is asked to take over starts an election and marks its vote requests as part of a transfer")
   void takesOver() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(0, 0)));

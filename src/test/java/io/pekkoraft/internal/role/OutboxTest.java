@@ -18,7 +18,9 @@ import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Replies that promise something wait until it is on disk (thesis §10.2.1). */
+/**
+ * Votes, acknowledgements and lease promises are sent only when they are durable (thesis §10.2.1).
+ */
 class OutboxTest {
   @Test
   @DisplayName("a vote is sent when it is durable")

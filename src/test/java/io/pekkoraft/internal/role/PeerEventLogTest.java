@@ -60,7 +60,7 @@ class PeerEventLogTest {
 
   @Test
   @DisplayName(
-      "the loss of the quorum is published with the silent peers, and its end with the leader")
+      "QuorumLost names the silent peers, and QuorumRegained names the new leader")
   void quorum() {
     var leader = given().replicatingLeader();
     leader.heartbeatsFor(Duration.ofMillis(350));

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** The snapshots that a peer takes (§7). The peer is a follower of p2 in term 1. */
 class PeerSnapshotsTest {
-  private static final String OFTEN =
+  private static final String FREQUENT_SNAPSHOTS =
       "snapshots { min-entries = 3, max-entries = 3, keep-entries = 0 }";
 
   private static PeerUnderTest follower(String settings) {
@@ -65,7 +65,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("a snapshot that is due contains state, sessions and configuration of one index")
     void whenDue() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 2);
       assertThat(peer.snapshotWrites()).isEmpty();
       commitsThrough(peer, 3);
@@ -81,7 +81,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("entries that are not committed do not make a snapshot due")
     void onlyCommittedEntries() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       peer.receives(append(1, P2, at(0, 0), 2, entries(1, 1, 1, 1).toArray(LogEntry[]::new)));
       assertThat(peer.snapshotWrites()).isEmpty();
     }
@@ -89,7 +89,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("the next snapshot is not taken before the previous one is written")
     void oneAtATime() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       commitsThrough(peer, 9);
       assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
@@ -103,7 +103,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("log and journal are unchanged while a snapshot is being written")
     void nothingChangesBefore() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       assertThat(peer.written(Compacted.class)).isEmpty();
       assertThat(peer.status().firstIndex()).isEqualTo(index(1));
@@ -113,7 +113,7 @@ class PeerSnapshotsTest {
     @DisplayName(
         "when a snapshot is durable, the log is compacted and the journal names the snapshot")
     void onDisk() {
-      var peer = given().inTerm(1).havingVotedFor(P2).with(OFTEN).follower();
+      var peer = given().inTerm(1).havingVotedFor(P2).with(FREQUENT_SNAPSHOTS).follower();
       commitsThrough(peer, 3);
       commitsThrough(peer, 4);
       var meta = snapshot(at(1, 3), "c1,c2,c3");
@@ -156,7 +156,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("a failed snapshot is reported, and tried again after another min-entries entries")
     void failed() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.receives(new NotTaken(at(1, 3), "on purpose"));
       assertThat(peer.events()).hasAtLeastOneElementOfType(RaftEvent.SnapshotFailed.class);
@@ -196,7 +196,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("a state that can't be captured is reported like a failed snapshot")
     void notCaptured() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       peer.receives(
           append(1, P2, at(0, 0), 3, entry(1, "a"), entry(1, "b"), entry(1, "unfreezable")));
       assertThat(peer.snapshotWrites()).isEmpty();
@@ -215,7 +215,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("the previous snapshot is deleted only when the journal names the new one")
     void notBeforeTheJournalNamesIt() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.snapshotWrites();
       peer.diskStalls();
@@ -227,9 +227,9 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a write that began earlier does not confirm the new snapshot")
+    @DisplayName("the confirmation of an earlier journal write does not make the new snapshot count as durable")
     void anEarlierWrite() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.snapshotWrites();
       peer.diskStalls();
@@ -261,7 +261,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("the reply is sent at once if no entry was applied since the last snapshot")
     void upToDate() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
       peer.snapshotWrites();
@@ -272,7 +272,7 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName("the request is refused while a snapshot is being taken")
     void refused() {
-      var peer = follower(OFTEN);
+      var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       assertThat(requestsSnapshot(peer).receiveMessage().getError())
           .isInstanceOfSatisfying(
@@ -323,7 +323,7 @@ class PeerSnapshotsTest {
       var peer =
           given()
               .inTerm(1)
-              .with(OFTEN)
+              .with(FREQUENT_SNAPSHOTS)
               .withSnapshot(meta, state("c1,c2,c3"), at(1, 1))
               .withEntries(entry(1, "c2"), entry(1, "c3"), entry(1, "c4"))
               .follower();

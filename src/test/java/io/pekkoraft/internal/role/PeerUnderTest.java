@@ -110,7 +110,9 @@ final class PeerUnderTest {
     }
   }
 
-  /** A test reports the end of a peer itself, with {@link #receivesEndOf}. */
+  /**
+   * Notifies no watchers. A test reports the end of a peer's process with {@link #receivesEndOf}.
+   */
   private final class FailureDetector implements PeerFailureDetector {
     @Override
     public OptionalLong uid(PeerId peer) {
@@ -124,7 +126,7 @@ final class PeerUnderTest {
     public void forget() {}
   }
 
-  // Messages to the peer.
+  // Messages that the test sends to the peer.
 
   void receives(RaftMessage... messages) {
     for (var message : messages) {
@@ -286,7 +288,7 @@ final class PeerUnderTest {
     return inbox;
   }
 
-  // Messages of the peer, and its state.
+  // Messages that the peer sends, and the peer's state.
 
   /** Forgets the messages that the peer has sent, and the events that it has written. */
   void clearOutput() {

@@ -67,7 +67,7 @@ class PreferredLeaderPolicyTest {
     assertThat(waits).isEqualTo(List.of(10L, 20L, 40L, 80L, 160L, 320L, 640L, 640L, 640L));
   }
 
-  // A leader with this policy.
+  // Tests of a leader that uses this policy.
 
   @Test
   @DisplayName("a leader transfers leadership to a preferred peer that has kept up for a while")
@@ -101,7 +101,7 @@ class PreferredLeaderPolicyTest {
   }
 
   @Test
-  @DisplayName("leadership is not returned unless that is configured")
+  @DisplayName("leadership is not returned to the preferred peer unless that is configured")
   void returnIsOff() {
     var leader = given().with("leadership.priorities.p3 = 1").replicatingLeader();
     for (var i = 0; i < 100; i++) {

@@ -190,7 +190,7 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("messages with entries or for a read are not coalesced")
+    @DisplayName("messages that carry entries or confirm a read are not coalesced")
     void notCoalesced() {
       var leader = given().leader();
       leader.heartbeats();
@@ -279,7 +279,7 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("an acknowledgement after the end of the log changes nothing")
+    @DisplayName("an acknowledgement of an index beyond the end of the log changes nothing")
     void acknowledgementAfterTheEnd() {
       var leader = given().leader();
       leader.receives(accepted(P2, 99));

@@ -37,7 +37,7 @@ final class SampleGroup {
   static final PeerId P4 = PeerId.of("p4");
   static final PeerId P5 = PeerId.of("p5");
 
-  /** Higher than any round; a leader treats it as its latest one. */
+  /** Higher than any round number; a leader treats it as its latest round. */
   private static final long LATEST = Long.MAX_VALUE;
 
   private SampleGroup() {}
@@ -53,7 +53,7 @@ final class SampleGroup {
     return configuration.withIncarnations(incarnations);
   }
 
-  // The log.
+  // Log positions and entries.
 
   static LogPosition at(long term, long index) {
     return LogPosition.of(term, index);
@@ -81,7 +81,7 @@ final class SampleGroup {
     return new Propose<>(new Text(command), TestInbox.<StatusReply<String>>create().getRef());
   }
 
-  // Replication.
+  // Replication messages.
 
   static AppendEntries append(long term, PeerId leader, LogPosition previous, LogEntry... entries) {
     return append(term, leader, previous, 0, entries);
@@ -155,7 +155,7 @@ final class SampleGroup {
         reply.from(), reply.term(), reply.previous(), reply.hint(), round, reply.incarnation());
   }
 
-  // Elections.
+  // Election messages.
 
   static RequestVote requestVote(PeerId candidate, long term, LogPosition last) {
     return new RequestVote(candidate, Term.of(term), last, false);

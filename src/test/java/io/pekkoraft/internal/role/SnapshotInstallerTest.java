@@ -192,7 +192,7 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("a late disk error of an earlier attempt does not concern the current one")
+    @DisplayName("a late disk error of an earlier attempt does not affect the current one")
     void failedEarlier() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
@@ -203,7 +203,7 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("a snapshot whose entries arrive through the log does not keep the group awake")
+    @DisplayName("a follower can quiesce during a snapshot transfer if the snapshot's entries have arrived through the log")
     void entriesArriveThroughTheLog() {
       var follower = given().inTerm(2).with("quiescence.after = 1s").follower();
       var all = entries(2, 2, 2, 2, 2).toArray(LogEntry[]::new);

@@ -65,7 +65,7 @@ class MessageListenersTest {
     var recorder = new Recorder();
     var listeners = MessageListeners.get(kit.system());
     listeners.add(recorder);
-    listeners.add(recorder); // Has no effect, so that one removal is enough.
+    listeners.add(recorder); // Adding it again has no effect, so one removal is enough.
     await(group.propose(new Add(1)));
     var leader = await(group.admin().leader()).orElseThrow().id();
     probe.awaitAssert(TIMEOUT, () -> assertThat(recorder.applied.get()).isPositive());

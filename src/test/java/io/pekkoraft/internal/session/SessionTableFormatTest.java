@@ -90,7 +90,7 @@ class SessionTableFormatTest {
   }
 
   @Test
-  @DisplayName("truncated and too long tables are rejected")
+  @DisplayName("a table that is truncated or has trailing bytes is rejected")
   void truncated() {
     for (var length = 0; length <= encoded().length + 1; length++) {
       if (length != encoded().length) {

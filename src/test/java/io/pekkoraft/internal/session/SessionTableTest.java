@@ -188,7 +188,7 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("the limits of the last entry that opened a session apply")
+  @DisplayName("the table uses the limits of the last entry that opened a session")
   void limitsInTheLog() {
     open(1, 0);
     open(2, 0);
@@ -200,7 +200,7 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("no other call is allowed between a decision to apply and the reply")
+  @DisplayName("no other call is allowed between the decision to apply a command and the recording of its reply")
   void due() {
     var a = open(1, 0);
     var number = new SerialNumber(a, 1, 1);
@@ -248,7 +248,7 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("a client may skip numbers up to the largest one")
+  @DisplayName("a client may skip sequence numbers, up to the largest possible one")
   void largestNumber() {
     var a = open(1, 0);
     send(a, 1, 1, 0);

@@ -245,7 +245,7 @@ final class UnreliableClients {
     return clients.stream().filter(client -> client.crashed).count();
   }
 
-  /** Also requires that each of these commands has a reply. */
+  /** Returns the commands of the running clients, and requires that each command has a reply. */
   List<SerialNumber> commandsOfRunningClients() {
     var numbers = new ArrayList<SerialNumber>();
     for (var client : clients) {

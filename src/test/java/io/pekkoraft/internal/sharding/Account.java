@@ -9,7 +9,9 @@ import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** An account whose balance is never negative. Each change contains the number of earlier ones. */
+/**
+ * An account whose balance is never negative. Each event contains the number of earlier changes.
+ */
 public final class Account extends RaftEntity<Account.Command, Account.Event, Account.Balance> {
   public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Account");
 

@@ -71,7 +71,7 @@ final class ClusterNodes implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_TRIES = 20;
 
-  /** Enough for an account in each of four groups. */
+  /** Enough accounts that each of four groups has at least one. */
   static final int ACCOUNTS = 8;
 
   private final Path directory;
@@ -173,8 +173,8 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /**
-   * Waits until all nodes are ready. No node may be stopped before, because a new group waits for
-   * its peers.
+   * Waits until all nodes are ready. No node may be stopped earlier, because a new group waits for
+   * all its founders.
    */
   void initAll() throws Exception {
     var ready = new ArrayList<CompletionStage<Done>>();

@@ -164,7 +164,7 @@ class EntityProcessorTest {
   void decidesAhead() {
     deposit(processor, 1);
     deposit(processor, 2);
-    group.answerNext(); // The result of loading the entity.
+    group.answerNext(); // Answers the request that loads the entity.
     assertThat(group.requests()).hasSize(2);
     assertThat(replied()).isEmpty();
     assertThat(group.answerNext())
@@ -226,7 +226,7 @@ class EntityProcessorTest {
     deposit(processor, 1);
     deposit(processor, 2);
     group.answerNext();
-    group.requests().remove(0); // It was lost with its leader.
+    group.requests().remove(0); // The first write is lost with its leader.
     var late = group.requests().remove(0);
     var other = newProcessor();
     deposit(other, 10);
@@ -238,7 +238,7 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "a command with an unknown outcome is not decided again, but later ones without effect are")
+      "a command with an unknown outcome is not decided again, but later commands that had no effect are")
   void unknownOutcome() {
     deposit(processor, 1);
     deposit(processor, 2);
@@ -307,7 +307,7 @@ class EntityProcessorTest {
   @DisplayName("without a leader, commands wait until their timeout, in order")
   void waitsForALeader() {
     deposit(processor, 1);
-    group.failNext(new NotLeader(Optional.empty())); // The result of loading the entity.
+    group.failNext(new NotLeader(Optional.empty())); // Fails the request that loads the entity.
     group.answerNext();
     deposit(processor, 2);
     group.failNext(new NotLeader(Optional.empty()));
@@ -394,7 +394,7 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName("a command that loses to other writers at each attempt is refused after max-retries")
+  @DisplayName("a command that conflicts with another writer at each attempt is refused after max-retries")
   void maxRetries() {
     deposit(processor, 1);
     for (var i = 0; i < 100 && !group.requests().isEmpty(); i++) {

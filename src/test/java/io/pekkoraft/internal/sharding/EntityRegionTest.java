@@ -32,7 +32,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The choice of the node for a command. This node has the peer r1. */
+/** Tests how the region chooses the node for a command. The peer r1 runs on this node. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EntityRegionTest {
   private static final PeerId R1 = PeerId.of("r1");
@@ -365,7 +365,7 @@ class EntityRegionTest {
   }
 
   @Test
-  @DisplayName("a stream from before a loss of leadership is refused when this node leads again")
+  @DisplayName("a command stream that began before a loss of leadership is refused when this node leads again")
   void refusesEarlierStreams() throws Exception {
     becomeLeader(1);
     arriveFromOtherNode("c1", FIRST);
@@ -454,8 +454,7 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "a command from another node is decided if this node leads, and refused with the leader if"
-          + " not")
+      "a command from another node is decided if this node leads, and refused with a leader hint otherwise")
   void commandsFromOtherNodes() throws Exception {
     becomeLeader(1);
     arriveFromOtherNode("x", FIRST);

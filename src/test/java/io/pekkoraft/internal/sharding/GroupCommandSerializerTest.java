@@ -105,7 +105,7 @@ class GroupCommandSerializerTest {
   }
 
   @Test
-  @DisplayName("a batch is stored as its number of writes, and the kind and the bytes of each")
+  @DisplayName("a batch is stored as the number of its writes, followed by the kind and the bytes of each write")
   void batchStaysAsItIs() throws Exception {
     var serializer = serializer(PERSIST);
     var batch = new WriteBatch(List.of(PERSIST, REPLACE));
@@ -119,7 +119,7 @@ class GroupCommandSerializerTest {
   }
 
   @Test
-  @DisplayName("the command with a batch is not larger than the size that was estimated for it")
+  @DisplayName("a serialized batch is not larger than its estimated size")
   void estimatesBatchSize() {
     var codec = new PekkoCommandCodec(serialization);
     var empty = codec.encode(new WriteBatch(List.of())).size();
@@ -131,7 +131,7 @@ class GroupCommandSerializerTest {
   }
 
   @Test
-  @DisplayName("truncated or extended data, and data of a newer version, are rejected")
+  @DisplayName("truncated data, trailing bytes and data of a newer version are rejected")
   void refuses() throws Exception {
     var serializer = serializer(PERSIST);
     var bytes = serializer.toBinary(PERSIST);

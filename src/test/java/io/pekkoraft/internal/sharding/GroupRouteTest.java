@@ -11,7 +11,7 @@ class GroupRouteTest {
   private final GroupRoute route = new GroupRoute(0, null, Optional.empty());
 
   @Test
-  @DisplayName("of too many streams from other nodes, the oldest is no longer accepted")
+  @DisplayName("if other nodes open too many command streams, the oldest one is no longer accepted")
   void tooManyStreams() {
     for (var id = 1; id <= 1001; id++) {
       assertThat(route.accepts(new CommandStream(id, true))).isTrue();
@@ -21,7 +21,7 @@ class GroupRouteTest {
   }
 
   @Test
-  @DisplayName("each loss of leadership ends when the processor has passed its commands on")
+  @DisplayName("a leader change lasts until the processor has passed its commands on once for each loss of leadership")
   void lostTwice() {
     route.leadershipLost();
     route.leadershipLost();

@@ -23,7 +23,7 @@ class JoiningOverNodesTest {
       pekko-raft.sharding { groups = 4, down-unreachable-after = 500ms }
       pekko.remote.artery.advanced.test-mode = on
       """
-          + ConnectedNodes.OVER_ARTERY; // So that the test can cut all connections.
+          + ConnectedNodes.OVER_ARTERY; // Artery's test mode lets the test cut all connections.
 
   /** The names of Pekko's throttle modes. */
   private static final String DISCONNECTED = "Blackhole$";
@@ -69,7 +69,7 @@ class JoiningOverNodesTest {
       nodes.kill("n3");
       nodes.start("n3");
       nodes.awaitUp("n3");
-      nodes.kill("n1"); // It ran the shard coordinator.
+      nodes.kill("n1"); // n1 ran the shard coordinator.
       await(nodes.init("n3"));
       nodes.depositInEachAccount("n3", 2);
     }

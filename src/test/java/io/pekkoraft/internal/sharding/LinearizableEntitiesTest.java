@@ -109,8 +109,8 @@ class LinearizableEntitiesTest {
   }
 
   /**
-   * Sends one operation after the other. One with an unknown outcome may take effect later, so the
-   * client continues with another name.
+   * Sends one operation after the other. An operation with an unknown outcome may take effect
+   * later, so the client then continues under another name.
    *
    * @return the number of operations with a result
    */
@@ -184,7 +184,10 @@ class LinearizableEntitiesTest {
     assertThat(unknown).as("unknown outcomes").hasPositiveValue();
   }
 
-  /** It is a matter of chance whether a leader is isolated while it handles a command. */
+  /**
+   * Whether no operation has had an unknown outcome so far. It depends on chance whether a leader
+   * is isolated while it handles a command, so the test may need extra rounds.
+   */
   private boolean hasNoUnknownOutcome() {
     return unknown.get() == 0;
   }

@@ -52,7 +52,7 @@ final class ManualRouter implements CommandRouter {
     this.peers = List.of(peers);
   }
 
-  // For the test.
+  // Methods that the test calls.
 
   void awaitBegin() throws InterruptedException {
     if (!begun.await(10, TimeUnit.SECONDS)) {
@@ -82,7 +82,7 @@ final class ManualRouter implements CommandRouter {
     unreachable.removeAll(Set.of(all));
   }
 
-  /** The next command can't be sent, although its receiver seems reachable. */
+  /** Makes the sending of the next command fail, although its receiver seems reachable. */
   void failNext() {
     failsNext.set(true);
   }
@@ -91,7 +91,7 @@ final class ManualRouter implements CommandRouter {
     hasRoom = value;
   }
 
-  // For the region.
+  // Methods that the region calls.
 
   @Override
   public void begin(ActorRef<EntityRegion.Message> region) {

@@ -64,7 +64,7 @@ class NodesWithoutPeersTest {
       nodes.kill("n2");
       awaitReadiness(nodes, "web", why -> why.contains("can't reach a majority"));
       assertThat(await(Health.get(nodes.system("web")).started()).isHealthy())
-          .as("a restart would not help")
+          .as("the node still counts as started, because a restart would not help")
           .isTrue();
     }
   }
@@ -130,7 +130,7 @@ class NodesWithoutPeersTest {
   void terminatesBeforeItIsReady() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.start("n1");
-      var started = nodes.init("n1"); // It waits for two other nodes.
+      var started = nodes.init("n1"); // init waits for two other nodes.
       nodes.kill("n1");
       assertThatThrownBy(() -> await(started))
           .hasMessageContaining("terminated before the entities");

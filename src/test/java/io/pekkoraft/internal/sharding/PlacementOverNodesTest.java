@@ -63,7 +63,9 @@ class PlacementOverNodesTest {
     return replicas;
   }
 
-  /** Whether all groups have leaders, whose numbers on the stores differ by at most one. */
+  /**
+   * Whether all groups have a leader, and the numbers of leaders per store differ by at most one.
+   */
   private static boolean hasEvenLeaders(PlacementStatus placement) {
     var leaders =
         placement.stores().stream().mapToInt(PlacementStatus.Store::leaders).summaryStatistics();
@@ -250,7 +252,7 @@ class PlacementOverNodesTest {
       nodes.initAll();
 
       nodes.start("n4");
-      nodes.init("n4"); // It may succeed before the other nodes have refused this one.
+      nodes.init("n4"); // init may succeed before the other nodes have refused n4.
       awaitValue(() -> problems(nodes, "n4"), problems -> problems.contains("another placement"));
       nodes.depositInEachAccount("n1", 1);
       assertThat(replicas(placement(nodes, "n1"))).containsOnlyKeys("n1", "n2", "n3");
@@ -273,7 +275,7 @@ class PlacementOverNodesTest {
       nodes.initAll();
 
       nodes.start("n4");
-      nodes.awaitUp("n4"); // Its groups then work at once.
+      nodes.awaitUp("n4"); // Once n4 is up, its groups work at once.
       nodes.init("n4");
       awaitValue(() -> problems(nodes, "n4"), problems -> problems.contains("another placement"));
 

@@ -158,7 +158,8 @@ class ShardingOverNodesTest {
       assertThat(deposit(nodes.account("n1", "a")).get(40, TimeUnit.SECONDS))
           .isEqualTo(Outcome.DONE);
       var problems = new ArrayList<String>();
-      for (var id : IDS) { // On the node of the leader, the command handler refuses it.
+      for (var id : IDS) {
+        // On the leader's node, the command is not serialized, and the command handler refuses it.
         var account = nodes.account(id, "a");
         assertThatThrownBy(
                 () -> await(account.<Balance>askWithStatus(replyTo -> new Unsendable(), TIMEOUT)))

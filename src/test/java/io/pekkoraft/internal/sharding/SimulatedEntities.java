@@ -48,7 +48,7 @@ public final class SimulatedEntities {
 
   private static final Duration CRASH_CHECK_INTERVAL = Duration.ofMillis(300);
 
-  private static final int ROOM = 8;
+  private static final int MAX_IN_FLIGHT = 8;
 
   private static final EntityHandlers<NumberedCommand, Added, Numbers> HANDLERS =
       new EntityHandlers<>(
@@ -67,8 +67,8 @@ public final class SimulatedEntities {
 
   private final List<Request> requests = new ArrayList<>();
 
-  /** A logical clock, which orders requests and replies. */
-  private int moments;
+  /** Orders requests and replies. */
+  private int logicalClock;
 
   private SimulatedEntities(Cluster cluster) {
     this.cluster = cluster;
@@ -93,9 +93,9 @@ public final class SimulatedEntities {
   }
 
   /**
-   * A command that adds its number to the entity, or only reads it.
+   * A command that adds its number to the entity, or only reads the entity.
    *
-   * @param isLarge whether it may be overtaken between two nodes
+   * @param isLarge whether later commands may overtake this one on the way to another node
    */
   record NumberedCommand(int number, boolean isRead, boolean isLarge) implements CborSerializable {}
 
@@ -122,7 +122,7 @@ public final class SimulatedEntities {
     private final String entity;
     private final NumberedCommand command;
     private final CommandDelivery delivery;
-    private final int began = ++moments;
+    private final int began = ++logicalClock;
     private int ended = Integer.MAX_VALUE;
     private Outcome outcome = Outcome.PENDING;
     private List<Integer> seen = List.of();
@@ -138,7 +138,7 @@ public final class SimulatedEntities {
 
     private void replied(Numbers state) {
       if (outcome == Outcome.PENDING) {
-        ended = ++moments;
+        ended = ++logicalClock;
         seen = state.all();
         end(Outcome.DONE, seen);
       }
@@ -173,8 +173,8 @@ public final class SimulatedEntities {
     }
 
     /**
-     * Whether the other command must not overtake this one. A read that is decided again may see a
-     * later command whose outcome is unknown.
+     * Whether the other command must not overtake this one. There is an exception for reads: a read
+     * that is decided again may see a later command whose outcome is unknown.
      */
     private boolean isBefore(Request other) {
       var isInOrder =
@@ -274,7 +274,7 @@ public final class SimulatedEntities {
 
     @Override
     public boolean hasRoom(PeerId peer) {
-      return inFlight < ROOM;
+      return inFlight < MAX_IN_FLIGHT;
     }
 
     @Override
@@ -350,7 +350,7 @@ public final class SimulatedEntities {
 
   private void chaos() {
     sendRequests(cluster.time().plus(CHAOS));
-    // The commands that the chaos run itself sends concern no entity.
+    // Chaos sends commands of its own; these affect no entity.
     Chaos.run(cluster, CHAOS, number -> new FixGroupCount(number + 1));
     if (!cluster.isLost()) {
       cluster.recover();
@@ -431,7 +431,7 @@ public final class SimulatedEntities {
           changes);
       require(
           request.seen.equals(changes.subList(0, request.seen.size())),
-          "sees what all others see",
+          "sees the same order of changes as all other commands",
           request,
           changes);
     }
@@ -453,7 +453,7 @@ public final class SimulatedEntities {
   private static void require(boolean holds, String rule, Request request, List<Integer> changes) {
     if (!holds) {
       throw new AssertionError(
-          "A command to an entity "
+          "Violated rule: a command to an entity "
               + rule
               + ": "
               + request

@@ -117,7 +117,10 @@ class UnreadableEntityTest {
     kit.shutdownTestKit();
   }
 
-  /** Starts one group, which keeps one entity in memory, so any other one has to be loaded. */
+  /**
+   * Starts one group that keeps only one entity in memory, so that any other entity has to be
+   * loaded.
+   */
   private EntityTypeKey<Command> begin(String name) throws Exception {
     var key = EntityTypeKey.create(Command.class, name);
     var settings = ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1);

@@ -46,7 +46,7 @@ class SnapshotSenderTest {
   }
 
   @Test
-  @DisplayName("after a gap, chunks are sent again from there, but only once for several replies")
+  @DisplayName("after a gap, chunks are resent from the gap, but only once for several replies")
   void gap() {
     startAt(0);
     slices();
@@ -60,7 +60,7 @@ class SnapshotSenderTest {
 
   @Test
   @DisplayName(
-      "after a timeout the follower is probed again, and chunks that were read before are dropped")
+      "after a timeout the follower is probed again, and chunks that were read before the timeout are dropped")
   void silentFollower() {
     startAt(0);
     var read = slices();

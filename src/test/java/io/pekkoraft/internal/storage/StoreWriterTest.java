@@ -60,7 +60,7 @@ class StoreWriterTest {
   }
 
   @Test
-  @DisplayName("the confirmation of another write than the last one is an error")
+  @DisplayName("a confirmation of any write but the last one is an error")
   void unexpectedConfirmation() {
     writer.stage(appended(6, 1));
     writer.flush();

@@ -54,7 +54,7 @@ class ConnectionLogFilterTest {
       assertThat(filter).isInstanceOf(ConnectionLogFilter.class);
       var warnings = kit.createTestProbe(Logging.Warning.class);
       system.eventStream().subscribe(Adapter.toClassic(warnings.getRef()), Logging.Warning.class);
-      // For 200 ms, all failed connections cause warnings, and then none for a minute.
+      // The filter lets all connection warnings pass for 200 ms, and then none for a minute.
       failToConnect(system);
       assertThat(warnings.receiveMessage().message()).asString().contains("refused");
       warnings.awaitAssert(
@@ -71,7 +71,7 @@ class ConnectionLogFilterTest {
     }
   }
 
-  /** Logs a warning like Artery, whose connections are streams. */
+  /** Logs a warning as Artery does when one of its connection streams fails. */
   private static void failToConnect(ActorSystem system) {
     var warning =
         Attributes.logLevels(Logging.DebugLevel(), Logging.DebugLevel(), Logging.WarningLevel());

@@ -119,7 +119,7 @@ class InboundRequestsTest {
   }
 
   @Test
-  @DisplayName("replies that could not be sent wait only up to a total size")
+  @DisplayName("replies that could not be sent are kept for a retry only up to a total size")
   void unsentReplies() {
     var inboundRequests = inboundRequests();
     var half = new byte[InboundRequests.MAX_UNSENT_BYTES / 2];

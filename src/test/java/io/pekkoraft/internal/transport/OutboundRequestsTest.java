@@ -195,7 +195,7 @@ class OutboundRequestsTest {
   }
 
   @Test
-  @DisplayName("an unreadable reply means an unknown outcome, unless it contains a result")
+  @DisplayName("an unreadable reply causes OutcomeUnknown, or ResultLost if the reply contains a result")
   void unreadable() throws Exception {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var contents =
@@ -224,7 +224,7 @@ class OutboundRequestsTest {
   }
 
   @Test
-  @DisplayName("an error also fails a request that expects another reply than a StatusReply")
+  @DisplayName("an error reply also fails a request whose reply type is not StatusReply")
   void refusedStatus() {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var refused = status(outboundRequests);

@@ -50,7 +50,7 @@ class PeerAddressesTest {
   }
 
   @Test
-  @DisplayName("an announced peer is added once, if its group is known and its locator has no node")
+  @DisplayName("an announced peer is added once, if its group is known and the group's locator has no node for it")
   void announcedPeer() {
     var p1 = PeerId.of("p1");
     var p9 = PeerId.of("p9");

@@ -17,7 +17,7 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("a request is new once, in any order of arrival")
+  @DisplayName("each request counts as new exactly once, in any order of arrival")
   void once() {
     assertThat(recordIfNew(1, 1)).isTrue();
     assertThat(recordIfNew(1, 3)).isTrue();
@@ -76,7 +76,7 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("numbers below the window count as duplicates, and distant numbers do not")
+  @DisplayName("request numbers below the window count as duplicates, and numbers far above it do not")
   void window() {
     assertThat(recordIfNew(1, 5)).isTrue();
     assertThat(recordIfNew(1, 5L + RequestDeduplicator.WINDOW)).isTrue();
@@ -87,7 +87,7 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("within the window, each number is new once, in any order of arrival")
+  @DisplayName("within the window, each request number counts as new exactly once, in any order of arrival")
   void anyOrder() {
     var random = new Random(42);
     var seen = new HashSet<Long>();

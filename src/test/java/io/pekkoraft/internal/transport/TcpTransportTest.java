@@ -217,7 +217,7 @@ class TcpTransportTest {
     try (var server = new ServerSocket(SETTINGS.port(stuck), 1, InetAddress.getLoopbackAddress())) {
       n1.transport.send(stuck, large, payload.length);
       try (var connection = server.accept()) {
-        connection.getInputStream().read(); // The hello of n1.
+        connection.getInputStream().read(); // Reads the first byte of n1's Hello frame.
         n1.notSent.clear();
         var sent = 0;
         while (n1.notSent.isEmpty()) {
@@ -324,7 +324,8 @@ class TcpTransportTest {
         context.getSocketFactory().createSocket("127.0.0.1", SETTINGS.port(b.address))) {
       var hello = FrameFormat.write(Hello.TYPE, new Hello("x", b.address.toString()).toBytes());
       var ping = new FrameFormat(serializer()).write(new Ping("x", 99, 0));
-      var both = Unpooled.wrappedBuffer(hello, ping); // Arrives with the end of the handshake.
+      // Both frames arrive together with the end of the TLS handshake.
+      var both = Unpooled.wrappedBuffer(hello, ping);
       socket.getOutputStream().write(ByteBufUtil.getBytes(both));
       both.release();
       assertThat(b.malformed.take()).hasMessageContaining("no subject name in common");

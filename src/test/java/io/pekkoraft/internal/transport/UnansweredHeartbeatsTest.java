@@ -51,7 +51,7 @@ class UnansweredHeartbeatsTest {
   }
 
   @Test
-  @DisplayName("only the first reply to a coalesced heartbeat may wait")
+  @DisplayName("only the first reply to a coalesced heartbeat may wait to be coalesced")
   void once() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LAST.index()))).isTrue();
@@ -59,7 +59,7 @@ class UnansweredHeartbeatsTest {
   }
 
   @Test
-  @DisplayName("other replies must not wait, because reads and commands depend on them")
+  @DisplayName("other replies are not delayed for coalescing, because reads and commands depend on them")
   void somethingElse() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 6, LAST.index())))
@@ -105,7 +105,7 @@ class UnansweredHeartbeatsTest {
   }
 
   @Test
-  @DisplayName("the latest heartbeats are remembered, and replies to older ones do not wait")
+  @DisplayName("only the latest heartbeats are remembered, and replies to older ones are not delayed for coalescing")
   void bounded() {
     for (var i = 0; i <= UnansweredHeartbeats.CAPACITY; i++) {
       unanswered.add(heartbeat("group-" + i, 5));

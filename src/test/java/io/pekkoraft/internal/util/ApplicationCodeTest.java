@@ -59,7 +59,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  @DisplayName("a long message is shortened, and the cause keeps it")
+  @DisplayName("a long message is shortened, and the cause keeps the full message")
   void longMessage() {
     var failure = failure(new IllegalStateException("Unexpected in " + "x".repeat(1_000_000)));
     assertThat(failure).hasMessageContaining("IllegalStateException: Unexpected in xxx");

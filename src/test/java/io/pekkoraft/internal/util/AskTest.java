@@ -70,7 +70,7 @@ class AskTest {
                   (reply, failure) -> calls.incrementAndGet(number)));
     }
     while (IntStream.range(0, count).allMatch(number -> calls.get(number) == 0)) {
-      Thread.onSpinWait(); // Until the first timeout.
+      Thread.onSpinWait(); // Waits for the first timeout.
     }
     replies.forEach(reply -> reply.accept("first", null));
     replies.forEach(reply -> reply.accept("second", null));

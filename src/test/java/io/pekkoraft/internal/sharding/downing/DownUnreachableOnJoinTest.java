@@ -45,7 +45,7 @@ class DownUnreachableOnJoinTest {
               .withFallback(ConfigFactory.defaultReference())
               .resolve();
       assertThat(new JoinConfigCompatCheckCluster().check(node, cluster.resolve()))
-          .as("its own provider is \"%s\"", provider)
+          .as("with downing provider \"%s\"", provider)
           .isEqualTo(Valid$.MODULE$);
     }
   }
@@ -62,7 +62,7 @@ class DownUnreachableOnJoinTest {
   }
 
   @Test
-  @DisplayName("downing does not start beside a downing provider of the application")
+  @DisplayName("downing does not start if the application has its own downing provider")
   void ownProvider() {
     for (var provider : List.of("", DownUnreachableOnJoin.class.getName())) {
       assertThatThrownBy(() -> startWithInvalidLimit(provider), "provider \"%s\"", provider)

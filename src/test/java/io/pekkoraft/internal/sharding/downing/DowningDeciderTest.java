@@ -43,7 +43,7 @@ class DowningDeciderTest {
     return new DowningDecider(node(self), LIMIT, () -> false);
   }
 
-  /** The members 1, 2 and so on, by their states; a minus means unreachable. */
+  /** Creates the members 1, 2 and so on from their states; a leading minus means unreachable. */
   private static List<MemberView> members(String states) {
     var all = states.split(" ");
     return IntStream.range(0, all.length).mapToObj(i -> seen(i + 1, all[i])).toList();
@@ -127,7 +127,7 @@ class DowningDeciderTest {
   }
 
   @ParameterizedTest(name = "{0}")
-  @DisplayName("no member is downed unless a node is waiting and an unreachable member blocks it")
+  @DisplayName("no member is downed unless an unreachable member blocks a waiting node")
   @CsvSource({
     "up up -up",
     "up -up -up",
@@ -153,7 +153,7 @@ class DowningDeciderTest {
   }
 
   @Test
-  @DisplayName("a node that waits for the shard coordinator decides itself, by the same rules")
+  @DisplayName("a node that waits for the shard coordinator makes the decision itself, by the same rules")
   void needsCoordinator() {
     var isNeeded = new AtomicBoolean(true);
     var downingDecider = new DowningDecider(node(3), LIMIT, isNeeded::get);
@@ -183,7 +183,7 @@ class DowningDeciderTest {
 
   @Test
   @DisplayName(
-      "the time starts again if no node was waiting, or the member was reachable, in between")
+      "the downing timeout restarts if, in between, no node was waiting or the member was reachable")
   void timeStartsAgain() {
     for (var meanwhile : List.of("up up up -up", "up joining up up")) {
       var downingDecider = of(1);
@@ -197,7 +197,7 @@ class DowningDeciderTest {
   }
 
   @Test
-  @DisplayName("a member that became unreachable later gets its own full time")
+  @DisplayName("a member that became unreachable later gets its own full downing timeout")
   void eachHasItsTime() {
     var downingDecider = of(1);
     downingDecider.decide(members("up joining up up -up"), 0);

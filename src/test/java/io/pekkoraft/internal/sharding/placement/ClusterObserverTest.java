@@ -80,11 +80,11 @@ class ClusterObserverTest {
   void leftWithSilentMember() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
     assertThat(observe(withSilentMember(false), 0).left()).containsExactly(4);
-    assertThat(observe(withSilentMember(true), 0).left()).as("it may have store 4").isEmpty();
+    assertThat(observe(withSilentMember(true), 0).left()).as("the silent member may have store 4").isEmpty();
   }
 
   @Test
-  @DisplayName("a drained store counts as left when its node has restarted since it was drained")
+  @DisplayName("a drained store counts as having left if its node has restarted since the store was drained")
   void restartedWithinAMoment() {
     var drained = table.withStore(4, store -> store.withState(StoreState.DRAINING));
     var before = members(1, 2, 3, 4);
@@ -97,8 +97,8 @@ class ClusterObserverTest {
     nodes.put("m4-again", new NodeInfo("m4-again", Optional.of(store(4)), true));
     var after = new NodeDirectory(before.members(), nodes);
     assertThat(observer.observe(drained, after, 0).left()).containsExactly(4);
-    assertThat(observer.observe(table, after, 0).left()).as("it is not drained").isEmpty();
-    assertThat(observer.observe(drained, after, 0).left()).as("drained since").isEmpty();
+    assertThat(observer.observe(table, after, 0).left()).as("store 4 is not drained").isEmpty();
+    assertThat(observer.observe(drained, after, 0).left()).as("store 4 was drained only after the restart").isEmpty();
   }
 
   private static NodeDirectory withSilentMember(boolean mayHaveStore) {
@@ -119,7 +119,7 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName("a new type counts when all nodes with a store have started it")
+  @DisplayName("a new entity type is observed only when all nodes with a store have started it")
   void types() {
     report(1, 0);
     observer.received(new Report("m2", 1, "t", new TreeSet<>(), new TreeMap<>()), 0);
@@ -130,7 +130,7 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName("after a transfer of leadership, an older report does not count")
+  @DisplayName("after a leadership transfer, an older report of the group's leader is ignored")
   void leaders() {
     report(1, 0, "Show-0");
     var directory = members(1, 2, 3, 4);

@@ -43,7 +43,7 @@ class LeaderPlannerTest {
   }
 
   @Test
-  @DisplayName("leaders are balanced between stores without a common group through a third store")
+  @DisplayName("leaders are balanced through a third store if two stores have no group in common")
   void throughOthers() {
     var table =
         table(

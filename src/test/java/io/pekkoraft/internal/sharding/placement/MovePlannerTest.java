@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 class MovePlannerTest {
   private static final int MANY = 1000;
 
-  /** Stores with these zones, and a type with groups on the first of them. */
+  /**
+   * A table of stores in these zones, and an entity type whose groups are on the first {@code
+   * storesInUse} stores.
+   */
   private static PlacementTable table(int groups, int storesInUse, String... zones) {
     var table = PlacementTable.create("t");
     for (var i = 0; i < zones.length; i++) {
@@ -132,7 +135,8 @@ class MovePlannerTest {
     var table =
         table(20, 3, "", "", "", "")
             .withStore(4, store -> new Store(store.id(), "n4", "", 200, StoreState.UP));
-    assertThat(loads(after(table)).get(3)).isBetween(19, 20); // At most one of each group.
+    // A store has at most one replica of each group.
+    assertThat(loads(after(table)).get(3)).isBetween(19, 20);
   }
 
   @Test
@@ -149,7 +153,7 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("the limit on new moves does not delay those away from a lost store")
+  @DisplayName("the limit on new moves does not delay moves away from a lost store")
   void limitsNewMoves() {
     var draining =
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
@@ -164,7 +168,7 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("a group without a leader only leaves a lost store, and does not delay others")
+  @DisplayName("a replica of a group without a leader is moved only if its store is lost, and does not delay other moves")
   void leaderless() {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
@@ -193,7 +197,7 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("a type waits until there are enough stores")
+  @DisplayName("an entity type is not placed until there are enough stores")
   void tooFew() {
     var table = table(4, 3, "", "", "");
     var available = new TreeSet<>(Set.of(1, 2));

@@ -41,7 +41,7 @@ class PlacementRulesTest {
 
   @Test
   @DisplayName(
-      "the first table has only its own group, and a type is added once there are enough stores")
+      "the first table has only the placement's own group, and an entity type is added once there are enough stores")
   void first() {
     var first = PlacementRules.first("t", stores(3, 2, 1), 3);
     assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);
@@ -96,7 +96,7 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("no store is lost while half of them are away")
+  @DisplayName("no store is declared lost while half of the stores are away")
   void partition() {
     var away = Map.of(1, LOST_AFTER, 2, LOST_AFTER);
     assertThat(next(fourStores(), stores(3, 4), away)).isEqualTo(fourStores());

@@ -111,7 +111,7 @@ class PlacementSimulationTest {
     assertThat(table.groups().values()).allMatch(stores -> stores.size() == REPLICAS);
   }
 
-  /** The groups of which a majority is running. */
+  /** The groups that have a majority of their replicas running. */
   private Set<String> led() {
     return table.groups().entrySet().stream()
         .filter(group -> 2 * count(group.getValue(), this::isRunning) > REPLICAS)
@@ -161,7 +161,10 @@ class PlacementSimulationTest {
     } while (!isBalanced() || !table.types().containsKey("Show"));
   }
 
-  /** The fullest stores of a zone keep the replicas that can't be shared evenly. */
+  /**
+   * The minimum number of moves to a balanced placement. Replicas that can't be shared evenly stay
+   * on the fullest stores of their zone.
+   */
   private int necessaryMoves() {
     var groups =
         table.groups().entrySet().stream()
@@ -238,7 +241,7 @@ class PlacementSimulationTest {
   }
 
   private void untilBalancedWithFewMoves(String after) {
-    step(); // The table contains the new stores.
+    step(); // After this step, the table contains the new stores.
     var necessary = necessaryMoves() + moved;
     untilBalanced(after);
     assertThat(moved)

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class SlowStartTest {
   private final SlowStart slowStart = new SlowStart(Duration.ofSeconds(30));
 
-  /** A time of a clock that overflows after 10 s, as {@code System.nanoTime} may. */
+  /** The reading of a clock that overflows after 10 s, as {@code System.nanoTime} may. */
   private static long at(double seconds) {
     return Long.MAX_VALUE + (long) ((seconds - 10) * 1e9);
   }
@@ -36,7 +36,7 @@ class SlowStartTest {
   }
 
   @Test
-  @DisplayName("the pause shrinks, and after the slow start nothing is limited")
+  @DisplayName("the pauses shrink, and moves are not limited after the slow start")
   void speedsUp() {
     moveEveryThreeSecondsUntil(27);
     assertThat(slowStart.allowedMoves(at(27.1))).isZero();
@@ -63,7 +63,7 @@ class SlowStartTest {
   }
 
   @Test
-  @DisplayName("a slow start without a duration limits nothing")
+  @DisplayName("a slow start with a duration of zero does not limit moves")
   void off() {
     var off = new SlowStart(Duration.ZERO);
     assertThat(off.allowedMoves(at(0))).isEqualTo(UNLIMITED);

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Real files with injected failures: a step can fail or end the simulated process. Records what a
- * power failure leaves.
+ * Real files with injected failures: a step can fail or end the simulated process. Records the data
+ * that would survive a power failure.
  */
 final class FaultyFiles implements FileAccess {
   private final FileAccess real = new OperatingSystemFiles();
@@ -33,7 +33,7 @@ final class FaultyFiles implements FileAccess {
   private static final class Inode {
     private byte[] synced = {};
 
-    /** The offsets that were written since the last sync, also if that failed. */
+    /** The offsets that were written since the last sync, whether or not that sync succeeded. */
     private BitSet unsynced = new BitSet();
   }
 
@@ -64,9 +64,10 @@ final class FaultyFiles implements FileAccess {
   }
 
   /**
-   * Restores the state after a power failure.
+   * Leaves the files as they would be after a power failure.
    *
-   * @param loseNames whether names that were not synced are lost; many file systems keep them
+   * @param loseNames whether directory entries that were not synced are lost; many file systems
+   * keep them
    */
   void losePower(Path directory, boolean loseNames) throws IOException {
     var left = loseNames ? syncedNames : names;

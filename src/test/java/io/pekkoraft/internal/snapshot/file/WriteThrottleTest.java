@@ -31,7 +31,7 @@ class WriteThrottleTest {
   }
 
   @Test
-  @DisplayName("a pause is a multiple of the time that the work since the last pause took")
+  @DisplayName("a pause is a multiple of the time spent working since the last pause")
   void pauses() {
     var throttle = throttle(2);
     write(throttle, 999, 3 * MILLI);
@@ -41,7 +41,7 @@ class WriteThrottleTest {
     assertThat(pauses).containsExactly(10 * MILLI);
 
     write(throttle, 1500, MILLI);
-    assertThat(pauses).as("its own pauses do not count").containsExactly(10 * MILLI, 2 * MILLI);
+    assertThat(pauses).as("the previous pause does not count as work").containsExactly(10 * MILLI, 2 * MILLI);
   }
 
   @Test
