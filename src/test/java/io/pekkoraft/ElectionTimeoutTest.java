@@ -38,7 +38,7 @@ class ElectionTimeoutTest {
   }
 
   @Test
-  @DisplayName("heartbeats on time leave the election timeout as configured")
+  @DisplayName("the election timeout is not extended while heartbeats arrive on time")
   void heartbeatsOnTime() {
     assertThat(TIMEOUT.extendedFor(ofMillis(65))).isEqualTo(TIMEOUT);
   }

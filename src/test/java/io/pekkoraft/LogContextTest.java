@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 class LogContextTest {
-  /** Captures the context when a line is logged, because it belongs to the thread. */
+  /** Captures the MDC when a line is logged, because the MDC is thread-local. */
   private static final class Captured extends ListAppender<ILoggingEvent> {
     @Override
     protected void append(ILoggingEvent line) {

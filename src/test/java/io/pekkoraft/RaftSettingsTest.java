@@ -44,7 +44,7 @@ class RaftSettingsTest {
 
   @ParameterizedTest
   @MethodSource("settings")
-  @DisplayName("each setting can be changed in code, and no other changes with it")
+  @DisplayName("each setting can be changed in code, and the other settings keep their values")
   void with(Record settings) throws ReflectiveOperationException {
     for (var component : settings.getClass().getRecordComponents()) {
       var before = component.getAccessor().invoke(settings);

@@ -15,7 +15,7 @@ class RaftStatusTest {
   private static final PeerId P3 = PeerId.of("p3");
 
   @Test
-  @DisplayName("each of the with methods sets the value that it names")
+  @DisplayName("each withX method sets the component that it names")
   void with() {
     var followers =
         new TreeMap<>(

@@ -93,8 +93,8 @@ class StalledDiskTest {
       Stall.over.countDown();
 
       for (var i = 0; i < GROUPS; i++) {
-        // The proposal may fail, because its leader may have stepped down. A read before this
-        // result could miss the command.
+        // The proposal may fail, because its leader may have stepped down. A read before the
+        // proposal has completed could miss the command.
         await(proposals.get(i).handle((sum, failure) -> sum));
         assertThat(await(groups.get(i).read(new Get()))).isEqualTo(3);
       }

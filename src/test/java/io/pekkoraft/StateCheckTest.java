@@ -64,13 +64,13 @@ class StateCheckTest {
 
   @Test
   @DisplayName(
-      "if one peer has an older handler, the difference is in events and in the explanation")
+      "if one peer has an older handler, the state divergence is reported by events and by explain()")
   void twoVersions() throws Exception {
     var events = kit.<RaftEvent.StateDiverged>createTestProbe();
     kit.system()
         .eventStream()
         .tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, events.getRef()));
-    var created = new AtomicInteger(); // The first one only checks the snapshot format.
+    var created = new AtomicInteger(); // The first instance only checks the snapshot format.
     var group =
         RaftGroup.spawn(
             kit.system(),
@@ -86,7 +86,7 @@ class StateCheckTest {
     var explained = await(group.admin().explain()).get(event.peer());
     assertThat(explained.findings()).hasAtLeastOneElementOfType(Diagnostic.StateDiverged.class);
 
-    // A leader that is elected later detects it again.
+    // A leader that is elected later detects the divergence again.
     await(group.admin().transferLeadership(event.follower()));
     events.fishForMessage(
         Duration.ofSeconds(20),

@@ -4,7 +4,7 @@ import io.pekkoraft.CommandHandler;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 
-/** Counts the commands, and answers each command and query with their number. */
+/** Counts the commands, and answers each command and query with the count so far. */
 final class CommandCounter extends StateMachine<Long> {
   @Override
   public Long emptyState() {

@@ -47,7 +47,7 @@ class ArgumentsTest {
   }
 
   @Test
-  @DisplayName("readable arguments are kept, also where the process's command line is unknown")
+  @DisplayName("readable arguments are kept, even if the process's command line is unknown")
   void keepsReadableArguments() {
     String[] plain = {"put", "key"};
     assertThat(Arguments.asTyped(plain, directory.resolve("none"))).isEqualTo(plain);

@@ -33,7 +33,7 @@ class ConnectedPageTest {
 
   @Test
   @DisplayName(
-      "updates that exceed the buffer of a slow page are dropped, and the page gets their number")
+      "updates that exceed the buffer of a slow page are dropped, and the page is told how many")
   void slowPage() {
     // Given: a page that does not read yet, with a buffer for two updates.
     var stream =

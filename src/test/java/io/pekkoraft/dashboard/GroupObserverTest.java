@@ -100,7 +100,7 @@ class GroupObserverTest {
       awaitTerm(page, term); // One at a time, because the page has a small buffer.
     }
 
-    // When: a second page connects. Then: its first update has them.
+    // When: a second page connects. Then: its first update contains all these events.
     assertThat(next(openPage())).hasSizeGreaterThan(100);
   }
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /** The demo, a node or another program in a separate JVM. */
 final class DemoProcess implements AutoCloseable {
-  /** For tests that do not measure timeouts: a short pause of the machine causes no election. */
+  /** JVM options for tests that do not measure timeouts, so that a short pause of the machine causes no election. */
   static final String[] LONG_TIMEOUTS = {
     "-Dpekko-raft.election-timeout.min=1s",
     "-Dpekko-raft.election-timeout.max=2s",
@@ -31,7 +31,7 @@ final class DemoProcess implements AutoCloseable {
 
   private final Process process;
 
-  /** Guarded by itself; threads that wait for a line wait on it. */
+  /** Guarded by its own monitor, which is notified when a line is added. */
   private final List<String> lines = new ArrayList<>();
 
   private boolean ended;

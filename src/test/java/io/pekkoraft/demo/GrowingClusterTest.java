@@ -31,7 +31,7 @@ class GrowingClusterTest {
   private static final long FAULT_SECONDS = Long.getLong("nodes.seconds", 0);
   private static final int GROUPS = Integer.getInteger("nodes.groups", 12);
 
-  /** Measurements need more than the default, so that the JIT compilers have finished. */
+  /** For measurements, set a longer warm-up than the default, so that the JIT compilers have finished. */
   private static final long WARM_UP_SECONDS = Long.getLong("nodes.warm-up", 3);
 
   private static final String[] SETTINGS =
@@ -108,8 +108,9 @@ class GrowingClusterTest {
       await(cluster, "n1", "three nodes are balanced", now -> isEven(now, 3));
       var load = new SeatLoad(cluster, SEED, Duration.ofSeconds(30));
 
-      // The new processes also get requests before they have replicas. The pause separates the
-      // effect of the moves from that of three JVMs that start on the same cores.
+      // The new processes also get requests before they have replicas. The placement is paused
+      // while they start, so that the latency caused by moves can be told from that caused by three
+      // JVMs that start on the same cores.
       post(cluster, "n1", "pause", "");
       var added = List.of("n4", "n5", "n6");
       for (var id : added) {

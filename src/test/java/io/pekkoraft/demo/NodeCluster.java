@@ -137,8 +137,7 @@ final class NodeCluster implements AutoCloseable {
   }
 
   /**
-   * Stops a node for good. Before that it gets no more requests and answers those in flight, as
-   * behind a load balancer.
+   * Stops a node for good. As behind a load balancer, the node first stops receiving requests and answers those in flight.
    */
   void retire(String id) {
     serving.remove(id);

@@ -24,7 +24,7 @@ final class NodeLinks implements AutoCloseable {
   private final Map<String, Integer> listenPorts = new LinkedHashMap<>();
   private final Set<AutoCloseable> open = new HashSet<>();
 
-  /** Guarded by itself; relays of cut links wait on it. */
+  /** Guarded by its own monitor, on which the relays of cut links wait. */
   private final Set<Link> cut = new HashSet<>();
 
   private record Link(String from, String to) {}
@@ -117,7 +117,7 @@ final class NodeLinks implements AutoCloseable {
     }
   }
 
-  /** Waits until {@code to}, which sends no data, is closed. Then closes both. */
+  /** Waits until {@code to}, which sends no data, is closed. Then closes both sockets. */
   private static void awaitEnd(Socket to, Socket from) {
     try (to;
         from) {

@@ -27,7 +27,7 @@ class OutageTest {
   }
 
   @Test
-  @DisplayName("only the first answer of a show counts, and the failures before it")
+  @DisplayName("only the first answer of each show and the failures before that answer count")
   void firstAnswers() {
     var outage =
         BEGUN

@@ -41,7 +41,7 @@ class RollingRestartTest {
 
   @Test
   @DisplayName(
-      "in a rolling restart under load every request is answered without an election timeout")
+      "in a rolling restart under load every request is answered without waiting for an election timeout")
   void rollingRestart() throws Exception {
     try (var demo =
         DemoProcess.start(
@@ -84,7 +84,7 @@ class RollingRestartTest {
         HttpClient.newHttpClient()
             .send(HttpRequest.newBuilder(events).build(), BodyHandlers.ofLines());
     try (var lines = response.body()) {
-      // After the events until now, the stream continues with the state of the peers.
+      // The stream sends the past events first. The first frame marks their end.
       return lines
           .takeWhile(line -> !line.equals("event:frame"))
           .map(ROLE::matcher)

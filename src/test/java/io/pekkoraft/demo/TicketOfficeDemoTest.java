@@ -38,7 +38,7 @@ class TicketOfficeDemoTest {
 
   @TempDir private Path data;
 
-  /** Repeated stops have no effect. */
+  /** The actions that stop the demos after the test. Stopping a demo again has no effect. */
   private final List<Supplier<CompletionStage<Done>>> stops = new ArrayList<>();
 
   @AfterEach
@@ -243,7 +243,7 @@ class TicketOfficeDemoTest {
     var added = post(office, "/demo/nodes").is(201).json();
     assertThat(added.get("id").textValue()).isEqualTo("n4");
     var meanwhile = rush(office, "meanwhile");
-    // The four groups and the placement have 15 replicas, which four nodes share.
+    // The four entity groups and the placement group have 15 replicas, which four nodes share.
     awaitUntil(() -> node(office, "n4").get("replicas").intValue() >= 3);
     requireOneHolderEach(office, before, meanwhile, rush(office, "after"));
     await(demo.stop());

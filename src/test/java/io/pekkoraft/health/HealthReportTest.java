@@ -52,7 +52,7 @@ class HealthReportTest {
 
   @Test
   @DisplayName(
-      "a node is not ready while a peer reads its journal, is no member, or knows no leader")
+      "a node is not ready while a peer reads its journal, is not a member, or knows no leader")
   void ready() {
     assertThat(problems(following("p2"), following("p1"))).isEmpty();
     assertThat(problems(following("p2"), following(null)))
@@ -93,9 +93,9 @@ class HealthReportTest {
     assertThat(problems(following("p2"), failed))
         .containsExactly("kv/p1 has failed: can't read the state");
     var again = with(following("p2"), Optional.of("can't read the state"), true);
-    assertThat(problems(again)).as("it has just been restarted").hasSize(1);
+    assertThat(problems(again)).as("problems of a peer that has just been restarted after a failure").hasSize(1);
     assertThat(HealthReport.ofLiveness(List.of(failed)).isHealthy())
-        .as("a restart does not help")
+        .as("liveness of a node with a failed peer, which a restart would not repair")
         .isTrue();
     var type = ReadinessProblem.here("Entity type Order: set pekko-raft.sharding.groups = 16.");
     assertThat(HealthReport.ofReadiness(List.of(following("p2")), List.of(type)).problems())
@@ -113,9 +113,9 @@ class HealthReportTest {
   void started() {
     assertThat(isStarted(following("p2"))).isTrue();
     assertThat(isStarted(behind(following("p2")))).isFalse();
-    assertThat(isStarted(following(null))).as("an election").isFalse();
+    assertThat(isStarted(following(null))).as("started during an election").isFalse();
     var alone = with(following(null), Optional.empty(), false);
-    assertThat(isStarted(alone)).as("the next node may have to wait for this one").isTrue();
+    assertThat(isStarted(alone)).as("started without a majority, because the next node may be waiting for this one to start").isTrue();
     assertThat(problems(alone)).singleElement().asString().contains("no majority");
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false))).isTrue();
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true))).isTrue();

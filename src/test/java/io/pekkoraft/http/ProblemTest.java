@@ -44,7 +44,7 @@ class ProblemTest {
   }
 
   @Test
-  @DisplayName("a failed command and one without a serializer have no problem document")
+  @DisplayName("Problem.of is empty for server faults: a failed command, or one without a serializer")
   void serverFaults() {
     assertThat(Problem.of(new CommandFailed("fault", new ArithmeticException()))).isEmpty();
     assertThat(Problem.of(new CommandRefused(Reason.NOT_SERIALIZABLE, "no serializer"))).isEmpty();

@@ -81,7 +81,7 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a group answers reads with each consistency but session")
+  @DisplayName("a group answers reads with every read consistency except session consistency")
   void consistencies() throws Exception {
     var group =
         RaftGroup.spawn(kit.system(), "fresh", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
@@ -399,7 +399,7 @@ class RaftGroupTest {
             "slow",
             PeerId.setOf("p1"),
             () -> {
-              // The first state machine is only checked by spawn.
+              // spawn creates the first state machine only to check it.
               if (created.getAndIncrement() > 0) {
                 released.join();
               }

@@ -35,7 +35,7 @@ final class MutantLoader extends ClassLoader {
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 
-  /** Never closed, because it has indexed the classes of all jars. */
+  /** Shared and never closed, so that the classes of all jars are indexed only once. */
   private static final StandardJavaFileManager FILES =
       COMPILER.getStandardFileManager(null, null, null);
 

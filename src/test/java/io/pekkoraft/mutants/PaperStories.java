@@ -88,7 +88,7 @@ final class PaperStories {
             });
   }
 
-  /** The match index of a follower is not valid in the same leader's next term (§5.3). */
+  /** A leader that is elected again must ignore a delayed acknowledgement from its earlier term (§5.3). */
   static void lateAcknowledgement(long seed) {
     simulation(5, seed).settings(elections(10, 30, 60)).run(PaperStories::lateAcknowledgement);
   }
@@ -109,7 +109,7 @@ final class PaperStories {
     cluster.heal(follower);
     cluster.heal(leader);
     cluster.replicate(new Mark("instead"), 5);
-    // Only the first leader has the last entry of the other one, so it is elected again.
+    // Only the first leader receives the second leader's last entry, so the first is elected again.
     cluster.network().partition(List.of(leader, between), others(cluster, leader, between));
     propose(cluster, between, 1);
     cluster.heal();

@@ -94,7 +94,7 @@ final class QuiescenceMutants {
                 "if (quiescence.isQuiescent()) { quiescence.wake(); }",
                 "")),
         mutant(
-            "a group becomes quiescent before leadership is returned",
+            "a group becomes quiescent before leadership has returned to the preferred leader",
             "own: return-leadership-after",
             Story.QUIESCENT_RETURNED_LEADERSHIP,
             edit("internal/role/Leader.java", "&& !willReturnLeadership()", "")),

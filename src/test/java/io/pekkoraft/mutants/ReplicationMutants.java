@@ -83,7 +83,7 @@ final class ReplicationMutants {
                 "commitThrough(request.committed().min(request.proves()))",
                 "commitThrough(request.committed())")),
         mutant(
-                "an entry of an older term is committed by counting",
+                "an entry of an older term is committed by counting replicas",
                 "§5.4.2",
                 Story.FIGURE_8,
                 edit(
@@ -143,7 +143,7 @@ final class ReplicationMutants {
                 "} else if (asked.contains(follower)) { send(",
                 "} else if (asked.contains(follower) && progress.maySend()) { send(")),
         mutant(
-            "replies to abandoned messages count",
+            "replies to messages from before the current probe count",
             "§5.3",
             Story.REORDERED_MESSAGES,
             edit("internal/replication/Progress.java", "answeredRound < probeRound ||", ""),
@@ -173,7 +173,7 @@ final class ReplicationMutants {
                 "while (!inFlight.isEmpty() && matched",
                 "while (false && matched")),
         mutant(
-            "a rejection changes nothing",
+            "a leader ignores rejections of its entries",
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(

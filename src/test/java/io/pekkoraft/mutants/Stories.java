@@ -167,7 +167,7 @@ final class Stories {
             });
   }
 
-  /** The rejections of reordered messages must not multiply messages. */
+  /** A follower rejects entries that arrive out of order. The leader's resending must not cause a flood of messages. */
   static void reorderedMessages(long seed) {
     simulation(3, seed)
         .settings("replication { max-batch-size = 1, max-in-flight-messages = 64 }")

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 
 /** Common operations of the stories. */
 final class StoryDsl {
-  /** The sizes of one byte allow one entry per message, and one event per write. */
+  /** Settings with low limits. A size limit of one byte allows only one entry per message, and one event per write. */
   static final String LOW_LIMITS =
       "replication { max-batch-size = 1, max-in-flight-messages = 2 }, store.max-write-size = 1,"
           + " max-apply-batch = 3";
@@ -54,7 +54,7 @@ final class StoryDsl {
   /**
    * Waits for {@code condition}, at intervals shorter than the usual latency of a message.
    *
-   * @param description of the condition, for the error message
+   * @param description describes the condition, for the error message
    */
   static void watch(Cluster cluster, String description, BooleanSupplier condition) {
     var end = cluster.time().plus(Duration.ofSeconds(5));

@@ -247,7 +247,8 @@ class KubernetesTest {
       pods.scale(4);
       pods.awaitReplicas("shop-3");
 
-      // The hooks must not drain here: without a pod that takes the replicas, it would never end.
+      // The preStop hooks must not drain here: no pod is left to take the replicas, so a drain
+      // would never end.
       pods.scale(0);
     }
   }

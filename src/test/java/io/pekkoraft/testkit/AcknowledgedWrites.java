@@ -5,8 +5,7 @@ import java.util.TreeMap;
 
 /**
  * Records when writes were acknowledged. Some reads may miss recent writes ({@link
- * ReadConsistency.Stale}, {@link ReadConsistency.AtLeast}); this class tells which ones they must
- * see.
+ * ReadConsistency.Stale}, {@link ReadConsistency.AtLeast}); this class computes which writes such a read must still see.
  */
 final class AcknowledgedWrites {
   /** A lower bound for the rate of the clock by which a peer measures the age of its state. */
@@ -24,7 +23,7 @@ final class AcknowledgedWrites {
     byTime.merge(now, Math.max(index, latestAt(now)), Math::max);
   }
 
-  /** The highest index that was acknowledged until {@code time}. */
+  /** The highest index that was acknowledged at or before {@code time}. */
   private long latestAt(long time) {
     var last = byTime.floorEntry(time);
     return last == null ? 0 : last.getValue();
@@ -44,7 +43,7 @@ final class AcknowledgedWrites {
     return byTime.isEmpty() ? 0 : byTime.lastEntry().getValue();
   }
 
-  /** Whether such reads may miss acknowledged writes. */
+  /** Whether reads with this consistency may miss acknowledged writes. */
   static boolean mayMissWrites(ReadConsistency consistency) {
     return consistency instanceof ReadConsistency.Stale
         || consistency instanceof ReadConsistency.AtLeast;

@@ -101,7 +101,7 @@ final class AppliedOracle {
     var before = numbered.putIfAbsent(new Numbered(number.session(), number.sequence()), index);
     violations.require(
         before == null || before.equals(index),
-        "a numbered command takes effect once (thesis §6.3): %s at %s and at %s",
+        "a numbered command takes effect once (thesis §6.3): %s was applied at %s and at %s",
         number,
         before,
         index);
@@ -109,7 +109,7 @@ final class AppliedOracle {
 
   // Snapshots (§7).
 
-  /** A peer writes a snapshot of the state that these commands led to. */
+  /** Records that a peer writes a snapshot of the state after {@code history}. All snapshots at one index must include the same commands. */
   void wrote(PeerId peer, CommandHistory history) {
     var other = histories.putIfAbsent(history.last(), history);
     violations.require(
@@ -124,7 +124,7 @@ final class AppliedOracle {
     return histories.get(last);
   }
 
-  /** A snapshot has replaced the state of a peer. */
+  /** Checks a snapshot that has replaced the state of a peer: it must not be older than that state. */
   void restored(PeerId peer, LogPosition position) {
     logs.restored(peer, position);
     var before = lastApplied.getOrDefault(peer, LogIndex.ZERO);

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /**
  * Injects random faults and sends requests, all drawn from the seed. Each run first draws which
- * faults occur and how often (swarm testing), because some faults would hide others.
+ * faults occur and how often (swarm testing), because with all kinds of faults in every run, some would hide the effects of others.
  */
 public final class Chaos {
   private static final long MILLIS = 1_000_000;
@@ -76,7 +76,7 @@ public final class Chaos {
      */
     Command<?> command(int number, RandomGenerator random);
 
-    /** A query to send next, or empty for a command. */
+    /** The query to send next, or empty if the next request is a command. */
     default Optional<Query<?>> query(RandomGenerator random) {
       return Optional.empty();
     }
@@ -141,8 +141,7 @@ public final class Chaos {
   }
 
   /**
-   * Random settings for {@link Simulation#settings}, often with low limits. With {@code
-   * -Dsim.quiet=true}, groups can become quiescent with every seed.
+   * Random settings for {@link Simulation#settings}, often with limits so low that a run reaches them. Some seeds enable quiescence; with {@code -Dsim.quiet=true}, all do.
    */
   public static String settings(long seed) {
     return RandomSettings.of(new SplittableRandom(seed));
@@ -178,7 +177,7 @@ public final class Chaos {
         .collect(Collectors.toSet());
   }
 
-  /** A logarithmic distribution, so that short times are as frequent as long ones. */
+  /** A random duration with a log-uniform distribution: each order of magnitude is equally likely. */
   private Duration logUniform(double fromMillis, double toMillis) {
     var millis = fromMillis * Math.pow(toMillis / fromMillis, random.nextDouble());
     return Duration.ofNanos((long) (millis * MILLIS));

@@ -85,8 +85,7 @@ final class Clients {
   }
 
   /**
-   * If no message waits in the mailbox, all unanswered requests are in the peer's tables, which
-   * have limits.
+   * Checks that the peer holds no more unanswered requests than {@code proposals.max-pending} and {@code reads.max-pending} allow together. The check is skipped while requests may still wait in the mailbox of a paused or busy peer.
    */
   private void requireBound(Node node) {
     var settings = shared.settings();

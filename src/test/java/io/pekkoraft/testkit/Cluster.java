@@ -68,7 +68,8 @@ public final class Cluster {
         .stateCheck()
         .interval()
         .ifPresent(
-            // Several peers may believe that they lead, and a clock may be fast.
+            // A leader appends a no-op for each state check. The limit allows for several peers
+            // that believe that they lead, and for fast clocks.
             every ->
                 oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / every.toNanos())));
     this.processes = new Processes(world, trace, oracles, network, founders, machine, config);
@@ -101,13 +102,13 @@ public final class Cluster {
   }
 
   /**
-   * Kills the process, like kill -9. The operating system keeps a prefix of the writes in progress.
+   * Kills the process, like kill -9. Of the writes in progress, a random prefix survives in the operating system's cache; the rest is lost.
    */
   public void crash(PeerId id) {
     processes.kill(network.requirePeer(id));
   }
 
-  /** The machine loses power. The disk keeps a prefix of the writes that were not synced. */
+  /** Simulates a power loss of the peer's machine. Of the writes that were not synced, a random prefix survives; the rest is lost. */
   public void losePower(PeerId id) {
     processes.losePower(network.requirePeer(id));
   }
@@ -119,7 +120,7 @@ public final class Cluster {
   }
 
   /**
-   * Starts a new peer, which is no member of the group until it is added to the configuration.
+   * Starts a new peer, which is not a member of the group until it is added to the configuration.
    *
    * @param id an id that no peer of this cluster has
    */
@@ -132,7 +133,7 @@ public final class Cluster {
     processes.start(id);
   }
 
-  /** The machine and its disk are lost. When the peer is started again, its disk is empty. */
+  /** Simulates the loss of the peer's machine with its disk. When the peer is started again, its disk is empty. */
   public void loseDisk(PeerId id) {
     processes.losePower(network.requirePeer(id));
     processes.add(id);
@@ -146,15 +147,14 @@ public final class Cluster {
   }
 
   /**
-   * Keeps the actors of a process busy for {@code duration}: timers expire and messages arrive, but
-   * none is handled before the end.
+   * Keeps the actors of a process busy for {@code duration}: timers expire and messages arrive, but none is handled until that time has passed.
    */
   public void busy(PeerId id, Duration duration) {
     processes.busy(network.requirePeer(id), duration);
   }
 
   /**
-   * From now on, this peer needs {@code duration} for each command. By default, it needs no time.
+   * From now on, the command handler of this peer takes {@code duration} of virtual time for each command. By default, it takes no time.
    */
   public void slowHandler(PeerId id, Duration duration) {
     processes.slowHandler(network.requirePeer(id), duration);
@@ -173,7 +173,7 @@ public final class Cluster {
   }
 
   /**
-   * Changes the settings of one peer from its next start on, as in a rolling change.
+   * Changes the settings of one peer from its next start on, as in a rolling restart with new settings.
    *
    * @param settings the settings that differ from those of the simulation, without the prefix
    *     {@code pekko-raft}
@@ -183,7 +183,7 @@ public final class Cluster {
     shared.record(id, "uses these settings from its next start on: " + settings);
   }
 
-  /** Restarts all processes. From now on, each of them also runs this application. */
+  /** Restarts all processes. From now on, each of them also runs {@code application}, which is called at each start of a process. */
   public void runInEachProcess(Consumer<PeerProcess> application) {
     processes.alsoRun(node -> application.accept(new PeerProcess(node, shared)));
     ids.forEach(this::restart);
@@ -198,7 +198,7 @@ public final class Cluster {
     shared.record(id, "is the only peer of a new group");
   }
 
-  /** Delivers messages of another group, whose peers have the same names. */
+  /** Delivers messages of another group to this peer, which must ignore them. The peers of that group have the same ids as those of this cluster. */
   public void receiveFromOtherGroup(PeerId id) {
     var node = processes.reachable(network.requirePeer(id));
     if (node.isPresent()) {
@@ -282,7 +282,7 @@ public final class Cluster {
     simulatedClients.forEach(SimulatedClient::crash);
   }
 
-  /** Sends the requests of an operator. */
+  /** Returns an object that sends the requests of an operator, such as membership changes. */
   public SimulatedAdmin admin() {
     return new SimulatedAdmin(this, shared);
   }
@@ -313,7 +313,7 @@ public final class Cluster {
     return Collections.unmodifiableList(shared.requests());
   }
 
-  /** The highest index of an acknowledged write of {@link #propose}. */
+  /** The highest log index of a command that was sent with {@link #propose} and acknowledged. */
   public LogIndex latestAcknowledged() {
     return LogIndex.of(clients.latestAcknowledged());
   }
@@ -325,7 +325,7 @@ public final class Cluster {
 
   // The group.
 
-  /** All peers, also those that do not run or are no members of the group. */
+  /** All peers, also those that do not run or are not members of the group. */
   public SortedSet<PeerId> peers() {
     return Collections.unmodifiableSortedSet(ids);
   }
@@ -395,7 +395,7 @@ public final class Cluster {
     return leader().orElseThrow();
   }
 
-  /** The leader of the newest term that has had one. It may no longer run. */
+  /** The most recently elected leader, by term. It may have stopped or stepped down since. */
   public Optional<PeerId> lastLeader() {
     return oracles.elections().lastLeader();
   }
@@ -428,7 +428,7 @@ public final class Cluster {
 
   /**
    * Proposes the command to the current leader until {@code count} peers have applied it, for up to
-   * ten virtual seconds. It may be applied more than once.
+   * ten virtual seconds. Because of these retries, the command may be applied more than once.
    */
   public void replicate(Command<?> command, int count) {
     var deadline = world.now() + DEFAULT_TIMEOUT.toNanos();
@@ -501,7 +501,7 @@ public final class Cluster {
   /**
    * Waits until {@code condition} holds.
    *
-   * @param description of the condition, for the error message
+   * @param description describes the condition, for the error message
    * @param timeout in virtual time
    * @throws AssertionError if the condition does not hold within the timeout
    */
@@ -542,7 +542,7 @@ public final class Cluster {
   }
 
   /**
-   * Ends the faults of the network, disks and handlers, starts all peers and waits for a leader.
+   * Ends the faults of the network and the disks and the delays of {@link #slowHandler}, starts all peers, and waits for a leader.
    */
   public void recover() {
     endFaults();

@@ -71,7 +71,7 @@ final class ConfigurationOracle {
   }
 
   /**
-   * A peer has become leader. Returns whether a quorum of the configuration in its log elected it.
+   * Records that a peer has become leader. Returns whether its voters are a quorum of the configuration in its log.
    *
    * @param voters the peers that voted for the leader
    */
@@ -83,7 +83,7 @@ final class ConfigurationOracle {
     return isQuorum(disk.configuration(), counting);
   }
 
-  /** A peer uses this configuration, which may not be on any disk yet. */
+  /** Records that a peer uses this configuration, which may not be on any disk yet. */
   void used(VersionedConfiguration configuration) {
     used.computeIfAbsent(configuration.version(), version -> new LinkedHashSet<>())
         .add(configuration.configuration());
@@ -102,8 +102,7 @@ final class ConfigurationOracle {
   }
 
   /**
-   * An entry is committed. Returns whether a quorum of its configuration, or of a later one, has it
-   * on disk or had it on a lost one.
+   * Records that an entry is committed. Returns whether a quorum of the entry's configuration, or of a later configuration, has stored the entry. Disks that were lost since then count, too.
    *
    * @param holders the peers that have the entry on disk
    */
@@ -121,7 +120,7 @@ final class ConfigurationOracle {
             });
   }
 
-  /** Whether a quorum of this configuration has not lost its disks. */
+  /** Whether the peers that still have their disks form a quorum of this configuration. */
   boolean hasQuorum(Configuration configuration) {
     return isQuorum(
         configuration,
@@ -130,14 +129,14 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Whether every configuration that is in use, or may be used again, has lost its quorum of disks.
+   * Whether every configuration that is in use, or may be used again, has lost so many disks that it has no quorum.
    */
   boolean isLost() {
     var inUse = inUse(disks.peers()).toList();
     return !inUse.isEmpty() && inUse.stream().noneMatch(this::hasQuorum);
   }
 
-  /** Whether the group can lose this disk without losing committed entries. */
+  /** Whether the group can lose the disk of {@code victim} without losing committed entries. */
   boolean canLoseDisk(PeerId victim) {
     var left = disks.peers().stream().filter(peer -> !peer.equals(victim)).toList();
     return inUse(left)
@@ -180,7 +179,7 @@ final class ConfigurationOracle {
           var next = ConfigurationFormat.decode(entry.payload());
           violations.require(
               next.mayFollow(before),
-              "a configuration may follow the one before it (§6): %s appends %s after %s",
+              "each configuration is a legal successor of the previous one (§6): %s appends %s after %s",
               peer,
               next,
               before);
@@ -211,7 +210,7 @@ final class ConfigurationOracle {
         var elected = electedAt.get(append.term());
         violations.require(
             elected == null || append.committed().isAfter(elected),
-            "no change before an entry of the own term is committed (thesis §4.1): %s",
+            "no change before an entry of the leader's term is committed (thesis §4.1): %s",
             append);
       }
     }

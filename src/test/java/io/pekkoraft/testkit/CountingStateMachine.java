@@ -21,7 +21,7 @@ public final class CountingStateMachine extends StateMachine<Integer> {
     }
   }
 
-  /** Writes only the name, so that the size in bytes is known. */
+  /** Writes only the name, so that a test knows the serialized size of a command. */
   static final class MarkSerializer extends JSerializer {
     @Override
     public int identifier() {

@@ -12,9 +12,9 @@ public final class Coverage {
   /** The kind of an event. */
   public enum Kind {
     FAULT,
-    /** From one role to another. */
+    /** A peer changes its role. */
     TRANSITION,
-    /** Taken, sent, or installed. */
+    /** A snapshot is taken, sent or installed. */
     SNAPSHOT,
     /** The outcome of a request. */
     REQUEST,

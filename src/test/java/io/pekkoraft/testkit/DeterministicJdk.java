@@ -23,7 +23,7 @@ final class DeterministicJdk {
 
   /** Sets the seed of this thread's {@code ThreadLocalRandom}. */
   static void seedThreadLocalRandom(long seed) {
-    ThreadLocalRandom.current(); // The first call initializes the seed, so it must come before.
+    ThreadLocalRandom.current(); // The first call would overwrite the seed that is set below.
     call("putLong", Thread.currentThread(), SEED_OFFSET, seed);
   }
 

@@ -23,7 +23,7 @@ import org.apache.pekko.serialization.Serializers;
 public final class Disk {
   private static final long MILLIS = 1_000_000;
 
-  /** A file operation takes as long as this many syncs at most. */
+  /** The longest duration of a file operation, as a multiple of the longest sync. */
   private static final int MAX_FILE_SYNCS = 5;
 
   private final World world;
@@ -85,7 +85,7 @@ public final class Disk {
       return event;
     }
 
-    /** Cached, because a disk is read at each boot. */
+    /** Deserializes the event. The result is cached, because the journal is replayed at each boot. */
     Object read(Serialization serialization) {
       if (read == null) {
         read = serialization.deserialize(bytes, serializer, manifest).get();
@@ -108,7 +108,7 @@ public final class Disk {
    * The latency and reliability of a disk.
    *
    * @param maxNanos the longest time of a sync; above {@code minNanos}
-   * @param failure the probability that a write fails; it may be on disk all the same
+   * @param failure the probability that a write fails; a failed write may still have reached the disk
    */
   record Conditions(long minNanos, long maxNanos, double failure) {
     static final Conditions FAST = new Conditions(MILLIS / 10, MILLIS, 0);
@@ -143,7 +143,7 @@ public final class Disk {
     return snapshots;
   }
 
-  /** Ends all faults, but writes may still wait until the end of a stall that has begun. */
+  /** Ends all faults. If a stall has already begun, writes may still wait until its planned end. */
   void recover() {
     conditions = Conditions.FAST;
     stalledUntil = 0;
@@ -246,7 +246,7 @@ public final class Disk {
   }
 
   /**
-   * Syncs the cached writes, because a store syncs the events that it reads before it uses them.
+   * Runs {@code then} after the latency of a read. Writes that survived a kill in the operating system's cache are synced first, because the production journal also syncs the events that it recovers before it uses them.
    */
   void afterReading(Node node, Runnable then) {
     world.after(
@@ -259,7 +259,7 @@ public final class Disk {
         });
   }
 
-  /** Runs file operations, which block a thread of their own, after the time that they take. */
+  /** Runs blocking file operations after a delay that stands for their duration. In production they block a separate thread, so the node's actors continue meanwhile. */
   void afterBlocking(Node node, Runnable work) {
     var takes = random.nextLong(conditions.minNanos(), MAX_FILE_SYNCS * conditions.maxNanos());
     var begins = Math.max(world.now(), stalledUntil);

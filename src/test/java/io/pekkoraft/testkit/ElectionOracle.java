@@ -25,7 +25,7 @@ final class ElectionOracle {
   /** The newest term in which each peer has sent a vote, an acknowledgement or entries. */
   private final Map<PeerId, Term> promised = new TreeMap<>();
 
-  /** Identifies a vote by its disk, because a voter that has lost its disk may vote again. */
+  /** Identifies a vote by the voter's disk instead of its id, because a voter that has lost its disk may vote again. */
   private record Ballot(PersistentState disk, Term term) {}
 
   ElectionOracle(Oracles.Violations violations, Disks disks, ConfigurationOracle configurations) {
@@ -34,7 +34,7 @@ final class ElectionOracle {
     this.configurations = configurations;
   }
 
-  /** The leader of the newest term that has one. */
+  /** The leader of the newest term that has had a leader. */
   Optional<PeerId> lastLeader() {
     return Optional.ofNullable(leaders.lastEntry()).map(Map.Entry::getValue);
   }
@@ -60,7 +60,7 @@ final class ElectionOracle {
           from,
           request.term(),
           from,
-          "a candidate's own vote is durable before it requests others");
+          "a candidate's own vote is durable before it requests votes");
     }
   }
 
@@ -74,7 +74,7 @@ final class ElectionOracle {
       var before = promised.put(from, message.term());
       violations.require(
           before == null || !before.isNewerThan(message.term()),
-          "no promise is made in an older term: %s sends %s after term %s",
+          "a peer never acts in an older term: %s sends %s after a message of term %s",
           from,
           message,
           before);

@@ -30,7 +30,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Checks that a new version of an application reads what the last one wrote, and computes the same
+ * Checks that a new version of an application reads the data that the previous version wrote, and computes the same
  * states. Record samples once for each release, keep the files with the tests, and replay them in
  * each build:
  *
@@ -39,14 +39,13 @@ import org.apache.pekko.serialization.SerializationExtension;
  * Evolution.of(new Counter()).replay(Path.of("src/test/evolution/1.0"));
  * }</pre>
  *
- * <p>{@link #record} writes two files for each sample: the command of a state machine, or the event
- * of an entity, as it is in the log, and the state after it, as it is in a snapshot.
+ * <p>{@link #record} writes two files for each sample. One contains the input (the command of a state machine, or the event of an entity) in the format of the log. The other contains the state after that input in the format of a snapshot.
  *
- * @param <Input> the commands of a state machine, the events of an entity
+ * @param <Input> the commands of a state machine, or the events of an entity
  * @param <State> the state of the state machine or entity
  */
 public final class Evolution<Input, State> {
-  /** Equal in each recording and replay, because a handler may use it. */
+  /** The context of every command. It is constant, because the state that a handler computes may depend on it. */
   private static final CommandContext CONTEXT = new CommandContext(LogIndex.of(1), Term.of(1));
 
   private static final String INPUT = ".input";
@@ -99,7 +98,7 @@ public final class Evolution<Input, State> {
 
   /**
    * Applies the inputs one after the other, and writes each of them and the state after it to
-   * files. Together, they should contain each type and each field.
+   * files. Choose inputs that together cover every type and every field of the inputs and the state.
    *
    * @param directory the directory of this release; created if it does not exist
    * @param inputs commands of a state machine or events of an entity
@@ -124,8 +123,7 @@ public final class Evolution<Input, State> {
   }
 
   /**
-   * Writes messages that nodes of different versions send each other to files: commands to
-   * entities, and replies.
+   * Records samples of the messages that nodes of different versions exchange during an upgrade: commands to entities, and replies. {@link #replay} checks that they can still be read.
    *
    * @param directory the directory of this release; created if it does not exist
    * @throws IllegalStateException if the directory has recorded messages already
@@ -193,7 +191,7 @@ public final class Evolution<Input, State> {
     }
 
     /** Returns the state that was recorded, or null when it can't be read. */
-    @SuppressWarnings("unchecked") // An input was recorded.
+    @SuppressWarnings("unchecked") // The file was written from an Input.
     private State step(Path file, State before) {
       var stateFile = Path.of(file.toString().replaceFirst("\\" + INPUT + "$", STATE));
       var input = (Input) read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));

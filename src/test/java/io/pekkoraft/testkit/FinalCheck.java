@@ -60,8 +60,7 @@ final class FinalCheck {
   }
 
   /**
-   * Agreement is not enough: peers that have applied the same entries may all lack the last
-   * acknowledged one until their leader commits an entry of its own term.
+   * Whether all running members have the same last index, and have committed and applied their whole log. It is not enough that they have applied the same entries: none of them may have applied the last acknowledged entry until a new leader commits an entry of its own term.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
@@ -76,7 +75,7 @@ final class FinalCheck {
   }
 
   /**
-   * Each acknowledged command was applied. A command that was proposed only once was applied at
+   * Checks that each acknowledged command was applied, and that a command that was proposed only once was applied at
    * most once, and not at all if it was refused.
    */
   private void requireRepliesMatchState() {

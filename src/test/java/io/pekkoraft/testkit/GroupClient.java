@@ -62,7 +62,7 @@ public final class GroupClient {
       request.answered(failure == null ? StatusReply.success(result) : StatusReply.error(failure));
       shared.trace().record(shared.world().now(), node, 0, request::toString);
     } catch (AssertionError e) {
-      shared.world().fail(e); // An error thrown here would be lost.
+      shared.world().fail(e); // The future would swallow an error thrown here.
     }
   }
 

@@ -43,7 +43,7 @@ class KeyValueLabTest {
           .formatted(COMPACTION_LIMIT);
 
   /** Limits that no run reaches. */
-  private static final String NEVER = "snapshots { max-entries = 1000000, max-size = 128 MiB }";
+  private static final String NO_SNAPSHOTS = "snapshots { max-entries = 1000000, max-size = 128 MiB }";
 
   record Story(
       int peers,
@@ -97,7 +97,7 @@ class KeyValueLabTest {
     var runs =
         Simulation.of(Registers::new)
             .peers(story.peers())
-            .settings(story.compaction() ? COMPACTED : NEVER)
+            .settings(story.compaction() ? COMPACTED : NO_SNAPSHOTS)
             .linearizable(OnKey.class, OnKey::key)
             .overSeeds(SEEDS, cluster -> play(story, cluster));
     LabStories.report(
@@ -176,7 +176,7 @@ class KeyValueLabTest {
   }
 
   /**
-   * @param client the number of the client and its key, or -1 for random keys
+   * @param client the number of the client, which is also that of its only key; -1 for random keys
    */
   private static Supplier<OnKey> requests(int client, SplittableRandom random) {
     var last = new TreeMap<String, String>();

@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A client of the key-value lab. It sends one request after the other: usually to the last elected
+ * A client in {@code KeyValueLabTest}. It sends one request after the other: usually to the last elected
  * leader if it can reach it, and otherwise to a random peer.
  */
 final class LabClient {

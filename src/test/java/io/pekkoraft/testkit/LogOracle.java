@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Checks logs (§5.3, §5.4): they match, leaders have all committed entries, and peers have on disk
+ * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and peers have on disk
  * what they acknowledge.
  */
 final class LogOracle {
@@ -172,8 +172,7 @@ final class LogOracle {
   }
 
   /**
-   * No committed entry is truncated, unless it was committed in a newer term than that of the peer:
-   * the peer may still follow an older leader, which lacks the entry.
+   * Checks that a peer truncates no committed entry. An entry that was committed in a term newer than the peer's is exempt, because the peer may still follow an older leader that lacks the entry.
    */
   private void requireNotCommitted(PeerId peer, PersistentState disk, LogIndex first) {
     for (var index = first; disk.last().isAtLeast(index); index = index.next()) {
@@ -202,7 +201,7 @@ final class LogOracle {
       var other = written.putIfAbsent(position, mine);
       violations.require(
           other == null || other.equals(mine),
-          "Log Matching (§5.3): %s has at %s %s, but another peer has %s",
+          "Log Matching (§5.3): the entry of %s at %s is %s, but another peer has %s",
           peer,
           position,
           mine,
@@ -226,12 +225,12 @@ final class LogOracle {
     }
   }
 
-  /** A snapshot has replaced the state of a peer. */
+  /** Checks that a snapshot that a peer has installed does not contradict a committed entry. */
   void restored(PeerId peer, LogPosition position) {
     var known = committed.get(position.index());
     violations.require(
         known == null || known.term().equals(position.term()),
-        "a snapshot has only committed entries: that of %s ends at %s, but committed is %s",
+        "a snapshot has only committed entries: the snapshot of %s ends at %s, but the committed entry at that index is %s",
         peer,
         position,
         known);

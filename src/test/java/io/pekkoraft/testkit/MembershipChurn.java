@@ -31,9 +31,9 @@ final class MembershipChurn {
   private final SplittableRandom random;
   private final Map<Event, Double> probabilities = new EnumMap<>(Event.class);
   private int newPeers;
-  private boolean isOver;
+  private boolean hasLostMajority;
 
-  /** Changes without a reply so far; while there is one, no disk is lost. */
+  /** The membership changes in flight. While there is one, no loss of a disk is injected. */
   private final List<Supplier<Optional<StatusReply<VersionedConfiguration>>>> pending =
       new ArrayList<>();
 
@@ -53,9 +53,9 @@ final class MembershipChurn {
   MembershipChurn(Cluster cluster, SplittableRandom random) {
     this.cluster = cluster;
     this.random = random;
-    var quiet = random.nextBoolean();
+    var withoutChurn = random.nextBoolean();
     for (var event : Event.values()) {
-      probabilities.put(event, quiet ? 0 : random.nextDouble() / 2);
+      probabilities.put(event, withoutChurn ? 0 : random.nextDouble() / 2);
     }
     probabilities.put(Event.LOST_MAJORITY, random.nextInt(8) == 0 ? 0.02 : 0);
   }
@@ -65,7 +65,7 @@ final class MembershipChurn {
   }
 
   void inject() {
-    if (isOver) {
+    if (hasLostMajority) {
       return;
     }
     for (var event : Event.values()) {
@@ -108,7 +108,7 @@ final class MembershipChurn {
   }
 
   private void loseAllBut(PeerId survivor) {
-    isOver = true;
+    hasLostMajority = true;
     for (var victim : cluster.peers()) {
       if (!victim.equals(survivor)) {
         replaceDisk(victim);

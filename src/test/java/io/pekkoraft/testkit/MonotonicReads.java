@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks the reads of sessions: a client that has seen a state, or written to it, never sees an
- * older one (thesis §6.4). This class applies all commands itself, to know every state.
+ * Checks the reads of sessions: a read never returns an older state than the client's earlier reads and writes (thesis §6.4). This class applies all commands to its own state machine, so that it knows the state at every index.
  */
 final class MonotonicReads {
   private final States<?> states;
@@ -68,7 +67,7 @@ final class MonotonicReads {
     this.states = new States<>(machine);
   }
 
-  /** A command takes effect for the first time. */
+  /** Records a command when the first peer applies it. */
   void applied(LogIndex index, Term term, Command<?> command) {
     states.apply(index, term, command);
     indexes.putIfAbsent(command, index.value());
@@ -80,10 +79,10 @@ final class MonotonicReads {
   }
 
   /**
-   * Returns the index up to which a client has seen all writes after a read.
+   * Checks the result of a read, and returns the index up to which the client has now seen all writes.
    *
    * @param seen the index up to which the client had seen all writes before the read
-   * @throws AssertionError if no state from there on explains the result
+   * @throws AssertionError if no state at or after {@code seen} gives the read's result
    */
   long explain(long seen, Request<?> read) {
     return states.find(seen, (Query<?>) read.message(), read.result());

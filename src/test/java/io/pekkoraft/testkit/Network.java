@@ -78,7 +78,7 @@ public final class Network {
     /** The unreliable network of the MIT lab: up to 27 ms latency, one message in ten is lost. */
     static final Conditions UNRELIABLE = new Conditions(0, 27 * MILLIS, 0.1, 0, 0, 1);
 
-    /** The same, and two thirds of the replies are delayed by up to 2.2 s. */
+    /** Like {@link #UNRELIABLE}, and two thirds of the replies are delayed by up to 2.2 s. */
     static final Conditions LONG_REORDERING =
         new Conditions(0, 27 * MILLIS, 0.1, 0, 0.66, 2200 * MILLIS);
   }
@@ -124,8 +124,8 @@ public final class Network {
   /**
    * From now on, replies may be delayed, and some messages are lost or duplicated.
    *
-   * @param maxLatency the longest time that a message takes without the delay
-   * @param maxDelay the longest delay of a reply
+   * @param maxLatency the longest latency of any message
+   * @param maxDelay the longest additional delay of a reply
    */
   public void delayReplies(Duration maxLatency, Duration maxDelay) {
     var lossProbability = 0.02;
@@ -141,7 +141,7 @@ public final class Network {
             maxDelay.toNanos()));
   }
 
-  /** Ends random losses and copies, and the delays of replies. */
+  /** Ends the random loss and duplication of messages, and the delays of replies. Cut and slow links stay as they are. */
   public void makeReliable() {
     conditions(Conditions.RELIABLE);
   }
@@ -340,7 +340,7 @@ public final class Network {
         });
   }
 
-  /** Identifies a message in the hash of the run by the other peer and all its bytes. */
+  /** A message's contribution to the hash of the run, computed from the other peer's id and the serialized message. */
   private static long code(PeerId other, byte[] packed) {
     return 31L * other.value().hashCode() + Arrays.hashCode(packed);
   }

@@ -65,7 +65,7 @@ final class Node {
     return alive;
   }
 
-  /** The journal replays this many events, and puts all of them into one mailbox at once. */
+  /** Counts events that the journal replays. They enter one mailbox at once, so {@link World} raises its limit for the size of mailboxes by their number. */
   void replays(int events) {
     replayed += events;
   }
@@ -90,7 +90,7 @@ final class Node {
     world.parkAll(this);
   }
 
-  /** Whether no later pause is in force. */
+  /** Whether all pauses have ended. Pauses may overlap. */
   boolean mayContinue(long now) {
     return now >= pausedUntil;
   }
@@ -135,7 +135,7 @@ final class Node {
     return ahead;
   }
 
-  /** The running task has ended. */
+  /** Called after each task. Keeps the actors busy for the time that the task has taken. */
   void ran() {
     if (ahead > 0) {
       var took = ahead;
@@ -144,7 +144,7 @@ final class Node {
     }
   }
 
-  /** Keeps a task for later if the node is paused or busy. Returns whether it does. */
+  /** Keeps a task for later if the node is paused or busy. Returns whether the task was kept. */
   boolean park(Runnable task) {
     var waits = paused || world.now() < busyUntil && task instanceof Mailbox;
     if (waits) {
@@ -171,7 +171,7 @@ final class Node {
     return world.schedule(this, ahead + inWorldTime(nanos), inWorldTime(period), task, executor);
   }
 
-  /** Rounds up, because a timer that expires too early would be set again and again. */
+  /** Converts a duration on the node's clock to virtual time. Rounds up, because a timer that expires too early would be set again and again. */
   private long inWorldTime(long nanos) {
     return (long) Math.ceil(nanos / clockRate);
   }

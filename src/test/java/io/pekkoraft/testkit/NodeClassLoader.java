@@ -6,8 +6,7 @@ import java.util.Collections;
 import java.util.Enumeration;
 
 /**
- * The class loader of simulated nodes. It hides the files that each actor system reads from all
- * jars at its start: the manifests, and the configuration, which a node receives as an object.
+ * The class loader of simulated nodes. To speed up their boot, it hides the files that each actor system would read from all jars: the manifests and {@code reference.conf}. A node receives its complete configuration from {@link NodeConfig} instead.
  */
 final class NodeClassLoader extends ClassLoader {
   /**

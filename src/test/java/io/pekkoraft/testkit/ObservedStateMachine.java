@@ -25,9 +25,7 @@ import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Wraps the user's state machine and reports to the oracles. Its state includes the commands that
- * led to it. Its snapshots contain the index of the last command instead of the commands, which
- * {@link AppliedOracle} keeps.
+ * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's state and the commands that led to it. A snapshot contains only the index of the last of these commands; when the snapshot is read, {@link AppliedOracle} provides the commands for that index.
  */
 final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Seen<S>> {
   private final PeerId peer;
@@ -62,7 +60,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
     }
   }
 
-  /** The snapshot that was read last has replaced the state. */
+  /** Called when the peer has installed a snapshot: the state that was read last becomes the current one. */
   void restored() {
     current = read;
   }
@@ -83,7 +81,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
             ApplicationCode.call(
                 () -> Objects.requireNonNull(handler.handle(context, seen.state(), command)));
       } catch (ApplicationFailure failure) {
-        if (failure.isDeterministic()) { // Otherwise it was not applied, and may be applied later.
+        if (failure.isDeterministic()) { // Otherwise the peer may apply the command later.
           applied(context, command, seen);
         }
         throw failure;

@@ -43,7 +43,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Shows each oracle a violation that it must report, and a legal run that none may report. */
+/** Event sequences that test the oracles: for each rule a violation that must be reported, and one legal sequence that must not be reported. */
 final class OracleTrials {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
@@ -51,7 +51,7 @@ final class OracleTrials {
 
   private OracleTrials() {}
 
-  /** Runs that violate a rule and return the messages of the oracles, by a part of the message. */
+  /** The trials that violate a rule. Each returns the messages of the oracles; its key is a text that these messages must contain. */
   static Map<String, Supplier<String>> all() {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.putAll(elections());
@@ -90,7 +90,7 @@ final class OracleTrials {
             oracles ->
                 oracles.sent(P1, P2, new RequestVote(P1, Term.of(1), LogPosition.ORIGIN, false))));
     trials.put(
-        "no promise is made in an older term",
+        "a peer never acts in an older term",
         trial(
             oracles -> {
               oracles.sent(P1, P2, append(P1, 2, LogPosition.ORIGIN));
@@ -294,7 +294,7 @@ final class OracleTrials {
               oracles.synced(P2, new GroupJoined(GroupId.of(2), founders));
             }));
     trials.put(
-        "a configuration may follow the one before it",
+        "each configuration is a legal successor of the previous one",
         trial(oracles -> oracles.synced(P1, appended(1, configuration(1, joint.leaveJoint())))));
     trials.put(
         "one change at a time",
@@ -304,7 +304,7 @@ final class OracleTrials {
               oracles.sent(P1, P2, configurationAt(2, joint.leaveJoint()));
             }));
     trials.put(
-        "no change before an entry of the own term is committed",
+        "no change before an entry of the leader's term is committed",
         trial(
             oracles -> {
               oracles.published(leads(P1, 1));

@@ -94,12 +94,12 @@ final class Oracles {
     return states;
   }
 
-  /** Sets how many no-ops leaders may have appended until now to compare states. */
+  /** Sets the limit for the no-op entries that leaders append for state checks. The limit grows with virtual time. */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;
   }
 
-  /** A client sends a command or query. */
+  /** Counts a client's command or query, which may add one entry to the log. */
   void requested() {
     requests++;
   }
@@ -143,7 +143,7 @@ final class Oracles {
             || (!before.term().isNewerThan(status.term())
                 && status.commitIndex().isAtLeast(before.commitIndex())
                 && status.lastApplied().isAtLeast(before.lastApplied())),
-        "terms, commit index and applied index never decrease: %s was %s",
+        "terms, commit index and applied index never decrease: the status is %s, but before it was %s",
         status,
         before);
   }
@@ -216,7 +216,7 @@ final class Oracles {
     }
   }
 
-  /** A peer has synced a write; {@link #synced} receives its events one after the other. */
+  /** Called when a disk syncs a write, before {@link #synced} is called for each event of that write. */
   void syncs(PeerId peer) {
     disks.of(peer).beginWrite();
   }

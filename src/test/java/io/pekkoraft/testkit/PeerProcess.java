@@ -19,7 +19,7 @@ public final class PeerProcess {
     lookForPeers();
   }
 
-  /** Updates the reachable peers, with a delay like that of a failure detector. */
+  /** Periodically updates which peers this process can reach, so that it notices changes with a delay, as with a failure detector. */
   private void lookForPeers() {
     if (node.isAlive()) {
       shared

@@ -51,7 +51,7 @@ final class PersistentState {
     return state;
   }
 
-  /** A write begins; its events follow. */
+  /** Called before the events of a write are applied. */
   void beginWrite() {
     removed.clear();
   }
@@ -85,7 +85,7 @@ final class PersistentState {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var position = compacted.snapshot().position().index();
-      // The snapshot may have replaced other entries than those that it includes.
+      // An installed snapshot may replace conflicting entries, whose configurations must go.
       configurations.headMap(position, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }
@@ -126,8 +126,7 @@ final class PersistentState {
   }
 
   /**
-   * Whether the configuration names the incarnation of this disk for {@code peer}, or one of the
-   * two is unknown.
+   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the configuration names no incarnation, or if that of the disk is unknown.
    */
   boolean isKnownTo(Configuration configuration, PeerId peer) {
     var named = configuration.incarnationOf(peer);
@@ -157,7 +156,7 @@ final class PersistentState {
   }
 
   /**
-   * Whether the log held the position at any moment of the last write, which may also truncate it.
+   * Whether the log held the position at any moment of the last write. One write may both append and truncate an entry.
    */
   boolean heldInLastWrite(LogPosition position) {
     return holds(position) || removed.contains(position);

@@ -211,7 +211,7 @@ final class Processes {
         });
   }
 
-  /** Does to the disk of a stopped peer what {@code journal force-new-group} does. */
+  /** Changes the disk of a stopped peer in the same way as the command {@code journal force-new-group}. */
   void forceNewGroup(PeerId id, GroupId group) {
     var disk = disks.get(id);
     var serialization = SerializationExtension.get(nodes.get(id).system());

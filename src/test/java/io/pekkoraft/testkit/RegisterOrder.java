@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * Shared Memories, 1997).
  */
 final class RegisterOrder {
-  private static final String NOTHING = "";
+  private static final String INITIAL_VALUE = "";
 
   private final Object key;
   private final Map<String, Version> versions = new TreeMap<>();
@@ -43,7 +43,7 @@ final class RegisterOrder {
         .forEach((key, operations) -> new RegisterOrder(key).check(operations));
   }
 
-  /** A value of the register, with its write and the operations that found it. */
+  /** A value of the register, with its write and the operations that read it. */
   private static final class Version {
     private final String value;
     private Operation write;
@@ -55,7 +55,7 @@ final class RegisterOrder {
     }
 
     private boolean isCertain() {
-      return value.equals(NOTHING) || found != Span.NONE || (write != null && !write.isUnknown());
+      return value.equals(INITIAL_VALUE) || found != Span.NONE || (write != null && !write.isUnknown());
     }
 
     private Span span() {
@@ -89,13 +89,13 @@ final class RegisterOrder {
   }
 
   private void check(List<Operation> operations) {
-    version(NOTHING);
+    version(INITIAL_VALUE);
     operations.forEach(this::add);
     var successors = successors();
     var chains = new ArrayList<Span>();
-    var first = chain(versions.get(NOTHING), successors);
+    var first = chain(versions.get(INITIAL_VALUE), successors);
     for (var version : certain()) {
-      if (version.before == null && !version.value.equals(NOTHING)) {
+      if (version.before == null && !version.value.equals(INITIAL_VALUE)) {
         var chain = chain(version, successors);
         requireOrder(first, chain);
         chains.add(chain);
@@ -128,7 +128,7 @@ final class RegisterOrder {
 
   private void write(Operation operation, String value, String before) {
     var version = version(value);
-    if (version.write != null || value.equals(NOTHING)) {
+    if (version.write != null || value.equals(INITIAL_VALUE)) {
       throw new IllegalArgumentException(
           "Each write to key " + key + " needs a new value that is not empty: " + operation);
     }
@@ -159,7 +159,7 @@ final class RegisterOrder {
   private Map<String, Version> successors() {
     var successors = new HashMap<String, Version>();
     for (var version : certain()) {
-      if (version.write == null && !version.value.equals(NOTHING)) {
+      if (version.write == null && !version.value.equals(INITIAL_VALUE)) {
         throw violation(
             "a value was read that was never written: \"" + version.value + "\": " + version.found);
       }
@@ -174,7 +174,7 @@ final class RegisterOrder {
     return successors;
   }
 
-  /** Removes all successors of {@code head}. Returns their operations and those of the head. */
+  /** Follows the chain of values that begins at {@code head}, checks their order, and removes them from {@code successors}. Returns the span of all their operations. */
   private Span chain(Version head, Map<String, Version> successors) {
     var all = Span.NONE;
     for (var version = head; version != null; version = successors.remove(version.value)) {
@@ -197,7 +197,7 @@ final class RegisterOrder {
     }
   }
 
-  /** If each pair can be ordered, so can all: the relation "must precede" is acyclic. */
+  /** Checks that the chains can be put in some order. Checking pairs is enough: if no two chains must each precede the other, the relation "must precede" has no cycle. */
   private void requireSomeOrder(List<Span> chains) {
     for (var i = 0; i < chains.size(); i++) {
       for (var j = 0; j < i; j++) {

@@ -82,7 +82,7 @@ class RegisterOrderTest {
   }
 
   @Test
-  @DisplayName("the verdict is that of the search for an order, on thousands of small histories")
+  @DisplayName("on thousands of small histories, the verdict equals that of the general linearizability search")
   void sameAsSearch() {
     var linearizable = 0;
     var histories = 4000;

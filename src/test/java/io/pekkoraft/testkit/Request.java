@@ -18,8 +18,7 @@ public final class Request<R> {
   private StatusReply<R> reply;
 
   /**
-   * @param process if it ends before the reply, the outcome is unknown; null if the peer can't be
-   *     reached
+   * @param process the process that received the request from the test. If it ends before the reply, the outcome is unknown. Null if the peer can't be reached.
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;
@@ -52,7 +51,7 @@ public final class Request<R> {
   }
 
   /**
-   * Without this check, a command without a serializer would look like a group without progress.
+   * Fails the run if the command has no serializer. Otherwise the test would only see that the group makes no progress.
    */
   private void requireSerializable() {
     if (reply.isError()

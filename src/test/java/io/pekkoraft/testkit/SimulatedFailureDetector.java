@@ -84,7 +84,7 @@ final class SimulatedFailureDetector {
     private boolean hasEnded(PeerId peer, long uid) {
       var last = heartbeats.get(peer);
       var other = views.get(peer).node;
-      // Some machines continue to run after the end of a process, and refuse connections.
+      // Half of the crashes leave the machine running. Its refusal of connections proves the crash.
       var isRefused =
           !other.isAlive()
               && (other.uid() + peer.hashCode()) % 2 == 0

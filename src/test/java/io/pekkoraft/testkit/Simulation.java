@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
  * Runs a test on a simulated cluster. The seed determines everything that happens. Immutable: each
  * setting returns a changed copy.
  *
- * <p>A run that fails is repeated with the same seed, to record its last events.
+ * <p>A run that fails is repeated with the same seed, to record its last events for the error message.
  *
  * <pre>{@code
  * Simulation.of(Counter::new).peers(3).seed(42).run(cluster -> {
@@ -97,11 +97,10 @@ public final class Simulation {
   }
 
   /**
-   * Requires at the end that the history of each key is linearizable, with the state machine as the
-   * specification. Its results must not depend on log positions.
+   * Requires at the end that the history of each key is linearizable, with the state machine as the specification. The state machine's results must not depend on log positions.
    *
    * @param type the common type of all commands and queries
-   * @param key returns the key of a command or query, which must not read or change other keys
+   * @param key returns the key of a command or query. A request must not read or change other keys than its own.
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
     return checkHistory(Linearizability.of(machine.get()).perKey(type, key)::requireLinearizable);
@@ -125,7 +124,7 @@ public final class Simulation {
    * The result of a run.
    *
    * @param hash a hash of all events
-   * @param steps the number of mailboxes and futures that have run
+   * @param steps the number of executed tasks: runs of a mailbox and callbacks of futures
    * @param messages the number of messages that the peers have sent to each other
    * @param coverage counts the faults, the changes of role and other events
    */
@@ -153,7 +152,8 @@ public final class Simulation {
       try {
         run(test, trace);
       } catch (Error | RuntimeException second) {
-        // A handler that uses a clock or random numbers makes each run different.
+        // A StateDivergence is reported even if the two runs differ, because a handler that uses a
+        // clock or random numbers makes each run different.
         if (second instanceof StateDivergence
             || trace.hash() == hashOnly.hash() && second.toString().equals(first.toString())) {
           throw failure(second, trace);

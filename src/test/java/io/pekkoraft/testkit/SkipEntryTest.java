@@ -67,7 +67,7 @@ class SkipEntryTest {
     public QueryHandler<Registers.Contents> queryHandler() {
       var handler = registers.queryHandler();
       return (state, query) -> {
-        random.nextInt(); // Only some peers answer queries, so they fail at different commands.
+        random.nextInt(); // Queries reach only some peers, so the peers fail at different commands.
         return handler.answer(state, query);
       };
     }

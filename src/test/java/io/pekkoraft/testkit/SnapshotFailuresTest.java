@@ -123,7 +123,7 @@ class SnapshotFailuresTest {
   }
 
   @Test
-  @DisplayName("state and applied index are consistent whenever a peer crashes")
+  @DisplayName("state and applied index stay consistent at whatever moment a peer crashes")
   void crashAtAnyMoment() {
     overSeeds(
         3,

@@ -29,25 +29,24 @@ final class StateOracle {
   private record Held(PeerId peer, Object state, int size) {}
 
   /**
-   * @param afterEach whether to compare after each command, to name the first one after which
-   *     states differ
+   * @param afterEach whether to compare after each command, so that the error can name the first command after which the states differ
    */
   StateOracle(boolean afterEach, Consumer<AssertionError> violation) {
     this.afterEach = afterEach;
     this.violation = violation;
   }
 
-  /** The state of a peer after the command at {@code index}. */
+  /** Compares the state of a peer after the command at {@code index} with that of other peers. */
   <S> void applied(
       PeerId peer, LogIndex index, Command<?> command, Seen<S> seen, SnapshotFormat<S> format) {
     if (afterEach) {
       compare(peer, index, seen, format, "They differ since " + command + " at index " + index);
     } else if (index.value() % INDEX_INTERVAL == 0) {
-      compare(peer, index, seen, format, "They differ at index " + index + ", or since before");
+      compare(peer, index, seen, format, "They differ at index " + index + ", and may have diverged earlier");
     }
   }
 
-  /** The state of a peer at the end of the run. */
+  /** Compares the state of a peer at the end of the run with that of other peers. */
   <S> void inTheEnd(PeerId peer, Seen<S> seen, SnapshotFormat<S> format) {
     compare(peer, seen.commandHistory().last(), seen, format, "They differ at the end of the run");
   }
@@ -61,12 +60,12 @@ final class StateOracle {
     }
     var commands =
         other.size() != size
-            ? "the same commands, some of which the handler refused only once,"
+            ? "the same commands, for some of which the handler threw in only one of the two executions,"
             : size == 1 ? "the same command" : "the same " + size + " commands";
     var shown = difference(other.state(), seen.state());
     var what =
         other.peer().equals(peer)
-            ? "%s applied %s before and after a restart, and came to %s and %s"
+            ? "%s applied %s before and after a restart, and reached the states %s and %s"
                 .formatted(peer, commands, shown[0], shown[1])
             : "%s and %s applied %s and hold %s and %s"
                 .formatted(other.peer(), peer, commands, shown[0], shown[1]);
@@ -100,12 +99,12 @@ final class StateOracle {
             reason));
   }
 
-  /** A peer writes its state to a snapshot. */
+  /** Records the state that a peer writes to a snapshot. */
   void wrote(LogIndex last, Object state) {
     written.putIfAbsent(last, state);
   }
 
-  /** A peer has read a state from a snapshot. */
+  /** Checks that the state that a peer has read from a snapshot equals the one that was written. */
   <S> void read(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
     var before = written.get(last);
     if (before != null && !areEqual(before, state, format)) {
@@ -123,8 +122,7 @@ final class StateOracle {
   }
 
   /**
-   * Whether the states are equal, or have the same digest or the same bytes, because not every
-   * state has {@code equals}.
+   * Whether the states are equal. Not every state implements {@code equals}, so states with the same digest or the same serialized bytes count as equal, too.
    */
   @SuppressWarnings("unchecked") // All states of a simulation are of the format's type.
   private <S> boolean areEqual(Object one, S other, SnapshotFormat<S> format) {

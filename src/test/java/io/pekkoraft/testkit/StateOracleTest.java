@@ -85,7 +85,7 @@ class StateOracleTest {
         .hasMessageContaining("the handler is not deterministic");
   }
 
-  /** Its text depends on the order, its value does not. */
+  /** {@code toString} depends on the iteration order of the collections; {@code equals} does not. */
   private record Names(Set<String> names, Map<String, Integer> sizes) implements CborSerializable {}
 
   private static int turns;

@@ -12,7 +12,7 @@ import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
- * A reference to an entity that is replaced by an actor in a test.
+ * An {@link EntityRef} for tests, which sends its commands to an actor, such as a test probe, instead of an entity.
  *
  * @param actor receives the commands
  */

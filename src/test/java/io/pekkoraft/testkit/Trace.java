@@ -34,12 +34,12 @@ final class Trace {
     return hash;
   }
 
-  /** The number of mailboxes and futures that have run. */
+  /** The number of executed tasks: runs of a mailbox and callbacks of futures. */
   long steps() {
     return steps;
   }
 
-  /** The virtual time of the last step, for a message. */
+  /** The virtual time of the last step, as a line of an error message. */
   String lastMoment() {
     return String.format(Locale.ROOT, "%nat %.6f s of virtual time", last / NANOS_PER_SECOND);
   }
@@ -48,7 +48,7 @@ final class Trace {
     return List.copyOf(lines);
   }
 
-  /** A mailbox or a future of a node runs. */
+  /** Records that a node executes a task. */
   void step(long now, Node node, Runnable body) {
     steps++;
     last = now;
@@ -61,7 +61,7 @@ final class Trace {
   }
 
   /**
-   * Removes the counter from the names of a few Pekko actors, because it continues from run to run.
+   * Removes the counter from the names of a few Pekko actors, because the counter is global to the JVM and would give each run another hash.
    */
   private static String withoutCounter(String name) {
     return name.startsWith("eventStreamUnsubscriber-") || name.startsWith("StreamSupervisor-")

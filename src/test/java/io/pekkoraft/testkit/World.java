@@ -49,8 +49,7 @@ final class World {
   }
 
   /**
-   * A separate source of random numbers for each component, so that a draw by one does not change
-   * the others.
+   * A separate source of random numbers for each component, so that a draw by one component does not change the numbers that the others get.
    */
   SplittableRandom random() {
     return seeds.split();
@@ -96,7 +95,7 @@ final class World {
     }
   }
 
-  /** Tasks from other threads would make the run depend on more than its seed. */
+  /** Rejects calls from other threads, because they would make the run depend on more than its seed. */
   private void requireOwnThread(String what) {
     if (Thread.currentThread() != thread) {
       var leak =
@@ -157,8 +156,7 @@ final class World {
     }
 
     /**
-     * The delay counts from the end of the last call, so after a pause there is one call and not
-     * many.
+     * Runs a periodic timer with a fixed delay, not at a fixed rate, so that it fires only once after a pause.
      */
     private void repeat() {
       action.run();
@@ -260,7 +258,7 @@ final class World {
     }
   }
 
-  /** Most tasks take no time, so a mailbox is this long only if it grows without a limit. */
+  /** Fails the run if a mailbox exceeds {@link #MAX_MAILBOX_SIZE}. Most tasks take no virtual time, so only a mailbox that grows without a limit gets that long. */
   private void requireBound(Task task) {
     if (trace.steps() % STEPS_PER_CHECK == 0
         && task.body() instanceof Mailbox mailbox
@@ -283,7 +281,7 @@ final class World {
     }
   }
 
-  /** Boots a part of the node in {@code body}, which may block: other tasks run meanwhile. */
+  /** Runs {@code body}, which boots the node. While it blocks, other tasks run. */
   void boot(Node node, Runnable body) {
     try {
       runOthersDuring(
@@ -292,14 +290,14 @@ final class World {
             return null;
           });
     } catch (RuntimeException | Error e) {
-      throwFailure(); // The failure says more than the error of the interrupted boot.
+      throwFailure(); // A recorded failure is the cause; e may be only its consequence.
       throw e;
     }
   }
 
   /** Runs other tasks while {@code body} blocks the only thread. */
   private <T> T runOthersDuring(Supplier<T> body) {
-    var pump =
+    var runningOthers =
         new BlockContext() {
           @Override
           public <R> R blockOn(Function0<R> awaited, CanAwait permission) {
@@ -319,6 +317,6 @@ final class World {
           }
         };
     Function0<T> thunk = body::get;
-    return BlockContext.withBlockContext(pump, thunk);
+    return BlockContext.withBlockContext(runningOthers, thunk);
   }
 }

@@ -85,8 +85,7 @@ class ArteryTlsTest {
   }
 
   /**
-   * Checks that no message of the other node arrives, although messages that a cluster member sends
-   * later do.
+   * Checks that no message of the other node arrives, while later messages of a cluster member do arrive.
    */
   private void requireNoAccess(ActorTestKit other) {
     var from = probeAsSeenFrom(other);

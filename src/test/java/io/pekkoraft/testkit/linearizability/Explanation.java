@@ -3,7 +3,7 @@ package io.pekkoraft.testkit.linearizability;
 import io.pekkoraft.Effect;
 import java.util.StringJoiner;
 
-/** Explains in text why a prefix can't be extended. */
+/** Explains in text why a {@link Prefix} of a linearization can't be extended. */
 final class Explanation<S> {
   private static final int LINES = 10;
 

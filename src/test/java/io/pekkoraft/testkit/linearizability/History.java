@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The calls of clients and their results, in the order of events, without times. Record a call
+ * The calls of clients and their results. A history records only the order of calls and returns, not their times. Record a call
  * before the command is sent, and its return after the reply has arrived. Thread-safe.
  *
  * <pre>{@code
@@ -35,8 +35,7 @@ public final class History {
   }
 
   /**
-   * All operations that may have taken effect, in the order of their calls. The outcome of an open
-   * call is unknown.
+   * All operations that may have taken effect, in the order of their calls. A call that has not ended counts as an operation with an unknown outcome.
    */
   public synchronized List<Operation> operations() {
     return calls.stream().filter(call -> !call.refused).map(call -> call.operation).toList();
@@ -52,7 +51,7 @@ public final class History {
       this.operation = operation;
     }
 
-    /** The reply has arrived. */
+    /** Records that the reply has arrived. */
     public void returned(Object result) {
       Objects.requireNonNull(result, "result must not be null");
       synchronized (History.this) {
@@ -67,14 +66,14 @@ public final class History {
       }
     }
 
-    /** The request may take effect at any time after its call, or never. */
+    /** Records that the outcome is unknown: the request may take effect at any time after its call, or never. */
     public void unknown() {
       synchronized (History.this) {
         end();
       }
     }
 
-    /** The request has certainly not taken effect. */
+    /** Records that the request has certainly not taken effect. */
     public void refused() {
       synchronized (History.this) {
         end();

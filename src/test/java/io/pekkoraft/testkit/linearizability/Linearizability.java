@@ -10,7 +10,7 @@ import java.util.function.Function;
 /**
  * Checks a {@link History} with the user's state machine as the specification: is there an order of
  * the operations, each at some moment between its call and its return, in which the state machine
- * gives those results?
+ * gives the recorded results?
  *
  * <pre>{@code
  * var history = new History();
@@ -19,8 +19,7 @@ import java.util.function.Function;
  * Linearizability.of(new Counter()).requireLinearizable(history);
  * }</pre>
  *
- * <p>The search is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the
- * memo of Lowe (Testing for Linearizability, 2017). It is bounded by steps and not by time, so that
+ * <p>The search is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the memoization of Lowe (Testing for Linearizability, 2017). It is bounded by steps and not by time, so that
  * the same history gets the same verdict on any machine.
  *
  * <p>Results, states and commands are compared by {@code equals}. A history does not contain log
@@ -47,7 +46,7 @@ public final class Linearizability {
 
   /**
    * Checks the operations of each key separately, which can take far fewer steps. A history is
-   * linearizable if that of each key is (Herlihy and Wing 1990), provided that no operation reads
+   * linearizable if the history of each key is linearizable (Herlihy and Wing 1990), provided that no operation reads
    * or changes another key.
    *
    * @param type the common type of all commands and queries
@@ -76,8 +75,7 @@ public final class Linearizability {
   }
 
   /**
-   * Checks a history. It is not linearizable if one of its keys is not; otherwise it is undecided
-   * if one of them is.
+   * Checks a history. The verdict is "not linearizable" if the operations of any key are not linearizable. Otherwise it is "undecided" if the search for any key reached its limit of steps.
    */
   public Verdict check(History history) {
     return check(new Model<>(machine), history);

@@ -107,7 +107,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("an unknown write may take effect late, even after later writes")
+  @DisplayName("a write with an unknown outcome may take effect late, even after later writes")
   void unknownLate() {
     called(new Put("x", 1)).unknown();
     done(new Put("x", 2), 0);
@@ -117,7 +117,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("an unknown or pending write may never take effect")
+  @DisplayName("a write that is pending or has an unknown outcome need not take effect")
   void unknownNever() {
     called(new Put("x", 1)).unknown();
     called(new Put("x", 2));
@@ -127,7 +127,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("an unknown write can't take effect twice")
+  @DisplayName("a write with an unknown outcome can't take effect twice")
   void unknownTwice() {
     called(new Put("x", 1)).unknown();
     done(new Get("x"), 1);
@@ -137,7 +137,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("an unknown write can't take effect before it is called")
+  @DisplayName("a write with an unknown outcome can't take effect before it is called")
   void unknownTooEarly() {
     done(new Get("x"), 1);
     called(new Put("x", 1)).unknown();
@@ -145,7 +145,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("two equal unknown commands may both take effect")
+  @DisplayName("two equal commands with unknown outcomes may both take effect")
   void equalUnknown() {
     called(new Add("x", 1)).unknown();
     called(new Add("x", 1)).unknown();
@@ -262,7 +262,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("15 000 operations with hundreds of unknown ones are decided in few steps")
+  @DisplayName("15 000 operations with hundreds of unknown outcomes are decided in few steps")
   void large() {
     var verdict =
         REGISTERS.check(RegisterTestbed.history(new Load(15_000, 20, 10, 50, 0.05, 0), 1));

@@ -16,8 +16,8 @@ import java.util.TreeSet;
  * @param pending the operations that may come next: they were called before {@link #deadline()} and
  *     have returned; in the order of their returns
  * @param opened the number of operations that were ever pending
- * @param unknown the unknown operations that are assumed to have taken effect
- * @param length the number of other operations
+ * @param unknown the operations with an unknown outcome that are assumed to have taken effect
+ * @param length the number of operations in this prefix that have a known result
  */
 record Prefix<S>(
     Prefix<S> before,
@@ -37,8 +37,7 @@ record Prefix<S>(
   }
 
   /**
-   * Two prefixes at the same position can be extended in the same ways, except for the unknown
-   * operations that are left.
+   * The key for memoization. Two prefixes at the same position can be extended by the same operations, except that they may have used up different operations with an unknown outcome.
    */
   record Position<S>(NavigableSet<Operation> pending, S state) {}
 
@@ -62,7 +61,7 @@ record Prefix<S>(
   }
 
   /**
-   * Adds the operations to {@code pending} that were called before the deadline. Each of them may
+   * Adds to {@code pending} the operations that were called before the deadline. Each of them may
    * make the deadline earlier.
    */
   Prefix<S> opening(List<Operation> calls) {

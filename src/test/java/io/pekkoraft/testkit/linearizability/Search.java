@@ -10,16 +10,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Searches for a linearization, best first: it prefers long prefixes, and those that assume the
- * effects of few operations with an unknown outcome.
+ * Searches for a linearization, best first: it prefers long prefixes, and those that assume the effects of few operations with an unknown outcome ("unknown operations").
  *
- * <p>Two prefixes with the same remaining operations and the same state can be extended in the same
- * ways (Lowe's memo), except for the unknown operations that are left. A prefix is dropped if its
- * unknown operations include those of another one at the same position.
+ * <p>Two prefixes with the same remaining operations and the same state are at the same position, and the search needs to extend only one of them (Lowe's memoization). They may have used up different unknown operations, however. So a prefix is dropped only if it has used all the unknown operations of an earlier prefix at the same position.
  */
 final class Search<S> {
-  /** A prefix ranks as this many operations shorter for each unknown operation in it. */
-  private static final int UNKNOWN_COSTS = 8;
+  /** Each unknown operation in a prefix lowers its score by this amount; each other operation raises it by one. */
+  private static final int UNKNOWN_PENALTY = 8;
 
   private static final Comparator<Operation> BY_RETURN =
       Comparator.comparingLong(Operation::returned);
@@ -29,7 +26,7 @@ final class Search<S> {
   private final List<Operation> unknown;
 
   /** For each unknown operation, the previous one with an equal command, or null. */
-  private final Map<Operation, Operation> twins = new HashMap<>();
+  private final Map<Operation, Operation> previousEqual = new HashMap<>();
 
   /** For each position, the sets of unknown operations with which the search has reached it. */
   private final Map<Prefix.Position<S>, List<Set<Operation>>> reached = new HashMap<>();
@@ -42,14 +39,13 @@ final class Search<S> {
   /**
    * A prefix to be extended, by an operation that has returned or by an unknown one.
    *
-   * @param number counts the tasks; of equally good ones, the newest is first, so that the search
-   *     goes deep
+   * @param number counts the tasks; of equally good ones, the newest is first, so that the search is depth-first
    */
   private record Task<S>(Prefix<S> prefix, boolean byUnknown, long number)
       implements Comparable<Task<S>> {
     private long score() {
       var assumed = prefix.unknown().size() + (byUnknown ? 1 : 0);
-      return prefix.length() - (long) UNKNOWN_COSTS * assumed;
+      return prefix.length() - (long) UNKNOWN_PENALTY * assumed;
     }
 
     @Override
@@ -66,7 +62,7 @@ final class Search<S> {
     this.model = model;
     this.done = operations.stream().filter(each -> !each.isUnknown()).toList();
     this.unknown = operations.stream().filter(each -> each.isUnknown() && !each.isRead()).toList();
-    findTwins();
+    linkEqualCommands();
     var nothing =
         new Prefix<S>(null, null, model.emptyState(), new TreeSet<>(BY_RETURN), 0, Set.of(), 0);
     this.furthest = nothing.opening(done);
@@ -74,10 +70,10 @@ final class Search<S> {
   }
 
   /** Of unknown operations with equal commands, only one order is tried. */
-  private void findTwins() {
+  private void linkEqualCommands() {
     var newest = new HashMap<Object, Operation>();
     for (var operation : unknown) {
-      twins.put(operation, newest.put(operation.request(), operation));
+      previousEqual.put(operation, newest.put(operation.request(), operation));
     }
   }
 
@@ -112,7 +108,7 @@ final class Search<S> {
   }
 
   /**
-   * Extends the prefix by a read that fits. No other order needs to be tried, because a read does
+   * Extends the prefix by a read whose recorded result matches the state. No other order needs to be tried, because a read does
    * not change the state.
    */
   private boolean extendByRead(Prefix<S> prefix) {
@@ -151,8 +147,8 @@ final class Search<S> {
   }
 
   private boolean mayHappen(Operation operation, Set<Operation> happened) {
-    var twin = twins.get(operation);
-    return !happened.contains(operation) && (twin == null || happened.contains(twin));
+    var previous = previousEqual.get(operation);
+    return !happened.contains(operation) && (previous == null || happened.contains(previous));
   }
 
   private void reach(Prefix<S> prefix) {
