@@ -26,7 +26,7 @@ final class HandlerCases<State, Message, Result> {
     this(state -> type.isInstance(state) && condition.test(type.cast(state)));
   }
 
-  @SuppressWarnings("unchecked") // A handler gets only what its conditions accept.
+  @SuppressWarnings("unchecked") // The conditions check the types of a handler's arguments.
   void add(
       Predicate<? super Message> message,
       BiFunction<? extends State, ? extends Message, Result> handler) {

@@ -21,15 +21,15 @@ public record PlacementStatus(
 
   /** The state of a store. */
   public enum State {
-    /** Its node answers, and it can have replicas. */
+    /** The store's node answers, and the store can have replicas. */
     UP,
-    /** Its replicas are being moved to other stores. */
+    /** The store's replicas are being moved to other stores. */
     DRAINING,
-    /** It has no replicas any more, so its node can be stopped for good. */
+    /** The store has no replicas any more, so its node can be stopped for good. */
     DRAINED,
-    /** Its node does not answer. */
+    /** The store's node does not answer. */
     AWAY,
-    /** Its node has been away for {@code pekko-raft.sharding.lost-after}. */
+    /** The store's node has been away for {@code pekko-raft.sharding.lost-after}. */
     LOST
   }
 
@@ -40,7 +40,7 @@ public record PlacementStatus(
    * @param peer the id of the peers on this store, in all groups
    * @param zone the failure domain, if one is configured
    * @param replicas the number of replicas on the store
-   * @param leaders the number of those that lead their groups
+   * @param leaders the number of these replicas that lead their groups
    */
   public record Store(
       String node, String peer, State state, Optional<String> zone, int replicas, int leaders) {}

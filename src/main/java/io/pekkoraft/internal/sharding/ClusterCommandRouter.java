@@ -18,8 +18,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Routes commands between the nodes of a cluster, as requests to a service that each node registers
- * for an entity type. The region that sent a command gets the outcome of the request; the command's
- * own reply goes directly to its {@code replyTo}.
+ * for an entity type. The response tells the sending {@link EntityRegion} only whether the command was handled; the entity's reply goes directly to the command's {@code replyTo}.
  */
 public final class ClusterCommandRouter implements CommandRouter, NodeService {
   private static final String SERVICE_PREFIX = "raft-region/";

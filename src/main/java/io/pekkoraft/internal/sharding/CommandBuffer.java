@@ -17,7 +17,7 @@ final class CommandBuffer {
   private final int capacity;
   private final Map<Integer, TreeMap<Long, CommandDelivery>> groups = new TreeMap<>();
 
-  /** The same commands by entity. */
+  /** The same commands as in {@code groups}, by entity id and arrival number. */
   private final Map<String, TreeMap<Long, CommandDelivery>> entities = new HashMap<>();
 
   private int size;
@@ -57,11 +57,11 @@ final class CommandBuffer {
   enum Next {
     /** The command leaves the buffer. */
     REMOVE,
-    /** The command waits for earlier ones to its entity; commands to other entities may leave. */
+    /** The command waits for earlier commands to its entity; commands to other entities may be sent. */
     WAIT_FOR_EARLIER,
-    /** All commands wait until a leader is known. */
+    /** All commands of the group wait until a leader is known. */
     WAIT_FOR_LEADER,
-    /** All commands wait until the send queue to the leader's node has room. */
+    /** All commands of the group wait until the send queue to the leader's node has room. */
     WAIT_FOR_ROOM;
 
     private boolean appliesToAll() {
@@ -70,8 +70,7 @@ final class CommandBuffer {
   }
 
   /**
-   * Decides about each waiting command of a group, in order of arrival, until a decision applies to
-   * all commands.
+   * Calls {@code decide} for each waiting command of a group, in order of arrival. Stops at the first decision that makes all commands of the group wait.
    *
    * @return the last decision; {@code WAIT_FOR_EARLIER} if no command waits
    */
@@ -80,8 +79,7 @@ final class CommandBuffer {
   }
 
   /**
-   * Decides about each waiting command to one entity of the group, in order of arrival, until one
-   * of them has to wait.
+   * Calls {@code decide} for each waiting command to one entity of the group, in order of arrival. Stops at the first command that has to wait.
    *
    * @return the last decision; {@code WAIT_FOR_EARLIER} if no command waits
    */

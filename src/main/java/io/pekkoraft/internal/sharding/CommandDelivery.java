@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
  * @param deadline when the sender stops waiting, in nanoseconds of that clock
  * @param arrivalNumber the number of the command among those that arrived at this node; 0 for a
  *     command from another node
- * @param retries how often the command was decided again because of another write to the entity
- * @param state how far the command has come; shared by all copies of the delivery
+ * @param retries how often the command handler had to run again because another writer had changed the entity
+ * @param state the progress of the command; shared by all copies of the delivery
  */
 public record CommandDelivery(
     String entityId,
@@ -30,15 +30,15 @@ public record CommandDelivery(
 
   /** The progress of a command. It shows whether a command that timed out may have taken effect. */
   enum DeliveryState {
-    /** It has had no effect, and waits for a leader of its group. */
+    /** The command has had no effect, and waits for a leader of its group. */
     WAITS_FOR_LEADER,
-    /** It has had no effect, and waits for earlier commands. */
+    /** The command has had no effect, and waits for earlier commands. */
     WAITS_FOR_EARLIER,
-    /** It was sent to another node or handled, and may take effect. */
+    /** The command was sent to another node or handled, and may take effect. */
     STARTED,
-    /** It timed out while no leader was known, and must not be handled any more. */
+    /** The command timed out while no leader was known, and must not be handled any more. */
     CANCELLED_WITHOUT_LEADER,
-    /** It timed out behind earlier commands, and must not be handled any more. */
+    /** The command timed out while it waited for earlier commands, and must not be handled any more. */
     CANCELLED_BEHIND_EARLIER;
 
     private boolean isCancelled() {

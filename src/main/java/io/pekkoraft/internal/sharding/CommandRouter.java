@@ -9,7 +9,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /** Sends commands from this node to the nodes that lead their groups. */
 public interface CommandRouter {
-  /** For types whose peers all run in this actor system. */
+  /** The router for entity types whose peers all run in this actor system. */
   CommandRouter LOCAL =
       new CommandRouter() {
         @Override

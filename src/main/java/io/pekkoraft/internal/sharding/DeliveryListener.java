@@ -3,9 +3,9 @@ package io.pekkoraft.internal.sharding;
 import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Receives the outcome of a delivery. The command's own reply does not pass through it. */
+/** Receives the outcome of a delivery. The entity's reply goes directly to the command's {@code replyTo}, not through this listener. */
 public interface DeliveryListener {
-  /** For commands that were sent without an ask. */
+  /** Ignores the outcome; for commands that were sent with {@code tell}. */
   DeliveryListener NONE = failure -> {};
 
   /** The command gets no reply, for the given reason. */

@@ -29,8 +29,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Decides the commands of one entity on its latest state, without waiting until the events of
- * earlier commands are committed.
+ * Decides the commands of one entity: runs the command handler and proposes the resulting events to the group. Each command sees the events of all earlier commands, even if these are not committed yet.
  *
  * <pre>
  *            deliver                loaded                 mismatch or failure
@@ -41,7 +40,7 @@ import java.util.function.Supplier;
  *
  * <p>If the entity can't be loaded, the phase is EMPTY again.
  *
- * <p>After DRAINING, commands that certainly had no effect may be decided again.
+ * <p>In DRAINING, the processor decides no commands and waits for the group's results of the pending ones. Commands that certainly had no effect may then be decided again, after the entity has been reloaded.
  */
 final class EntityProcessor<Command, Event, State> {
   private final String id;
@@ -64,8 +63,7 @@ final class EntityProcessor<Command, Event, State> {
   private long lastRequestBeforeMove;
 
   /**
-   * The latest version that is known to be committed. It advances with each write. If it did not, a
-   * processor that has created the entity would not notice when another node deletes it: the
+   * The latest version that is known to be committed. It has to advance with each committed write. Otherwise a processor that has created the entity would not notice when another node deletes it: the
    * version of a deleted entity is {@code NONE}, as before its creation.
    */
   private EntityVersion base = EntityVersion.NONE;
@@ -115,7 +113,7 @@ final class EntityProcessor<Command, Event, State> {
   private enum Outcome {
     PENDING,
     DONE,
-    /** It had no effect, because it was decided on another state. */
+    /** The command had no effect, because it was decided on an outdated version of the entity. */
     MISMATCH,
     FAILED
   }
@@ -149,7 +147,7 @@ final class EntityProcessor<Command, Event, State> {
     return unused;
   }
 
-  /** Whether the entity has moved to another node and no command is left here. */
+  /** Whether this node has lost the leadership ({@link #moveTo}) and the processor has no command left. */
   boolean isMoved() {
     return forwardTo.isPresent() && isIdle();
   }
@@ -217,7 +215,7 @@ final class EntityProcessor<Command, Event, State> {
     proceed();
   }
 
-  /** Converts an unknown outcome: a failed read has certainly changed nothing. */
+  /** Converts {@code OutcomeUnknown} to {@code NotLeader}, which may be retried: a failed read has certainly changed nothing. */
   private Throwable asReadFailure(Throwable failure) {
     return failure instanceof OutcomeUnknown
         ? new NotLeader(
@@ -229,7 +227,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Names the entity and its events if a write is too large, because the group's message mentions
+   * Names the entity and its events if a write is too large, because the group's error message mentions
    * only the Raft command that contains them.
    */
   private Throwable asWriteFailure(Throwable failure) {
@@ -320,7 +318,7 @@ final class EntityProcessor<Command, Event, State> {
     return reason instanceof NotLeader && !delivery.isExpired();
   }
 
-  /** If loading would fail on every peer, the entity is set aside until it can be loaded again. */
+  /** Restores the entity's state. If this fails in a way that would recur on every node, the entity is set aside until a later attempt succeeds. */
   private State load(EntityLoaded entityLoaded) {
     try {
       var loadedState = handlers.load(entityLoaded.state(), entityLoaded.events(), payloadCodec);
@@ -341,8 +339,8 @@ final class EntityProcessor<Command, Event, State> {
                   ? "Other entities are not affected. Deploy code that can read the entity, or"
                       + " repair or delete it with `pekko-raft ctl replace-entity` or"
                       + " `delete-entity`. "
-                  : "Another node may be able to load it. Remove the cause on the node that runs"
-                      + " it: ")
+                  : "Another node may be able to load it. Fix this error on the node that leads"
+                      + " the entity's group: ")
               + failure.getMessage(),
           failure);
     }
@@ -381,7 +379,7 @@ final class EntityProcessor<Command, Event, State> {
       confirmRead(delivery, () -> delivery.fail(refused));
       return;
     } catch (ApplicationFailure e) {
-      // The failure may result from uncommitted events, so it is sent when they are committed.
+      // Uncommitted events may have caused the failure, so it is reported only when they are committed.
       var failure =
           new CommandFailed(
               "Nothing was changed: the command handler or event handler of entity "
@@ -439,7 +437,7 @@ final class EntityProcessor<Command, Event, State> {
     group.read(this, lastRequest, new GroupCommand.Check(id));
   }
 
-  /** Events and states that can't be read back are refused before they are committed. */
+  /** Serializes the effect. Refuses the command if an event or the state can't be deserialized again, so that unreadable data is not committed. */
   private Write toWrite(ReplyEffect<Event, State> effect, State after) {
     try {
       return writer.write(tip, writerEpoch, effect.events(), state, after);
@@ -456,7 +454,7 @@ final class EntityProcessor<Command, Event, State> {
     }
   }
 
-  /** Each pending command gets its reply, fails, or waits to be decided again. */
+  /** Ends DRAINING: each pending command gets its reply, fails, or waits to be decided again. */
   private void drain() {
     var all = new ArrayList<>(pending.values());
     pending.clear();
@@ -468,7 +466,7 @@ final class EntityProcessor<Command, Event, State> {
     }
     var again = new ArrayDeque<CommandDelivery>();
     // Another writer has changed the entity only if the first command without effect reports a
-    // mismatch. If that command has failed, the later ones had no effect because they were decided
+    // mismatch. If that command has failed instead, the later commands had no effect only because they were decided
     // on a state that included its events.
     var isConflict =
         all.stream()
@@ -497,7 +495,7 @@ final class EntityProcessor<Command, Event, State> {
   /**
    * Returns the command if it has to be decided again; empty if it has failed for good.
    *
-   * @param isConflict whether another writer has changed the entity, which counts as an attempt
+   * @param isConflict whether another writer has changed the entity; only then does the retry count towards {@code max-retries}
    */
   private Optional<CommandDelivery> retryOrFail(Pending command, boolean isConflict) {
     var delivery = command.delivery;

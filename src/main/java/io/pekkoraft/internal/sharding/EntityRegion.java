@@ -35,8 +35,7 @@ import org.apache.pekko.pattern.StatusReply;
  * entity's group.
  *
  * <p>Commands wait until the number of groups is confirmed, and while their group has no leader. If
- * the configured number differs from the stored one, no command is forwarded, because entities
- * would appear to be empty.
+ * the configured number differs from the stored one, all commands fail, because entities would be hashed to the wrong groups and appear to be empty.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /** The number of commands to entities of one type that may wait on this node. */
@@ -46,12 +45,11 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private static final long LOCAL_STREAM = 0;
 
   /**
-   * After this time another command tries to open the stream, because the first one may be lost or
-   * slow.
+   * How long the command that opens a {@link CommandStream} may be unanswered. After this time another command opens a new stream, because the first command may be lost or slow.
    */
   private static final Duration OPENING_TIMEOUT = Duration.ofMillis(500);
 
-  /** How long to wait when no peer knows the leader. */
+  /** How long to wait before the next attempt when no peer knows the leader. */
   private static final Duration BACKOFF = Duration.ofMillis(10);
 
   private static final Duration DEADLINE_CHECK_INTERVAL = Duration.ofMillis(20);
@@ -88,7 +86,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   record Arrived(CommandDelivery delivery, CommandStream stream) implements Message {}
 
   /**
-   * The group's processor on this node has passed its commands on after a leader change.
+   * This node has lost the leadership of a group, and the group's processor has returned its waiting commands to the regions that sent them.
    *
    * @param busy entities whose commands were handled here and are not answered yet; later commands
    *     must not overtake them
@@ -142,7 +140,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       var failures = context.messageAdapter(PeerFailed.class, Failed::new);
       events.tell(new EventStream.Subscribe<>(PeerFailed.class, failures));
     }
-    // After the subscriptions, because a peer reports each leader only once.
+    // Starts the peers only after subscribing, because a peer reports each leader change only once.
     commandRouter.begin(context.getSelf());
   }
 
@@ -248,9 +246,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   // Routing.
 
   /**
-   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is
-   * known, the command does not wait for the buffered ones, which then wait only for earlier
-   * commands to the same entities.
+   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is known and the send queue has room, the command may bypass the buffer: the buffered commands then wait only for earlier commands to their own entities.
    */
   private void forward(CommandDelivery delivery) {
     var group = groupOf(delivery);
@@ -294,7 +290,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var now = registry.nanoTime();
     var receiver = leaderCache.peerToAsk(now);
     if (receiver.isEmpty()) {
-      return Next.WAIT_FOR_LEADER; // Another command opens the stream.
+      return Next.WAIT_FOR_LEADER; // A probe for the leader is unanswered, or not due yet.
     }
     if (!commandRouter.isReachable(receiver.get())) {
       leaderCache.markSilent(receiver.get(), now);
@@ -307,8 +303,9 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       return Next.REMOVE; // It was cancelled at its deadline.
     }
     var reply = commandRouter.send(receiver.get(), stream, delivery);
-    if (reply.isEmpty()) { // The node has just become unreachable, or the command timed out.
-      // While a leader is known, later commands would overtake this one.
+    if (reply.isEmpty()) {
+      // The node has just become unreachable, or the command timed out. Forget the leader, because
+      // otherwise later commands would be sent to it and overtake this one.
       leaderCache.mayHaveSteppedDown(receiver.get(), now);
       delivery.waitsFor(DeliveryState.WAITS_FOR_LEADER);
       return Next.WAIT_FOR_LEADER;
@@ -341,7 +338,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     }
     finish(group, returned);
     var isSameLeader = before.isPresent() && before.equals(group.leaderCache().known());
-    // After a change of the leader, commands to all entities may be sent.
+    // A leader change or new room in the send queue may unblock the commands to all entities.
     if (isCurrent && !isSameLeader || group.isWaitingForRoom()) {
       sendWaiting(group);
     } else {
@@ -442,7 +439,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   /**
-   * Sends the waiting commands of one entity. Those of other entities are not looked at, because
+   * Sends the waiting commands of one entity. The commands of other entities are not checked, because
    * there may be thousands.
    */
   private void sendWaiting(GroupRoute group, String entityId) {
@@ -517,7 +514,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     }
   }
 
-  /** Converts a failure for a sender on another node. */
+  /** Converts a failure into a {@code RaftException}, which can be sent to another node. */
   static RaftException asRaftException(Throwable failure) {
     return failure instanceof RaftException known
         ? known

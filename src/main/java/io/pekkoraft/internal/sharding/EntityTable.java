@@ -11,8 +11,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * The entities of a group in serialized form. Immutable, so that a snapshot can be written while
  * commands are applied.
  *
- * @param groups the number of groups of the type; 0 until it is set, and in all groups but the
- *     first
+ * @param groups the number of groups of the entity type. Only the first group stores it; the value is 0 in the other groups, and until the number is stored
  * @param setAside entities that can't be loaded, with the reason
  */
 record EntityTable(

@@ -12,29 +12,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Serializes the writes of an entity. The group stores a state and the events after it. A write
- * adds events, or replaces everything by the new state. It does the latter only if the state is
- * small, or not larger than the events. This limits the size of the log and the time to load an
+ * Serializes the writes of an entity. For each entity, the group stores a state and the events after that state. A write either appends events, or replaces the stored state and events by the new state. It replaces them only if the new state is small, or not larger than the stored events. This limits the size of the log and the time to load an
  * entity.
  *
- * <p>What is written is read back first, because it may become the only copy. Large states are not
- * read back after each command, which limits the work.
+ * <p>Events and states are read back (deserialized) as a check before they are written, because the serialized form may become the only copy. To limit the cost, a large state is not serialized and checked after every command; the commands in between only append events.
  *
  * <p>A state has to fit into one command of the group, because otherwise it could not replace its
- * events. Once it is found to be too large, only commands that make it smaller are accepted.
+ * events. Once the state is found to be too large, a command is accepted only if it makes the state smaller.
  */
 final class EntityWriter {
   /**
-   * A state of up to this size, in bytes, replaces the events even if they are smaller, because it
-   * is not much larger than an event with the name of its class.
+   * A state of up to this size, in bytes, replaces the events even if they are smaller. Such a state is not much larger than a single serialized event, which includes its class name.
    */
   static final int SMALL_STATE = 512;
 
-  /** The number of bytes of states that may be read back for each command, on average. */
+  /** How many bytes of state may be serialized and read back per command, on average. */
   static final int BYTES_PER_COMMAND = 4 * 1024;
 
-  /** The maximum size of a {@link Replace} without its id and its state. */
-  private static final int OVERHEAD = 64;
+  /** The maximum size in bytes of a {@link Replace} without its id and its state. */
+  private static final int MAX_REPLACE_OVERHEAD = 64;
 
   private final String entityId;
   private final PayloadCodec payloadCodec;
@@ -46,7 +42,7 @@ final class EntityWriter {
   /** The size of the events after the stored state. */
   private long eventBytes;
 
-  /** The number of bytes that may be read back now. Grows until a state is read back. */
+  /** The size in bytes of the largest state that may be serialized and read back now. Grows by {@link #BYTES_PER_COMMAND} with each write, and is reset when a state is read back. */
   private long budget;
 
   /**
@@ -56,10 +52,10 @@ final class EntityWriter {
     this.entityId = entityId;
     this.payloadCodec = payloadCodec;
     this.maxStateBytes =
-        maxCommandBytes - OVERHEAD - entityId.getBytes(StandardCharsets.UTF_8).length;
+        maxCommandBytes - MAX_REPLACE_OVERHEAD - entityId.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** Continues from an entity that was just loaded. */
+  /** Resets the writer after the entity has been loaded. */
   void begin(EntityLoaded loaded) {
     stateBytes = 0; // The next state is read back in any case.
     eventBytes = loaded.events().stream().mapToLong(event -> event.length).sum();
@@ -71,8 +67,8 @@ final class EntityWriter {
    *
    * @param base the version that the events were decided on
    * @param events at least one
-   * @param before the state before them
-   * @param after the state after them
+   * @param before the state before the events
+   * @param after the state after the events
    * @throws CommandRefused when the state is too large
    * @throws io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure when an event or the
    *     state can't be written and read back
@@ -110,8 +106,8 @@ final class EntityWriter {
               + stateBytes
               + " bytes, but at most "
               + maxStateBytes
-              + " are allowed (pekko-raft.proposals.max-command-size). Remove something from the"
-              + " entity, divide it, or raise the limit on all nodes.");
+              + " are allowed (pekko-raft.proposals.max-command-size). Remove data from the"
+              + " entity, split it into several entities, or raise the limit on all nodes.");
     }
   }
 }

@@ -37,7 +37,7 @@ public sealed interface GroupCommand {
    * Adds events to an entity.
    *
    * @param base the version that the events were decided on
-   * @param writerEpoch the epoch of the writer that decided on them
+   * @param writerEpoch the epoch of the entity processor that produced the events
    * @param events the serialized events; at least one
    */
   record Persist(String entityId, EntityVersion base, WriterEpoch writerEpoch, List<byte[]> events)
@@ -78,9 +78,9 @@ public sealed interface GroupCommand {
   record LoadEntity(String entityId) implements GroupCommand, Query<EntityLoaded> {}
 
   /**
-   * Reports whether an entity can be loaded where its commands are handled.
+   * Sets an entity aside because the leader's node can't load it, or clears this mark.
    *
-   * @param reason why it can't be loaded; empty when it can
+   * @param reason why the entity can't be loaded; empty to clear the mark
    */
   record SetAside(String entityId, EntityVersion base, String reason) implements EntityChange {}
 

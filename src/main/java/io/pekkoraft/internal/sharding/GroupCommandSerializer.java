@@ -35,8 +35,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serializes the commands and results of groups of entities. Each write of an entity is stored in
- * this format in the logs, in memory and on disk, so it is compact. A manifest's format never
+ * Serializes the commands and results of groups of entities. The format is compact, because the Raft logs hold every write of an entity in it, in memory and on disk. A manifest's format never
  * changes: a record that changes gets a new manifest, and the old one stays readable. Below, {@code
  * epoch:8} is a field of 8 bytes, and {@code event*} is any number of events.
  *
@@ -63,10 +62,10 @@ import org.apache.pekko.util.ByteString;
  * </pre>
  */
 final class GroupCommandSerializer extends ManifestSerializer {
-  /** The most that a command with a {@link WriteBatch} has besides its writes, in bytes. */
+  /** The maximum size in bytes of a {@link WriteBatch} command without its writes. */
   static final int MAX_BATCH_OVERHEAD = 32;
 
-  /** The most that a write in a batch has besides its id, state and events, in bytes. */
+  /** The maximum size in bytes of a write in a batch without its entity id, state and events. */
   private static final int MAX_WRITE_OVERHEAD = 40;
 
   private static final int MAX_UTF_8_BYTES_PER_CHAR = 3;
@@ -94,7 +93,7 @@ final class GroupCommandSerializer extends ManifestSerializer {
     super(system, MANIFESTS);
   }
 
-  /** The most that a write adds to the size of a batch, in bytes. */
+  /** An upper bound of the number of bytes that a write adds to a batch. */
   static long maxSizeInBatch(Write write) {
     long size = MAX_WRITE_OVERHEAD + MAX_UTF_8_BYTES_PER_CHAR * write.entityId().length();
     for (var event : write.events()) {

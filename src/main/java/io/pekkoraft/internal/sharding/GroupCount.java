@@ -13,7 +13,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Checks the number of groups of a type whose peers all run in one actor system. The first group
+ * Checks the number of groups of an entity type whose peers all run in one actor system. The first group
  * stores the number. The check is retried until the group answers.
  */
 public final class GroupCount {

@@ -76,7 +76,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   private record RemoveUnused() implements Message {}
 
-  /** Arrives after the messages that were in the mailbox when the current batch began. */
+  /** Proposes the current batch. The actor sends this message to itself when a batch begins, so the batch collects the writes of all messages that were in the mailbox by then. */
   private record Flush(WriteBatcher<Request> batcher) implements Message {}
 
   /** A request of an entity processor to the group. */
@@ -187,7 +187,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   private Behavior<Message> onFlush(Flush flush) {
-    flush.batcher().flush(); // After a restart, it may be that of the previous instance.
+    flush.batcher().flush(); // After a restart, this may be the previous instance's batcher.
     return this;
   }
 
@@ -289,8 +289,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   /**
-   * Returns a command to the node that has sent it. That node sends it again, so that its commands
-   * keep their order.
+   * Returns a command to the node that has sent it. That node resends the command itself, so that the commands from that node stay in order.
    */
   private static void returnToSender(
       CommandDelivery delivery, ActorRef<EntityRegion.Message> region) {
@@ -302,7 +301,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   /**
-   * Releases all entities before a restart, because this actor then forgets their pending commands.
+   * Before a restart, tells the region that no entity is busy any more. The restarted actor forgets the pending commands, so the region would otherwise wait for them forever.
    */
   private Behavior<Message> releaseAll() {
     lastLoss.ifPresent(

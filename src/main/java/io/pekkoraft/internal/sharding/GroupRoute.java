@@ -20,10 +20,10 @@ final class GroupRoute {
   private final int number;
   private final ActorRef<GroupProcessor.Message> processor;
 
-  /** The leader; empty if no peer can run on another node. */
+  /** Tracks which peer leads the group; empty if all peers run in this actor system. */
   private final Optional<LeaderCache> leaderCache;
 
-  /** The last change that this node's peer has reported. */
+  /** The last change of role or leader that this node's peer has reported. */
   private Optional<RoleChanged> report = Optional.empty();
 
   /** The stream of commands to the leader, if it is open or being opened. */
@@ -34,7 +34,7 @@ final class GroupRoute {
 
   private boolean isWaitingForRoom;
 
-  /** The number of leadership losses whose commands the processor has not passed on yet. */
+  /** The number of {@code LeadershipLost} messages that the processor has not answered with {@code CommandsPassedOn} yet. */
   private int unfinishedLeaderChanges;
 
   /** The entities whose commands from before the leader change are not all answered. */
@@ -134,7 +134,7 @@ final class GroupRoute {
     return acceptedStreams.contains(from.id());
   }
 
-  // Earlier commands, after this node has ceased to lead.
+  // Commands that were left in the processor when this node lost the leadership.
 
   void leadershipLost() {
     acceptedStreams.clear();
@@ -142,7 +142,7 @@ final class GroupRoute {
   }
 
   /**
-   * Records that the processor has passed its commands on.
+   * Records that the processor has returned its waiting commands to the regions that sent them.
    *
    * @param busy the entities whose commands are not all answered
    */
@@ -152,12 +152,12 @@ final class GroupRoute {
     busyEntities.addAll(busy);
   }
 
-  /** Whether the processor still has commands to pass on. */
+  /** Whether this node has lost the leadership, and the processor has not returned its waiting commands yet. */
   boolean isChangingLeader() {
     return unfinishedLeaderChanges > 0;
   }
 
-  /** Whether commands to an entity from before the leader change are not answered yet. */
+  /** Whether the entity still has unanswered commands from before the leader change. */
   boolean isBusy(String entityId) {
     return busyEntities.contains(entityId);
   }

@@ -34,7 +34,7 @@ public final class PayloadCodec {
   }
 
   /**
-   * Checks that a value can be read back, unless one of the same class was checked before.
+   * Checks that a value can be read back, unless a value of the same class was checked before.
    *
    * @throws RuntimeException when it can't be read back
    */

@@ -13,8 +13,7 @@ import java.util.function.BiConsumer;
  */
 final class WriteBatcher<R> {
   /**
-   * Larger batches would save little more work, and the limits of a log that count entries, such as
-   * {@code snapshots.keep-entries}, would allow much more memory.
+   * The maximum number of writes in a batch. Larger batches would save little more work. They would also let the log use much more memory, because some of its limits, such as {@code snapshots.keep-entries}, count entries and not bytes.
    */
   static final int MAX_WRITES = 64;
 
@@ -25,8 +24,7 @@ final class WriteBatcher<R> {
   private long bytes = GroupCommandSerializer.MAX_BATCH_OVERHEAD;
 
   /**
-   * @param maxCommandBytes the maximum size of a command of the group. A write that may be larger
-   *     forms a batch of its own, so that no other write is refused with it
+   * @param maxCommandBytes the maximum size of a command of the group. A write that may exceed this size forms a batch of its own, so that no other write is refused together with it
    * @param propose receives each batch, with the requests in the order of the writes
    */
   WriteBatcher(int maxCommandBytes, BiConsumer<List<Write>, List<R>> propose) {

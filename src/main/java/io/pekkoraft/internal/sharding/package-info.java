@@ -1,6 +1,6 @@
 /**
  * Replicated entities. {@code EntityRegion} sends a command to the node that leads the entity's
- * group, {@code EntityProcessor} decides it there, and {@code EntityStateMachine} stores the result
+ * group, {@code EntityProcessor} decides it there (runs the command handler), and {@code EntityStateMachine} stores the result
  * on every peer.
  *
  * <p>Each write names the version of the entity that it was decided on. Peers refuse a write whose

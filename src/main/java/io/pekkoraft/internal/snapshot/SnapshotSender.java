@@ -9,7 +9,7 @@ import java.util.Optional;
  * slice asynchronously, and then sends it unless it is outdated ({@link #isCurrent}).
  *
  * <p>Messages may be lost. A transfer starts with a probe, and so does each attempt to resume it
- * after a silence. The reply contains the follower's progress.
+ * after a timeout. The reply to a probe contains the follower's progress.
  */
 public final class SnapshotSender {
   private final SnapshotTransfer transfer;
@@ -95,8 +95,7 @@ public final class SnapshotSender {
   }
 
   /**
-   * Handles a reply of the follower. Outdated replies count only after a probe, or if they report
-   * INSTALLED.
+   * Handles a reply of the follower. A reply of an earlier round is ignored, unless a probe is unanswered or the reply reports INSTALLED.
    */
   public void answered(SnapshotAck ack) {
     if (!ack.transfer().equals(transfer) || isInstalled()) {
@@ -105,7 +104,7 @@ public final class SnapshotSender {
     if (ack.decision() == Decision.INSTALLED) {
       state = State.INSTALLED;
     } else if (isValid(ack) && state == State.PROBED) {
-      // Accept the reply to an earlier probe as well, because the next reply may take as long.
+      // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive after the timeout.
       replyReceived();
       continueFrom(ack);
       state = State.STREAM;

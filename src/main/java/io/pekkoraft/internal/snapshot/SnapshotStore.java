@@ -15,7 +15,7 @@ import java.util.Collection;
  * <p>The methods throw a {@link SnapshotException} if they fail.
  */
 public interface SnapshotStore extends AutoCloseable {
-  /** Starts a snapshot of this peer's own state. An incomplete one is never resumed. */
+  /** Starts a snapshot of this peer's own state. An incomplete snapshot of this kind is never resumed. */
   Writing write(LogPosition position, Bytes configuration);
 
   /**
@@ -28,7 +28,7 @@ public interface SnapshotStore extends AutoCloseable {
   Reading read(SnapshotId id);
 
   /**
-   * Deletes all committed snapshots except these, and received data that they make superfluous. A
+   * Deletes all committed snapshots except {@code ids}, and any partly received snapshot that is not newer than the newest of {@code ids}. A
    * deleted snapshot that is being read remains readable until it is closed.
    */
   void retain(Collection<SnapshotId> ids);

@@ -11,7 +11,7 @@ import java.util.Deque;
  * <ul>
  *   <li>the first event that contains an entry of the log
  *   <li>the last {@link StoreEvent.Compacted}
- *   <li>the first event whose entries were all truncated since then
+ *   <li>the first event whose entries were all truncated since the last {@code Compacted}
  * </ul>
  */
 final class EventRetention {
@@ -24,8 +24,7 @@ final class EventRetention {
   private long lastCompaction = 1;
 
   /**
-   * The oldest event whose entries were all truncated since the last compaction. Later events
-   * continue its entries, so it must be replayed before them.
+   * The oldest event whose entries were all truncated since the last compaction. It is still needed, because a replay checks later events against the end of the log that this event produced.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 

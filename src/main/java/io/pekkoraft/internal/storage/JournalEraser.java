@@ -24,7 +24,7 @@ public record JournalEraser(RaftStore store) {
     return Props.create(PersistentEraser.class, () -> new PersistentEraser(ended));
   }
 
-  /** An inner class for the same reason as in {@link RaftStore}. */
+  /** An inner class, because the constructor of the superclass calls {@link #journalPluginId} before the fields of this class are set. */
   private final class PersistentEraser extends AbstractPersistentActor {
     private final Consumer<Optional<Throwable>> ended;
 
@@ -47,7 +47,7 @@ public record JournalEraser(RaftStore store) {
       return RaftStore.NO_SNAPSHOTS;
     }
 
-    /** Reads only the number of the last event. */
+    /** Replays no events; only the last sequence number is needed. */
     @Override
     public Recovery recovery() {
       return Recovery.none();

@@ -13,7 +13,7 @@ import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
 import java.util.Optional;
 
 /**
- * Checks the events of a journal by the rules of a recovery, without the content of the entries.
+ * Checks the events of a journal with the same rules as a peer's recovery. The payloads of the entries are neither checked nor kept in memory.
  */
 public final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();
@@ -22,7 +22,7 @@ public final class JournalVerifier {
    * The state that a peer would recover.
    *
    * @param snapshot the snapshot that the peer needs
-   * @param base the position before the log
+   * @param base the position before the first entry of the log
    * @param last the last position in the log
    */
   public record Found(

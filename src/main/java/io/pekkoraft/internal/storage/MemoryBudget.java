@@ -26,8 +26,9 @@ public final class MemoryBudget implements Extension {
    * With {@code auto}, the budget is the heap size divided by this number. An entry may be in
    * memory several times, and the application needs memory as well.
    */
-  private static final int HEAP_PER_BUDGET = 4;
+  private static final int AUTO_HEAP_DIVISOR = 4;
 
+  /** An account ignores smaller changes, so that most updates take no lock. */
   private static final long MIN_CHANGE_BYTES = 64 * 1024;
   private static final ExtensionKey<MemoryBudget> ID =
       new ExtensionKey<>(
@@ -62,7 +63,7 @@ public final class MemoryBudget implements Extension {
 
   static MemoryBudget of(Config config, long heap) {
     return new MemoryBudget(
-        config.getString(KEY).equals("auto") ? heap / HEAP_PER_BUDGET : config.getBytes(KEY));
+        config.getString(KEY).equals("auto") ? heap / AUTO_HEAP_DIVISOR : config.getBytes(KEY));
   }
 
   /** A budget without a limit. */
@@ -86,7 +87,7 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * Whether a follower that cannot apply an entry should accept no more entries. The rest of the
+   * Whether three quarters of the budget are used. A follower that cannot apply an entry then accepts no more entries. The rest of the
    * budget is reserved for other peers: if this peer used all of it, the leaders of all groups
    * would refuse commands.
    */
@@ -94,7 +95,7 @@ public final class MemoryBudget implements Extension {
     return used >= max / 4 * 3;
   }
 
-  /** Whether followers that are taking a snapshot, or failed to, should accept no more entries. */
+  /** Whether the budget is exceeded by half. Followers that are taking a snapshot, or whose last snapshot failed, then accept no more entries. */
   public boolean isOverdrawn() {
     return used - max >= max / 2;
   }
@@ -156,7 +157,7 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * The largest account that was not asked yet. When all were asked, the next call starts again.
+   * The largest account that was not asked in the current turn. If all were asked, returns null and starts a new turn.
    * Accounts below half of the average are skipped, because their snapshots would free very little.
    * Memory that cannot be freed does not count in the average, so that one large account does not
    * exclude all small ones.
@@ -182,8 +183,7 @@ public final class MemoryBudget implements Extension {
     if (bytes < account.unfreeable) {
       setUnfreeable(account, bytes);
     }
-    // The memory that cannot be freed, and half of the remaining budget. With a lower goal, each
-    // write would trigger a snapshot.
+    // The goal is the memory that cannot be freed plus half of the rest of the budget. With a lower goal, each write would trigger a snapshot.
     var goal = max / 2 + unfreeable / 2;
     if (grows && used > goal) {
       askForRoom(goal);
@@ -201,7 +201,7 @@ public final class MemoryBudget implements Extension {
     private long bytes;
     private volatile boolean asked;
 
-    /** Whether the peer was asked since all eligible peers were asked last. */
+    /** Whether the peer was asked to free memory in the current turn. A turn ends when all eligible peers have been asked. */
     private boolean askedThisTurn;
 
     /** The size in bytes that remained when the peer had freed as much as it could. */
@@ -239,7 +239,7 @@ public final class MemoryBudget implements Extension {
     /** Closes the account when the peer stops. */
     public void close() {
       synchronized (MemoryBudget.this) {
-        answered(); // Under the lock, because the peer may just be asked.
+        answered(); // Under the lock, because another thread may be asking this peer.
         if (accounts.remove(this)) {
           change(this, 0);
         }

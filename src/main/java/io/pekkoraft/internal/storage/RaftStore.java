@@ -19,8 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the term, the vote and the log of a peer, in a child actor. A persistent actor handles
- * no messages while it persists, and a peer must receive heartbeats in the meantime.
+ * Persists the term, the vote and the log of a peer, in a child actor. The peer does not persist them itself, because a persistent actor handles no messages while it persists, and the peer must keep receiving heartbeats.
  *
  * <p>It is a classic actor, because a typed one deletes only events that a snapshot in Pekko's
  * snapshot store includes.
@@ -125,7 +124,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
           .build();
     }
 
-    /** An event that contradicts the state is not written. */
+    /** Persists the events. If one of them contradicts the state, none is written and the store fails. */
     private void onWrite(Write write) {
       try {
         write.events().forEach(state::apply);
@@ -136,7 +135,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
       unconfirmed = write.events().size();
       persistAll(
           write.events(),
-          event -> { // Called for each event when all are written.
+          event -> { // Pekko calls this once for each event, after all of them are written.
             if (--unconfirmed == 0) {
               onStored(write);
             }

@@ -28,8 +28,7 @@ import java.util.Optional;
  * taken them over.
  *
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
- * entries may then have any index, and a later {@link Compacted} event contains the position before
- * the log.
+ * entries may then have any index, and a later {@link Compacted} event contains the position before the log's first entry.
  */
 final class RecoveredState {
   private Optional<PeerIdentity> identity = Optional.empty();
@@ -83,7 +82,7 @@ final class RecoveredState {
     }
   }
 
-  /** Replaces the configuration in the snapshot, and ignores those in later entries. */
+  /** Applies a {@code GroupForced} event: replaces the configuration in the snapshot, and turns the configuration entries of the log into no-ops. */
   private void force(PeerIdentity forced) {
     identity = Optional.of(forced);
     snapshot =
@@ -115,14 +114,14 @@ final class RecoveredState {
     }
   }
 
-  /** True only during a replay, when earlier events may have been deleted. */
+  /** Whether the index of the log's first entry is still unknown. True only during a replay, because the oldest events may have been deleted. */
   private boolean isBeginningUnknown() {
     return recovering != null && snapshot.isEmpty() && recovering.isEmpty();
   }
 
   private void truncate(LogTruncated truncated) {
     if (isBeginningUnknown()) {
-      return; // The truncated entries were deleted.
+      return; // The events with the truncated entries were deleted from the journal.
     }
     check(last.isAtLeast(truncated.first()) && truncated.first().isAfter(base.index()), truncated);
     retention.truncatedFrom(truncated.first());

@@ -173,7 +173,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  /** An error of the application must not stop the peer: all peers might fail in the same way. */
+  /** Releases a frozen state. An exception from the application's code is only logged: it might occur on all peers, and must not stop them. */
   private void release(Object frozen) {
     try {
       format.release(frozen);
@@ -189,8 +189,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Called before the peer is notified, because it then discards entries that the snapshot
-   * includes.
+   * Reads a new snapshot back. This happens before the peer is notified, because the peer then discards the entries that the snapshot includes.
    */
   private void verify(SnapshotId id) {
     try (var reading = store().read(id)) {
@@ -203,7 +202,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     }
   }
 
-  /** Errors are only logged, because the digest serves only a comparison. */
+  /** Errors are only logged, because the digest is used only to detect state divergence. */
   private Behavior<Command> onDigest(Digest request) {
     var digest = OptionalLong.empty();
     try {
@@ -273,8 +272,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * The peer may have sent the request before it received the result with a new snapshot, to which
-   * its journal may refer. So a new snapshot is kept until the peer retains a later one.
+   * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer retains a later one: the peer may have sent this request before it learned of the new snapshot, and its journal may refer to that snapshot by now.
    */
   private Behavior<Command> onRetain(Retain retain) {
     retained = retain.ids();

@@ -9,7 +9,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Collects the events of a peer and sends them to its store, with one write in progress at a time.
- * Events are numbered. A message that promises something must wait until the corresponding event is
+ * Events are numbered. A message that relies on persistent state, such as a vote or an acknowledgement, must wait until the corresponding event is
  * durable.
  */
 public final class StoreWriter {
@@ -83,9 +83,7 @@ public final class StoreWriter {
 
   /**
    * The approximate memory in bytes of all events that are not on disk yet. Events that are being
-   * written are in memory three times: as a batch, serialized, and as the journal's record. Events
-   * that wait count although the log mostly has the same batches, because a snapshot may discard
-   * those earlier.
+   * written are in memory three times: as a batch, serialized, and as the journal's record. Staged events usually share their batches with the in-memory log. They count nevertheless, because compaction may remove a batch from the log before it is written.
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;

@@ -45,7 +45,7 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Lets a node have replicas again.
+   * Reverts {@link #drain}: the node may have replicas again.
    *
    * @param node the name of the node, {@code pekko-raft.sharding.node-name}
    * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
@@ -63,7 +63,7 @@ public final class PlacementAdmin {
     return operations.setPaused(true);
   }
 
-  /** Moves replicas and leaders again. */
+  /** Resumes moving replicas and leaders after {@link #pause}. */
   public CompletionStage<Done> resume() {
     return operations.setPaused(false);
   }

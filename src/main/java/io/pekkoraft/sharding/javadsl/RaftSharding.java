@@ -64,7 +64,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 public class RaftSharding implements Extension {
   public static final ExtensionId<RaftSharding> ID = new Id();
 
-  /** Each write to an entity stores its id, and the peers of its group keep the id in memory. */
+  /** The maximum length of an entity id. It is limited because each write to an entity stores the id, and the peers of its group keep the id in memory. */
   private static final int MAX_ID_LENGTH = 1000;
 
   private final ActorSystem<?> system;
@@ -427,7 +427,7 @@ public class RaftSharding implements Extension {
     var ready = new CompletableFuture<Done>();
     readiness.whenComplete(
         (done, failure) -> {
-          // First, because a callback on the result may wait for an entity.
+          // Tell the region first, because a callback on the result may wait for an entity's reply.
           region.tell(new EntityRegion.Started(Optional.ofNullable(failure)));
           Ask.completing(ready).accept(done, failure);
         });

@@ -49,8 +49,7 @@ record RegionEntityRef<Command>(
   @Override
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
-    // The leader may run on another node and replies directly, so this is the reference of Pekko's
-    // ask pattern, which can be sent there. Pekko's timer for each request would cost more.
+    // The entity replies directly, possibly from another node, so replyTo is a PromiseActorRef, which can be sent to other nodes. Pekko's ask pattern is not used, because its timer for each request would cost more.
     Promise<Object> reply = Promise$.MODULE$.apply();
     var replyRef =
         new PromiseActorRef(provider(), reply, "", ((InternalRecipientRef<?>) region).refPrefix());
@@ -87,8 +86,7 @@ record RegionEntityRef<Command>(
   }
 
   /**
-   * Cancels a command that was not started in time, and returns the reason. A command that was
-   * started cannot be cancelled.
+   * Replaces a timeout by a more precise error. A command that was not started is cancelled, and the error tells why it waited. A command that was started cannot be cancelled, so its outcome is unknown.
    */
   private static Throwable explained(
       Throwable failure, CommandDelivery delivery, Duration timeout) {

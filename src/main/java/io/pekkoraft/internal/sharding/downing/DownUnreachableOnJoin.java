@@ -32,10 +32,7 @@ import scala.concurrent.duration.FiniteDuration;
 
 /**
  * A downing provider that downs unreachable members only while another node is waiting to join, or
- * this node's peers can't start without the shard coordinator. It runs by default where {@code
- * pekko.cluster.downing-provider-class} is empty. The setting stays empty, because by default Pekko
- * admits a node only when the setting is the same as in the cluster. The class can also be named in
- * that setting.
+ * this node's peers can't start without the shard coordinator. It runs if {@code pekko.cluster.downing-provider-class} is empty or names this class. The library leaves that setting empty, because by default Pekko lets a node join only if it has the same value as the cluster.
  *
  * <p>This is sufficient for Raft peers, because no other node takes over the peers of a downed one.
  * Where the cluster has to take over work from a lost node, as with singletons and plain sharded
@@ -93,7 +90,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     return Cluster.get(system).settings().DownRemovalMargin();
   }
 
-  /** The actor starts with the first entity type. */
+  /** None: {@link #startUnlessConfigured} starts the actor, when the first entity type starts. */
   @Override
   public Option<Props> downingActorProps() {
     return Option.empty();
@@ -112,7 +109,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     private final DowningDecider downingDecider;
     private final Duration limit;
 
-    /** The role of the nodes with a store; all nodes if it is empty. */
+    /** The cluster role of the nodes with a store; empty if all nodes have a store. */
     private final String role;
 
     private String lastWarning = "";

@@ -20,8 +20,7 @@ import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * Decides when unreachable members are downed: only after they have blocked a waiting node for the
- * configured time. A node waits to join, or for the shard coordinator, which may have run on an
- * unreachable member.
+ * configured time. A waiting node is one that waits to join the cluster, or that waits for the shard coordinator, which may have run on an unreachable member.
  *
  * <p>Of the nodes with a store that are up and reachable, the one with the lowest address decides.
  * A node that waits for the shard coordinator decides as well, because the others do not know that
@@ -44,9 +43,7 @@ final class DowningDecider {
 
   /**
    * Members that this node has downed. Other members with status Down have usually been restarted
-   * and are waiting to join. One that another node has downed looks the same, and counts as
-   * reachable until it is removed. If further nodes fail meanwhile, this side may down them
-   * although it is no majority; they then have to be restarted.
+   * and are waiting to join. A member that another node has downed can't be told from a restarted one, so it counts as reachable until it is removed. If further nodes become unreachable meanwhile, this node may down them without a real majority; they then have to be restarted.
    */
   private final Set<UniqueAddress> downed = new HashSet<>();
 
@@ -144,7 +141,7 @@ final class DowningDecider {
   /**
    * A member of the cluster, as one node sees it.
    *
-   * @param mayHaveStore whether it has the role of the nodes with a store
+   * @param mayHaveStore whether the member has the cluster role of the nodes with a store
    */
   record MemberView(
       UniqueAddress node, MemberStatus status, boolean isReachable, boolean mayHaveStore) {
@@ -171,12 +168,12 @@ final class DowningDecider {
       return isReachable && NEW.contains(status);
     }
 
-    /** Whether it is unreachable and therefore prevents other nodes from joining. */
+    /** Whether the member is unreachable and therefore prevents other nodes from joining. */
     boolean blocksJoining() {
       return !isReachable && !NOT_BLOCKING.contains(status);
     }
 
-    /** Whether its status is Exiting or Removed. */
+    /** Whether the member's status is Exiting or Removed. */
     boolean isExiting() {
       return !isDown() && NOT_BLOCKING.contains(status);
     }

@@ -13,13 +13,12 @@ import org.apache.pekko.cluster.typed.JoinSeedNodes;
 public final class SeedNodes {
   private static final String SEED_NODES = "pekko.cluster.seed-nodes";
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-  private static final Duration LAST_PAUSE = Duration.ofSeconds(16);
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(16);
 
   private SeedNodes() {}
 
   /**
-   * Requires other seed nodes than this one. A node that is its own only seed node forms a new
-   * cluster at each start.
+   * Checks that this node is not its own only seed node. Such a node forms a new cluster at each start.
    *
    * @param replicas the number of peers of each group
    * @throws IllegalArgumentException when {@code pekko.cluster.seed-nodes} names only this node,
@@ -31,9 +30,7 @@ public final class SeedNodes {
   }
 
   /**
-   * Contacts the seed nodes several more times while this node has not joined the cluster, unless
-   * it is the first of them. Pekko contacts them once per {@code seed-node-timeout}. That time has
-   * to be long, because after it the first seed node forms a new cluster.
+   * Contacts the seed nodes several more times while this node has not joined the cluster, unless this node is the first seed node. Pekko itself retries only once per {@code seed-node-timeout}. That timeout has to be long, because the first seed node forms a new cluster when it expires.
    *
    * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous
    * one.
@@ -57,7 +54,7 @@ public final class SeedNodes {
             () -> {
               if (cluster.selfMember().status() == MemberStatus.removed()) {
                 cluster.manager().tell(new JoinSeedNodes(seeds));
-                if (pause.compareTo(LAST_PAUSE) < 0) {
+                if (pause.compareTo(MAX_PAUSE) < 0) {
                   askAfter(pause.multipliedBy(2), seeds, system);
                 }
               }

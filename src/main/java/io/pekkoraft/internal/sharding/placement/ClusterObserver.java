@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 
 /** Collects the reports of the nodes for the placement driver. Times are in nanoseconds. */
 final class ClusterObserver {
-  /** How long a report counts, and for how long a transfer overrides what the reports say. */
+  /** How long a report is valid, and how long a leadership transfer overrides the leader that the reports name. */
   private static final long REPORT_TIMEOUT = Duration.ofSeconds(3).toNanos();
 
   private final Map<String, ReceivedReport> reports = new HashMap<>();
@@ -31,11 +31,11 @@ final class ClusterObserver {
   private final Map<Integer, Long> awaySince = new HashMap<>();
 
   /**
-   * The member that has each store; for a drained store, the one that had it when it was drained.
+   * The name of the cluster member that has each store, by the store's number. A drained store keeps its last name, so that a restart of its node can be detected.
    */
   private final Map<Integer, String> memberOf = new HashMap<>();
 
-  /** The last transfers. Reports from before a transfer still name the old leader. */
+  /** The recent leadership transfers, by group. Reports from before a transfer still name the old leader. */
   private final Map<String, RecentTransfer> transfers = new HashMap<>();
 
   private record ReceivedReport(Report report, long at) {}
@@ -74,7 +74,7 @@ final class ClusterObserver {
     awaySince.keySet().retainAll(table.stores().keySet());
     awaySince.keySet().removeAll(present);
     if (!PlacementRules.areMostPresent(table, present.size())) {
-      // Time does not count while most nodes are away, because they return one after the other.
+      // Absence is not counted while half or more of the stores are away: after such an outage the nodes return one by one, and the last ones must not be declared lost.
       awaySince.clear();
     }
     var away = new TreeMap<Integer, Duration>();
@@ -93,7 +93,7 @@ final class ClusterObserver {
         leaders(table, directory, now).keySet());
   }
 
-  /** The stores of the nodes that are up and answer. */
+  /** The stores of the nodes that are up and have reported recently. */
   private List<Store> presentStores(NodeDirectory directory, long now) {
     var silent =
         directory.nodes().values().stream()
@@ -108,7 +108,7 @@ final class ClusterObserver {
 
   /**
    * The stores whose nodes are no longer members. Empty while a member has not reported its store,
-   * because that may be one of them.
+   * because that member may have one of the stores that are away.
    */
   private static Set<Integer> left(
       PlacementTable table, NodeDirectory directory, Set<Integer> away) {
@@ -146,8 +146,7 @@ final class ClusterObserver {
   }
 
   /**
-   * The entity types that the nodes have started. A new type counts when all present nodes with a
-   * store have started it, because a new group waits for its founders.
+   * The entity types that the nodes have started. A new type is included only when all present nodes with a store have started it, because a new group does not form until all of its founders run.
    */
   private SortedMap<String, EntityType> types(
       PlacementTable table, NodeDirectory directory, List<Store> stores) {
@@ -179,8 +178,7 @@ final class ClusterObserver {
   }
 
   /**
-   * The store that leads each group of entities. A node that has failed may remain a member of the
-   * cluster for long, so its last report does not count.
+   * The store that leads each group of entities. Only recent reports count, because a node that has failed may remain a member of the cluster for a long time.
    */
   Map<String, Integer> leaders(PlacementTable table, NodeDirectory directory, long now) {
     var leaders = new TreeMap<String, Integer>();

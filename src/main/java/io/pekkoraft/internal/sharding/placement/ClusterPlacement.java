@@ -27,8 +27,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.typed.Cluster;
 
 /**
- * Distributes the groups of all entity types over the stores of a Pekko Cluster. Each node runs the
- * peers that the placement has on its store.
+ * Distributes the groups of all entity types over the stores of a Pekko Cluster. Each node runs the peers that the placement table assigns to its store.
  */
 public final class ClusterPlacement {
   private final ActorSystem<?> system;
@@ -52,7 +51,7 @@ public final class ClusterPlacement {
     this.placement = new PlacementGroup(groups);
     var hasStore =
         settings.role().isEmpty() || Cluster.get(system).selfMember().hasRole(settings.role());
-    // First, because it fails when the directory can't be used.
+    // Open the directory before any actor starts, because this fails if it can't be used.
     var files =
         hasStore ? Optional.of(StoreFiles.in(settings.directory())) : Optional.<StoreFiles>empty();
     files.ifPresent(StoreFiles::id);
@@ -127,7 +126,7 @@ public final class ClusterPlacement {
     return shards.filter(PeerShards::isWaitingForCoordinator).isPresent();
   }
 
-  /** The administration of the placement. */
+  /** The operations with which an operator inspects and changes the placement. */
   public PlacementOperations operations() {
     return new PlacementOperations(system, placementView, groups, placement);
   }
@@ -198,8 +197,7 @@ public final class ClusterPlacement {
     }
 
     /**
-     * A type that is added later gets its groups when all nodes have started it. A rolling restart
-     * adds it on one node after the other and waits for each, so the node is ready without it.
+     * The problem of a type that is not in the placement table yet; empty if the table has other types. A type that is added later gets its groups only when all nodes have started it. A rolling restart adds the type node by node and waits until each node is ready, so readiness must not depend on the new type.
      */
     private Optional<ReadinessProblem> notPlaced() {
       var table = placementView.table();
@@ -218,7 +216,7 @@ public final class ClusterPlacement {
                                   + " (pekko-raft.sharding.replicas).")));
     }
 
-    /** The group that stores the first table is founded when all of its founders run. */
+    /** Describes the problem while the group that stores the table has not formed: all of its founders have to run. */
     private static String notFormed(PlacementTable first) {
       return "its groups get their peers when these nodes have started for the first time: "
           + first.groups().get(PlacementTable.GROUP).stream()
@@ -242,7 +240,7 @@ public final class ClusterPlacement {
           .map(group -> ReadinessProblem.here(group + "/" + self() + " has not started."));
     }
 
-    /** Checked only on a node without peers of the type, because peers report this themselves. */
+    /** Reports a group whose majority this node can't reach. Checked only on a node without peers of the type, because peers report a missing quorum themselves. */
     private Optional<ReadinessProblem> unreachableGroup() {
       return ownGroups().isEmpty()
           ? IntStream.range(0, type.layout().groups())

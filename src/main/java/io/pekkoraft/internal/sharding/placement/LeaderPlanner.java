@@ -24,7 +24,7 @@ final class LeaderPlanner {
 
   private final Map<String, Integer> leaders;
 
-  /** The groups with a replica that is being moved. Their leaders stay. */
+  /** The groups with a replica that is being moved. Their leadership is not transferred. */
   private final Set<String> moving;
 
   /** The number of groups that each store leads; only stores that can lead. */
@@ -52,7 +52,7 @@ final class LeaderPlanner {
   /**
    * Returns the transfers to make next; empty if none would improve the distribution.
    *
-   * @param max the maximum number of transfers, unless the first improvement needs more
+   * @param max the maximum number of transfers, unless the first chain of transfers is longer
    */
   List<Transfer> next(int max) {
     var transfers = new ArrayList<Transfer>();
@@ -70,7 +70,7 @@ final class LeaderPlanner {
     return transfers;
   }
 
-  /** Transfers by which a store leads one group less and another one leads one group more. */
+  /** A chain of transfers after which the first store leads one group fewer, and the last store one group more. */
   private List<Transfer> nextPath() {
     var mostFirst = Comparator.comparing((Integer store) -> load(store)).reversed();
     return led.keySet().stream()
@@ -123,7 +123,7 @@ final class LeaderPlanner {
     return next;
   }
 
-  /** Whether one store leads more groups for its capacity than the other would with one more. */
+  /** Whether {@code one} leads more groups, relative to its capacity, than {@code other} would after gaining one more leader. */
   private boolean leadsMore(int one, int other) {
     return (long) led.get(one) * capacity(other) > (led.get(other) + 1L) * capacity(one);
   }

@@ -30,8 +30,8 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
    * The information that a node sends to the others about itself.
    *
    * @param member the name of the node as a cluster member, which changes with each start
-   * @param store its store; empty if it has none, or may not use it
-   * @param open whether it has opened the store, after checking that no other node has the same one
+   * @param store the node's store; empty if the node has none, or must not use it
+   * @param open whether the node has opened the store, after checking that no other node has the same one
    */
   record NodeInfo(String member, Optional<Store> store, boolean open) implements JsonSerializable {
     boolean hasStore(String id) {
@@ -46,8 +46,8 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   /**
    * A member of the cluster.
    *
-   * @param isUp whether it has joined and is neither leaving nor unreachable
-   * @param mayHaveStore whether it has the role of the nodes with a store
+   * @param isUp whether the member has joined and is neither leaving nor unreachable
+   * @param mayHaveStore whether the member has the cluster role of the nodes with a store
    */
   record ClusterMember(
       String name, Address address, boolean isReachable, boolean isUp, boolean mayHaveStore) {}
@@ -60,7 +60,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   /**
    * The directory with the current members.
    *
-   * @param role the role of the nodes with a store; all nodes if it is empty
+   * @param role the cluster role of the nodes with a store; empty if all nodes have a store
    */
   NodeDirectory withMembers(CurrentClusterState cluster, String role) {
     var gone = Set.of(MemberStatus.down(), MemberStatus.removed());
@@ -102,7 +102,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   }
 
   /**
-   * The unknown members, and those that have not opened their stores, as far as this node knows.
+   * The other members that have sent no information yet, or whose last information says that their store is not open.
    */
   List<ClusterMember> notOpen(String self) {
     return others(self).stream()
@@ -114,7 +114,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
         .toList();
   }
 
-  /** The unknown members that are reachable and should have a store. */
+  /** The other members that are reachable and should have a store, but have sent no information yet. */
   List<ClusterMember> silentStores(String self) {
     return unknown(self).stream()
         .filter(member -> member.isReachable() && member.mayHaveStore())

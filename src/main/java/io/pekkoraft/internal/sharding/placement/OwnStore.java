@@ -22,17 +22,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 
 /**
- * This node's store: saves the placement table, starts the peers that the table has on the store,
- * and deletes those that have been moved away. Not thread-safe.
+ * This node's store: saves the placement table, starts the peers that the table assigns to the store, and deletes the peers that have been moved away. Not thread-safe.
  */
 final class OwnStore {
-  /** The number of started peers that may be without a leader before further ones start. */
+  /** No further peers start while this many started peers know no leader. */
   private static final int MAX_WITHOUT_LEADER = 64;
 
   /** The time after which a peer without a leader no longer delays the start of others. */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The number of peers that are deleted at the same time. */
+  /** The maximum number of peers that are deleted at the same time. */
   private static final int MAX_REMOVING = 8;
 
   private final ActorSystem<?> system;
@@ -56,7 +55,7 @@ final class OwnStore {
    * A peer that was moved away from this store. {@link #toString} returns its name in {@link
    * Saved}.
    *
-   * @param store the number that the store had
+   * @param store the number that this store had in the table when it had the peer
    */
   record RemovedPeer(String group, int store) {
     private static RemovedPeer parse(String name) {
@@ -127,10 +126,9 @@ final class OwnStore {
   }
 
   /**
-   * Starts the next peers. Once all are started, repeats the start messages, because one may have
-   * been lost.
+   * Starts the next peers. Once all peers have been told to start, repeats the start messages, because a message may have been lost.
    *
-   * @return whether all were started
+   * @return whether all peers have been told to start
    */
   boolean startPeers(int store, long nowNanos) {
     var startable = new TreeSet<>(placementView.ownGroups());
@@ -203,7 +201,7 @@ final class OwnStore {
     var removed = new ArrayList<RemovedPeer>();
     saved.ifPresent(last -> last.removed().forEach(name -> removed.add(RemovedPeer.parse(name))));
     removed.removeIf(peer -> !isStarted(peer.group()));
-    Collections.shuffle(removed); // So that groups that do not answer don't delay the others.
+    Collections.shuffle(removed); // Groups that do not answer must not hold up the others.
     for (var peer : removed) {
       if (removing.size() < MAX_REMOVING && !removing.containsKey(peer)) {
         var deleted = delete(peer);
@@ -247,7 +245,7 @@ final class OwnStore {
                     members ->
                         members.filter(known -> !known.configuration().contains(peer)).isPresent()
                             && !placementView.peers(group).contains(peer));
-    // Asked again after the peer has stopped: until then, it could have been added again.
+    // Check the membership again after the peer has stopped: until then, the group could have added the peer again.
     return isRemoved
         .get()
         .thenCompose(

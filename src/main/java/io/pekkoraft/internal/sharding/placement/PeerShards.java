@@ -34,13 +34,12 @@ import scala.concurrent.Future$;
 import scala.concurrent.Promise$;
 
 /**
- * The peers on the stores of a cluster. Those of the groups with entities are sharded entities
- * themselves: each store is a shard.
+ * Starts and stops the peers on this node's store. The peers of entity groups run as entities of Pekko Cluster Sharding, with one shard for each store.
  */
 final class PeerShards {
   private static final String TYPE = "raft-peers";
 
-  private static final Config COORDINATOR =
+  private static final Config COORDINATOR_OVERRIDES =
       ConfigFactory.parseString(
           """
           retry-interval = 200ms
@@ -61,12 +60,11 @@ final class PeerShards {
   private volatile @Nullable ActorRef<ShardingEnvelope<Stop>> region;
 
   /**
-   * The peer of the group that has the placement. The shard coordinator needs the placement, so it
-   * can't start this peer.
+   * The peer of the group that stores the placement table. It runs outside Cluster Sharding, because the shard coordinator itself needs the table.
    */
   private volatile @Nullable ActorRef<Stop> placementPeer;
 
-  /** The number of peers started so far for that group, which makes their names unique. */
+  /** How often {@link #placementPeer} was started; makes its actor name unique. */
   private int placementPeerStarts;
 
   private record RunningPeer(int store, CompletableFuture<Done> stopped) {
@@ -79,7 +77,7 @@ final class PeerShards {
   private record Stop() {}
 
   /**
-   * @param role the role of the nodes with stores; all nodes if it is empty
+   * @param role the cluster role of the nodes with a store; empty if all nodes have a store
    * @param createPeer creates the peer of a group; empty when it may not run on this node
    */
   PeerShards(
@@ -107,8 +105,7 @@ final class PeerShards {
   }
 
   /**
-   * The shard coordinator needs an answer of most nodes, so they have to start their regions at
-   * about the same time.
+   * Starts this node's shard region, unless it is running. The shard coordinator needs replies from a majority of the nodes, so the nodes have to start their regions at about the same time.
    */
   void begin() {
     if (region == null) {
@@ -117,12 +114,12 @@ final class PeerShards {
   }
 
   /**
-   * The coordinator tries again sooner than by default, because a node that restarts waits for it.
+   * The Cluster Sharding settings, with shorter retry intervals and timeouts than Pekko's defaults, because a restarted node can't start its peers until the shard coordinator answers.
    * This is safe, because a node starts only the peers of its own store.
    */
   static ClusterShardingSettings settings(ActorSystem<?> system) {
     var config =
-        COORDINATOR.withFallback(system.settings().config().getConfig("pekko.cluster.sharding"));
+        COORDINATOR_OVERRIDES.withFallback(system.settings().config().getConfig("pekko.cluster.sharding"));
     return ClusterShardingSettings.fromConfig(config)
         .withNoPassivationStrategy()
         .withRememberEntities(false)
@@ -251,8 +248,7 @@ final class PeerShards {
       var node = placementView.nodeOf(PlacementTable.peerOn(Integer.parseInt(shardId)));
       var isOwner =
           allocations.containsKey(requester) && node.map(addressOf(requester)::equals).orElse(true);
-      // Without an answer, a region asks again. For a failure, Pekko would log an error whenever a
-      // node with a store leaves.
+      // Refuse with a future that never completes; the region then asks again. With a failed future, Pekko would log an error whenever a node with a store leaves.
       return isOwner
           ? Future$.MODULE$.successful(requester)
           : Promise$.MODULE$.<org.apache.pekko.actor.ActorRef>apply().future();

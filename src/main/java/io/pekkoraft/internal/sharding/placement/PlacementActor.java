@@ -40,9 +40,8 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.slf4j.event.Level;
 
 /**
- * Follows the placement on one node. The nodes introduce themselves to each other. Then the node
- * opens its store, if no other node has it, and runs the peers that the placement has there. If the
- * node's peer leads the group with the placement, the {@link PlacementDriver} runs here, too.
+ * Keeps one node in line with the placement table. The nodes introduce themselves to each other. Then the node
+ * opens its store, if no other node has the same store, and runs the peers that the table assigns to the store. If the node's peer leads the group that stores the table, the {@link PlacementDriver} runs here, too.
  *
  * <pre>
  *   up in the cluster ─▶ all nodes are known ─▶ store is open ─▶ table is known ─▶ peers run
@@ -69,7 +68,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private final String self;
   private final ThrottledLog throttledLog;
 
-  /** Why peers that were moved away could not be deleted the last time. */
+  /** For each peer that was moved away, why the last attempt to delete it failed. */
   private final Map<RemovedPeer, Throwable> removalFailures = new LinkedHashMap<>();
 
   /** The groups whose leaders are on this node. */
@@ -190,7 +189,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                         + " was moved to another node, but its data on this node can't be deleted"
                         + " yet: "
                         + failed.getValue()));
-    // Each message may be lost, so the node asks until it knows what it needs.
+    // Messages may be lost, so repeat the Hello: to all members while this node has no table, and afterwards to the members whose store is not known to be open.
     (table.isEmpty() ? directory.others(self) : directory.notOpen(self)).forEach(this::greet);
     var me = getContext().getSelf();
     if (ownInfo.open()) {
@@ -205,8 +204,9 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
         + "), so it does not start its peers. Unreachable members: "
         + NodeDirectory.names(
             directory.members().stream().filter(member -> !member.isReachable()).toList())
-        + ". Start those. If there are none, start the first of pekko.cluster.seed-nodes. If that"
-        + " node no longer exists, restart the others with a list without it.";
+        + ". Start these members. If there are none, start the first node in"
+        + " pekko.cluster.seed-nodes. If that node no longer exists, remove it from the list and"
+        + " restart the other nodes.";
   }
 
   private boolean isUp() {
@@ -243,15 +243,14 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   private Behavior<Message> onHello(Hello hello) {
     directory = directory.with(hello.sender());
-    // Only a node that may use its store sends its table. Any other may have an outdated one, from
-    // before the stores were emptied or restored, or that of another cluster.
+    // Only a node that may use its store sends its table. The table of any other node may date from before the stores were emptied or restored, or may belong to another cluster.
     var newer =
         table
             .filter(known -> ownInfo.store().isPresent())
             .filter(known -> hello.version() == 0 || known.version() > hello.version());
     hello.replyTo().tell(new Greeting(ownInfo, newer));
     if (table.isEmpty() && !withoutTable.contains(hello.sender().member())) {
-      // The first request may have been lost, because the other node had not started yet.
+      // This node's first Hello may have been lost, because the other node had not started yet.
       hello.replyTo().tell(new Hello(ownInfo, version(), getContext().getSelf()));
     }
     return reconsider();
@@ -292,8 +291,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   // The store.
 
   private void checkStore() {
-    var isPatient = ticksUp <= MAX_TICKS_WITHOUT_GREETING;
-    var decision = new StoreCheck(ownInfo).decide(directory, isPatient);
+    var waitsForSilentMembers = ticksUp <= MAX_TICKS_WITHOUT_GREETING;
+    var decision = new StoreCheck(ownInfo).decide(directory, waitsForSilentMembers);
     if (decision instanceof Decision.Refuse refuse) {
       refuse(refuse.reason());
     } else if (decision instanceof Decision.WaitForRemoval wait) {
@@ -344,7 +343,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
               + ".");
     } else if (ownInfo.open() && directory.isOldestWithStore(self)) {
       adopt(PlacementRules.first(UUID.randomUUID().toString(), stores, replicas));
-      table.ifPresent( // It is empty if it could not be saved.
+      table.ifPresent( // The table is empty if it could not be saved.
           first ->
               directory
                   .others(self)
@@ -358,7 +357,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private Behavior<Message> onTableChanged(TableChanged message) {
     var next = message.table();
     if (setup.ownStore().isEmpty() && next.version() > 0) {
-      // Even an older version, because the stores may have been emptied or restored.
+      // A node without a store accepts even an older version, because the stores may have been emptied or restored.
       table = Optional.of(next);
     } else {
       adopt(next);
@@ -392,11 +391,11 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     return table.filter(known -> known.version() > 0 && !known.id().equals(next.id())).isPresent();
   }
 
-  /** Publishes what is known on this node, and starts the peers that it should run. */
+  /** Publishes the table and the node directory in the {@link PlacementView}, and starts the peers that this node should run. */
   private void follow() {
     placementView.update(table, directory);
     if (isUp() && (table.isPresent() || refused.isPresent())) {
-      setup.ownStore().ifPresent(OwnStore::beginShards); // Others wait for this node's region.
+      setup.ownStore().ifPresent(OwnStore::beginShards); // The coordinator needs this region.
     }
     if (table.isEmpty() || refused.isPresent()) {
       return;
@@ -412,7 +411,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private void startPeers(OwnStore own) {
     var number = table.orElseThrow().storeWith(own.id());
     placementView.setOwnStore(number);
-    // During a shutdown, a stopping region would wait for the newly started peer.
+    // Start no peers during a shutdown: the stopping shard region would have to wait for them.
     if (number.isPresent() && !isStopping() && !own.startPeers(number.get(), System.nanoTime())) {
       timers.startSingleTimer(new StartNextPeers(), START_INTERVAL);
     }
@@ -431,7 +430,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
             () -> removalFailures.remove(removal.peer()));
     try {
       setup.ownStore().get().removalEnded(removal);
-    } catch (UncheckedIOException e) { // The peer is deleted again with the next tick.
+    } catch (UncheckedIOException e) { // The deletion is repeated at the next tick.
       throttledLog.log(Topic.DECISION, Level.ERROR, e.getMessage());
     }
     return reconsider();

@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which replicas and leaders move. The driver runs on the node that leads the Raft group of
- * the {@link PlacementTable}. All state that has to survive is in the table, so a new driver
+ * the {@link PlacementTable}. All state that has to survive a leader change is in the table, so a new driver
  * continues where the last one stopped.
  */
 final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
-  /** Each transfer delays the commands of a group for a short time. */
+  /** Limits leadership transfers, because each one briefly delays the commands of its group. */
   private static final int MAX_TRANSFERS_PER_TICK = 4;
 
   /** How long a driver runs before it refuses an older node with the data of another cluster. */
@@ -45,7 +45,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private final ActorRef<Report> reportAdapter;
   private final ClusterObserver observer = new ClusterObserver();
 
-  /** Empty until it was read from the group. */
+  /** The placement table; empty until it has been read from its group. */
   private Optional<PlacementTable> table = Optional.empty();
 
   private final long startedAt = System.nanoTime();
@@ -255,10 +255,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   /**
-   * Whether to refuse a node that has the data of another cluster. If both nodes run a driver, only
-   * the one that joined the cluster later must be refused. Otherwise a single node with other data
-   * could stop all nodes. So an older node is refused only after {@link #REFUSE_OLDER_AFTER}: until
-   * then, its driver would have refused this one.
+   * Whether to refuse a node that has the data of another cluster. If that node runs a driver as well, only the node that joined the cluster later may be refused. Otherwise a single node with another cluster's data could stop all nodes. So an older node is refused only after {@link #REFUSE_OLDER_AFTER}: if it ran a driver, that driver would have refused this node by then.
    */
   private boolean mayRefuse(String member) {
     var older =

@@ -32,7 +32,7 @@ final class PlacementGroup {
   }
 
   /**
-   * Stores the table if the group has the version before it. Otherwise nothing changes.
+   * Stores the table if its version directly follows the stored version. Otherwise nothing changes.
    *
    * @return the table that the group has afterwards
    */

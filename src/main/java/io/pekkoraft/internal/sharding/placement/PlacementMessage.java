@@ -12,15 +12,14 @@ import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * A message to the {@link PlacementActor} of a node. A node may be without one, for example while
- * it starts, so no sender relies on an answer.
+ * A message to the {@link PlacementActor} of a node. The actor may not be running, for example while the node starts, so no sender relies on an answer.
  */
 sealed interface PlacementMessage
     extends PlacementActor.Message, JsonSerializable, DeadLetterSuppression {
   /**
    * The sender introduces itself.
    *
-   * @param version the version of the table that it knows; 0 if it knows none
+   * @param version the version of the table that the sender knows; 0 if it knows none
    */
   record Hello(NodeInfo sender, long version, ActorRef<PlacementActor.Message> replyTo)
       implements PlacementMessage {}
@@ -28,11 +27,11 @@ sealed interface PlacementMessage
   /**
    * The answer to {@link Hello}.
    *
-   * @param newer a table that the other node may not know; empty if there is none
+   * @param newer a table that the sender of the {@code Hello} may not know; empty if there is none
    */
   record Greeting(NodeInfo sender, Optional<PlacementTable> newer) implements PlacementMessage {}
 
-  /** The sender knows this table. */
+  /** Announces the sender's current table. */
   record TableChanged(PlacementTable table) implements PlacementMessage {}
 
   /** Asks for a report. */

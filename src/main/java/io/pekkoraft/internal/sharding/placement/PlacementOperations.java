@@ -142,7 +142,7 @@ public final class PlacementOperations {
         leaders.getOrDefault(store.id(), 0));
   }
 
-  /** The groups without the placement's own one. */
+  /** The given groups without {@link PlacementTable#GROUP}. */
   private static SortedSet<String> ofEntities(SortedSet<String> groups) {
     var some = new TreeSet<>(groups);
     some.remove(PlacementTable.GROUP);
@@ -180,7 +180,7 @@ public final class PlacementOperations {
         .thenCompose(this::follow);
   }
 
-  /** Lets this node follow a changed table at once, so that it reports the change. */
+  /** Hands a changed table to this node's placement actor and waits until the actor has handled it, so that a later {@link #status()} shows the change. */
   private CompletionStage<Done> follow(PlacementTable changed) {
     var here = PlacementMessage.actorOn(system, RaftNode.get(system).address());
     here.tell(new TableChanged(changed));
@@ -213,7 +213,7 @@ public final class PlacementOperations {
     return stores;
   }
 
-  /** Stops moving replicas and leaders, or continues. Moves that have begun are completed. */
+  /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */
   public CompletionStage<Done> setPaused(boolean isPaused) {
     return placement.change(table -> table.withPaused(isPaused)).thenCompose(this::follow);
   }

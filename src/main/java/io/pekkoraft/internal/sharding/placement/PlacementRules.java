@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  * The rules by which the placement table follows the nodes of the cluster: which stores it
  * contains, and which replicas are to be moved.
  *
- * @param lostAfter how long a store may be away before its replicas are created anew
- * @param movesPerStore the maximum number of moves at the same time in which a store takes part
+ * @param lostAfter how long a store may be away before its replicas are recreated on other stores
+ * @param movesPerStore the maximum number of concurrent moves from or to one store
  */
 record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
@@ -41,8 +41,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
    * The first table, for the first stores of a cluster.
    *
-   * @param stores the stores among which the members of the group that has the table are chosen
-   * @param replicas the number of these members
+   * @param stores the candidates for the replicas of {@link PlacementTable#GROUP}
+   * @param replicas the number of replicas of that group
    */
   static PlacementTable first(String id, List<Store> stores, int replicas) {
     var table = PlacementTable.create(id);
@@ -132,7 +132,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     return next;
   }
 
-  /** Marks stores as lost, but only while most stores are present. */
+  /** Marks the stores as lost that have been away for {@code lostAfter}, but only while a majority of the stores is present. */
   private PlacementTable withLost(PlacementTable table, Map<Integer, Duration> away) {
     if (!areMostPresent(table, table.stores().size() - away.size())) {
       return table;

@@ -14,7 +14,7 @@ final class PlacementStateMachine extends StateMachine<PlacementStateMachine.Sta
    */
   record State(Optional<PlacementTable> table) implements JsonSerializable {}
 
-  /** Stores {@code table} if the group has the version before it. */
+  /** Stores {@code table} if its version directly follows the stored version. */
   record Replace(PlacementTable table) implements Command<PlacementTable>, JsonSerializable {}
 
   record Read() implements Query<State>, JsonSerializable {}

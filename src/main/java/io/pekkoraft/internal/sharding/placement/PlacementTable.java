@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Maps each group to the stores that have its replicas. The table is the state of a Raft group of
- * its own, {@link #GROUP}, which is also one of the groups in it. Immutable.
+ * its own, {@link #GROUP}, whose replicas are listed in the table like those of any other group. Immutable.
  *
  * <p>A store is the data directory of a node. It gets a number when the table first contains it,
  * and no other store ever gets this number. The peer of a group on store 3 is {@code s3}. So a node
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  *
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
- * @param paused whether no further replicas and leaders are moved
+ * @param paused whether moving replicas and leaders is paused
  * @param lastStore the highest number of a store so far
  * @param stores the stores by their numbers
  * @param types the entity types by name
@@ -40,7 +40,7 @@ record PlacementTable(
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves)
     implements JsonSerializable {
-  /** The name of the Raft group that has the table. */
+  /** The name of the Raft group that stores the table. */
   static final String GROUP = "raft-placement";
 
   private static final String PEER_PREFIX = "s";
@@ -54,13 +54,13 @@ record PlacementTable(
 
   /** Whether replicas may be on a store. */
   enum StoreState {
-    /** It may have replicas. */
+    /** The store may have replicas. */
     UP,
-    /** Its replicas are moved to other stores, and it gets no new ones. */
+    /** The store's replicas are moved to other stores, and it gets no new ones. */
     DRAINING,
-    /** Its node has been away for too long, so its replicas are created anew on other stores. */
+    /** The store has been away for {@code lost-after}, so its replicas are recreated on other stores. */
     LOST,
-    /** Lost while it was draining. It is draining again if it returns. */
+    /** The store was lost while it was draining. If it returns, it continues to drain. */
     LOST_WHILE_DRAINING;
 
     boolean isLost() {
@@ -120,7 +120,7 @@ record PlacementTable(
     return type + "-" + number;
   }
 
-  /** The type of a group; the name of the group itself if it has none. */
+  /** The name of a group's entity type; for {@link #GROUP}, which has no type, the group's name. */
   static String typeOf(String group) {
     return group.equals(GROUP) ? GROUP : group.substring(0, group.lastIndexOf('-'));
   }
@@ -165,7 +165,7 @@ record PlacementTable(
     return stores.get(store).state() != StoreState.UP && groupsOn(store).isEmpty();
   }
 
-  /** Whether the peer of a group on a store joins the existing group. */
+  /** Whether a store is the target of a move, so that its peer joins the existing group instead of founding it. */
   boolean isJoining(String group, int store) {
     return moves.stream().anyMatch(move -> move.group().equals(group) && move.to() == store);
   }

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * Moves a replica by one membership change of its group (§6): the new peer catches up, the voters
  * change through a joint configuration, and the old peer is removed. So the group never has fewer
- * replicas than before. Each step starts from what the group reports, so another driver can
+ * replicas than before. Each step starts from the group's committed configuration, so another driver can
  * continue the move at any time.
  *
  * @param isTargetLost whether the new store is lost, so that its peer will not catch up
@@ -72,7 +72,7 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   }
 
   /**
-   * Changes the members. If the old peer leads other voters, this step only transfers leadership: a
+   * Changes the members. If the old peer is the leader and there are other voters, this step only transfers leadership: a
    * leader that removes itself would leave the group without a leader until an election.
    */
   private CompletionStage<Next> transferOrChange(VersionedConfiguration members) {

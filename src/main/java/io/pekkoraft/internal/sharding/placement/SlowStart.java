@@ -5,11 +5,10 @@ import java.util.OptionalLong;
 
 /**
  * Paces the beginning of a rebalancing ({@code pekko-raft.sharding.slow-start}). The first moves
- * cost the most, because the nodes have not loaded and compiled their code yet. So the driver takes
- * one step at a time, where a step is to begin a move or a leadership transfer. The pause between
- * two steps shrinks linearly to zero.
+ * cost the most, because the JVMs have not loaded and JIT-compiled the code for moves yet. So the driver takes
+ * one step at a time, where a step is the start of a move or of a leadership transfer. The pause between two steps shrinks linearly to zero over the configured duration.
  *
- * <p>A rebalancing begins with a move. Leadership transfers without one, as after a restart, are
+ * <p>A rebalancing begins with a move. Leadership transfers outside a rebalancing, such as those after a node's restart, are
  * not paced. Times are in nanoseconds of one clock.
  */
 final class SlowStart {

@@ -19,8 +19,8 @@ final class StartThrottle {
   private final Set<String> started = new HashSet<>();
 
   /**
-   * @param maxWithoutLeader the number of started peers that may be without a leader
-   * @param timeoutNanos the time after which such a peer no longer counts
+   * @param maxWithoutLeader no further peers start while this many started peers know no leader
+   * @param timeoutNanos the time after its start at which a peer without a leader no longer counts
    */
   StartThrottle(int maxWithoutLeader, long timeoutNanos) {
     this.maxWithoutLeader = maxWithoutLeader;

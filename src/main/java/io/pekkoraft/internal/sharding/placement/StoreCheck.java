@@ -6,31 +6,30 @@ import java.util.List;
 
 /**
  * Decides whether a node may open its store. A data directory can be copied, and two nodes with the
- * same journals could vote twice. If both have opened their stores before they learn of each other,
- * the younger one closes its store.
+ * same journals could vote twice. If both nodes have opened their stores before they learn of each other, the node that joined the cluster later closes its store.
  *
  * @param self the node, with its store
  */
 record StoreCheck(NodeInfo self) {
   /** The decision about the node's store. */
   sealed interface Decision {
-    /** It opens the store, or keeps it open. */
+    /** The node opens the store, or keeps it open. */
     record Open() implements Decision {}
 
-    /** It waits for other nodes. */
+    /** The node waits for reachable members to tell which stores they have. */
     record Wait() implements Decision {}
 
-    /** It waits until the cluster has removed another node, which may still use the store. */
+    /** The node waits until the cluster has removed an unreachable member, which may still use the store. */
     record WaitForRemoval(String reason) implements Decision {}
 
-    /** It must not use the store. */
+    /** The node must not use the store. */
     record Refuse(String reason) implements Decision {}
   }
 
   /**
-   * @param isPatient whether the node still waits for others that are reachable but silent
+   * @param waitsForSilentMembers whether the node still waits for members that are reachable, but have not told which store they have
    */
-  Decision decide(NodeDirectory directory, boolean isPatient) {
+  Decision decide(NodeDirectory directory, boolean waitsForSilentMembers) {
     var others = directory.othersWithStoreOf(self);
     if (self.open()) {
       return directory.isOpenedByOlder(self) ? copied(others) : new Decision.Open();
@@ -47,7 +46,7 @@ record StoreCheck(NodeInfo self) {
               + ", which is still a member of the cluster, though it is unreachable. This node"
               + " continues when the cluster has removed that member.");
     }
-    return isPatient && !directory.silentStores(self.member()).isEmpty()
+    return waitsForSilentMembers && !directory.silentStores(self.member()).isEmpty()
         ? new Decision.Wait()
         : new Decision.Open();
   }

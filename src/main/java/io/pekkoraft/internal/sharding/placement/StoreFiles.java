@@ -31,7 +31,7 @@ final class StoreFiles {
   private static final String CHECK_DISK = ". Check the disk and the permissions.";
   private static final Pattern LEGAL_ID = Pattern.compile("[0-9a-f-]{8,64}");
 
-  /** A newer version of the library may have added fields. */
+  /** Ignores unknown fields, because a newer version of the library may have added some. */
   private static final ObjectMapper JSON =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
@@ -87,7 +87,7 @@ final class StoreFiles {
   }
 
   /**
-   * Reads what {@link #save} has written last.
+   * Reads the placement that {@link #save} has written last.
    *
    * @return empty when nothing was saved
    * @throws UncheckedIOException when it can't be read
@@ -107,7 +107,7 @@ final class StoreFiles {
   }
 
   /**
-   * Replaces what was saved before.
+   * Replaces the saved placement.
    *
    * @throws UncheckedIOException when it can't be written
    */
@@ -124,8 +124,8 @@ final class StoreFiles {
         file
             + " is damaged ("
             + reason
-            + "). If the other nodes work, start this node with an empty data directory: they give"
-            + " it replicas. Otherwise restore a backup on all nodes.");
+            + "). If the other nodes work, start this node with an empty data directory; it then"
+            + " receives new replicas from them. Otherwise restore a backup on all nodes.");
   }
 
   private static Optional<String> read(Path file) {

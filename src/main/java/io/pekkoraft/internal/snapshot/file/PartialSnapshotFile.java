@@ -42,7 +42,7 @@ final class PartialSnapshotFile {
     }
   }
 
-  /** Resumes a file of a known snapshot, as far as its blocks are valid. */
+  /** Reopens a partly received snapshot, and truncates the file at the first invalid block. */
   static PartialSnapshotFile resume(
       FileAccess files, Path file, SnapshotMeta meta, long syncBytes) {
     FileAccess.Handle handle;
@@ -65,7 +65,7 @@ final class PartialSnapshotFile {
         break;
       }
       // After a failed sync, the operating system may return data that is not on disk, and the next
-      // sync stores only what was written since. So the block is written again.
+      // sync stores only data that was written after the failure. So the block is written again.
       writeBlock();
       blocks++;
       block.clear();

@@ -58,7 +58,7 @@ final class SnapshotErrors {
             + cause
             + " ("
             + freeBytes(file)
-            + " bytes are free). Earlier snapshots are not affected. Free space if the disk is"
+            + " bytes are free). Earlier snapshots are not affected. Free up space if the disk is"
             + " full; otherwise check the disk and the permissions of the directory",
         cause);
   }
