@@ -13,22 +13,25 @@ import java.util.function.BiConsumer;
  */
 final class WriteBatcher<R> {
   /**
-   * The maximum number of writes in a batch. Larger batches would save little more work. They would also let the log use much more memory, because some of its limits, such as {@code snapshots.keep-entries}, count entries and not bytes.
+   * The maximum size of a batch with several writes, in bytes. Larger batches would save little
+   * more work. They would also let the log use much more memory, because some of its limits, such
+   * as {@code snapshots.keep-entries}, count entries and not bytes.
    */
-  static final int MAX_WRITES = 64;
+  static final int MAX_BYTES = 8 * 1024;
 
-  private final int maxCommandBytes;
+  private final int maxBytes;
   private final BiConsumer<List<Write>, List<R>> propose;
   private List<Write> writes = new ArrayList<>();
   private List<R> requests = new ArrayList<>();
   private long bytes = GroupCommandSerializer.MAX_BATCH_OVERHEAD;
 
   /**
-   * @param maxCommandBytes the maximum size of a command of the group. A write that may exceed this size forms a batch of its own, so that no other write is refused together with it
+   * @param maxCommandBytes the maximum size of a command of the group. A write that may exceed this
+   *     size forms a batch of its own, so that no other write is refused together with it
    * @param propose receives each batch, with the requests in the order of the writes
    */
   WriteBatcher(int maxCommandBytes, BiConsumer<List<Write>, List<R>> propose) {
-    this.maxCommandBytes = maxCommandBytes;
+    this.maxBytes = Math.min(MAX_BYTES, maxCommandBytes);
     this.propose = propose;
   }
 
@@ -39,7 +42,7 @@ final class WriteBatcher<R> {
   /** Adds a write. If it does not fit into the current batch, that batch is proposed first. */
   void add(Write write, R request) {
     var size = GroupCommandSerializer.maxSizeInBatch(write);
-    if (writes.size() == MAX_WRITES || bytes + size > maxCommandBytes) {
+    if (bytes + size > maxBytes) {
       flush();
     }
     writes.add(write);

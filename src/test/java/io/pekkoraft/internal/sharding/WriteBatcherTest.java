@@ -12,18 +12,19 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class WriteBatcherTest {
-  private static final int MAX_COMMAND_BYTES = 10_000;
-
   /** The requests of each proposed batch. A request is the id of its entity. */
   private final List<List<String>> proposed = new ArrayList<>();
 
-  private final WriteBatcher<String> batcher =
-      new WriteBatcher<>(
-          MAX_COMMAND_BYTES,
-          (writes, requests) -> {
-            assertThat(writes).map(Write::entityId).isEqualTo(requests);
-            proposed.add(requests);
-          });
+  private WriteBatcher<String> batcher = batcher(128 * 1024);
+
+  private WriteBatcher<String> batcher(int maxCommandBytes) {
+    return new WriteBatcher<>(
+        maxCommandBytes,
+        (writes, requests) -> {
+          assertThat(writes).map(Write::entityId).isEqualTo(requests);
+          proposed.add(requests);
+        });
+  }
 
   private void add(String id, int bytes) {
     batcher.add(
@@ -44,10 +45,11 @@ class WriteBatcherTest {
   @Test
   @DisplayName("a batch fits into a command, and a write that is too large is proposed alone")
   void limitsBytes() {
-    add("a", 4000);
-    add("b", 4000);
-    add("c", 4000);
-    add("too large", MAX_COMMAND_BYTES);
+    batcher = batcher(1000);
+    add("a", 400);
+    add("b", 400);
+    add("c", 400);
+    add("too large", 1000);
     add("d", 1);
     batcher.flush();
     assertThat(proposed)
@@ -55,12 +57,12 @@ class WriteBatcherTest {
   }
 
   @Test
-  @DisplayName("a batch has a limited number of writes")
-  void limitsWrites() {
-    for (var i = 0; i <= WriteBatcher.MAX_WRITES; i++) {
-      add("a", 1);
-    }
+  @DisplayName("a batch stays small although commands may be much larger")
+  void staysSmall() {
+    add("a", WriteBatcher.MAX_BYTES / 3);
+    add("b", WriteBatcher.MAX_BYTES / 3);
+    add("c", WriteBatcher.MAX_BYTES / 3);
     batcher.flush();
-    assertThat(proposed).map(List::size).containsExactly(WriteBatcher.MAX_WRITES, 1);
+    assertThat(proposed).containsExactly(List.of("a", "b"), List.of("c"));
   }
 }
