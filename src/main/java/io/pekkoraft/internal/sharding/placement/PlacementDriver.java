@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which replicas and leaders move. The driver runs on the node that leads the Raft group of
- * the {@link PlacementTable}. All state that has to survive a leader change is in the table, so a new driver
- * continues where the last one stopped.
+ * the {@link PlacementTable}. All state that has to survive a leader change is in the table, so a
+ * new driver continues where the last one stopped.
  */
 final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
@@ -197,6 +197,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     var next = rules().next(table.get(), observation, slowStart.allowedMoves(now));
     if (!table.get().moves().containsAll(next.moves())) {
       slowStart.moveBegan(now);
+    } else if (!next.moves().isEmpty()) {
+      slowStart.moveContinues(now);
     }
     change(next);
     table.get().moves().forEach(this::continueMove);
@@ -255,7 +257,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   /**
-   * Whether to refuse a node that has the data of another cluster. If that node runs a driver as well, only the node that joined the cluster later may be refused. Otherwise a single node with another cluster's data could stop all nodes. So an older node is refused only after {@link #REFUSE_OLDER_AFTER}: if it ran a driver, that driver would have refused this node by then.
+   * Whether to refuse a node that has the data of another cluster. If that node runs a driver as
+   * well, only the node that joined the cluster later may be refused. Otherwise a single node with
+   * another cluster's data could stop all nodes. So an older node is refused only after {@link
+   * #REFUSE_OLDER_AFTER}: if it ran a driver, that driver would have refused this node by then.
    */
   private boolean mayRefuse(String member) {
     var older =

@@ -5,11 +5,13 @@ import java.util.OptionalLong;
 
 /**
  * Paces the beginning of a rebalancing ({@code pekko-raft.sharding.slow-start}). The first moves
- * cost the most, because the JVMs have not loaded and JIT-compiled the code for moves yet. So the driver takes
- * one step at a time, where a step is the start of a move or of a leadership transfer. The pause between two steps shrinks linearly to zero over the configured duration.
+ * cost the most, because the JVMs have not loaded and JIT-compiled the code for moves yet. So the
+ * driver takes one step at a time, where a step is the start of a move or of a leadership transfer.
+ * Transfers that balance the leaders only together are one step. The pause between two steps
+ * shrinks linearly to zero over the configured duration.
  *
- * <p>A rebalancing begins with a move. Leadership transfers outside a rebalancing, such as those after a node's restart, are
- * not paced. Times are in nanoseconds of one clock.
+ * <p>A rebalancing begins with a move. Leadership transfers outside a rebalancing, such as those
+ * after a node's restart, are not paced. Times are in nanoseconds of one clock.
  */
 final class SlowStart {
   static final int UNLIMITED = Integer.MAX_VALUE;
@@ -17,12 +19,15 @@ final class SlowStart {
   /** The first pause is the duration divided by this number. */
   private static final int FIRST_PAUSE_DIVISOR = 15;
 
-  /** A rebalancing has ended when it has had no step for the duration divided by this number. */
-  private static final int END_DIVISOR = 3;
+  /** A rebalancing has ended when no replica has moved for this time. */
+  private static final long END_AFTER = Duration.ofSeconds(10).toNanos();
 
   private final long duration;
   private long beganAt;
-  private OptionalLong lastStepAt = OptionalLong.empty();
+  private long lastStepAt;
+
+  /** The last time at which a replica was moving; empty before the first move. */
+  private OptionalLong movingAt = OptionalLong.empty();
 
   /**
    * @param duration for how long a rebalancing is paced; zero for not at all
@@ -37,7 +42,7 @@ final class SlowStart {
     if (left <= 0) {
       return UNLIMITED;
     }
-    var isPausing = isRebalancing(now) && now - lastStepAt.getAsLong() < left / FIRST_PAUSE_DIVISOR;
+    var isPausing = isRebalancing(now) && now - lastStepAt < left / FIRST_PAUSE_DIVISOR;
     return isPausing ? 0 : 1;
   }
 
@@ -50,16 +55,22 @@ final class SlowStart {
     if (!isRebalancing(now)) {
       beganAt = now;
     }
-    lastStepAt = OptionalLong.of(now);
+    lastStepAt = now;
+    movingAt = OptionalLong.of(now);
   }
 
-  void transferBegan(long now) {
+  /** Records that a move is in progress, so that the rebalancing does not end during long moves. */
+  void moveContinues(long now) {
     if (isRebalancing(now)) {
-      lastStepAt = OptionalLong.of(now);
+      movingAt = OptionalLong.of(now);
     }
   }
 
+  void transferBegan(long now) {
+    lastStepAt = now;
+  }
+
   private boolean isRebalancing(long now) {
-    return lastStepAt.isPresent() && now - lastStepAt.getAsLong() < duration / END_DIVISOR;
+    return movingAt.isPresent() && now - movingAt.getAsLong() < END_AFTER;
   }
 }

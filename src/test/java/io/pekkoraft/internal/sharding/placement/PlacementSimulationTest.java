@@ -90,6 +90,7 @@ class PlacementSimulationTest {
                 led()),
             slowStart.allowedMoves(now));
     for (var move : table.moves()) {
+      slowStart.moveContinues(now);
       if (completionSteps.putIfAbsent(move, step + MOVE_STEPS) == null) {
         requireSafe(move);
         slowStart.moveBegan(now);

@@ -56,6 +56,18 @@ class SlowStartTest {
   }
 
   @Test
+  @DisplayName("a long move keeps a rebalancing from ending, and leadership transfers do not")
+  void endsWithTheMoves() {
+    slowStart.moveBegan(at(0));
+    for (var second = 1; second <= 40; second++) {
+      slowStart.moveContinues(at(second));
+    }
+    assertThat(slowStart.allowedMoves(at(41))).isEqualTo(UNLIMITED);
+    slowStart.transferBegan(at(49));
+    assertThat(slowStart.allowedMoves(at(50))).isEqualTo(1);
+  }
+
+  @Test
   @DisplayName("leadership transfers are not paced while no replicas move")
   void transfersAlone() {
     slowStart.transferBegan(at(0));
