@@ -17,9 +17,9 @@ import scala.concurrent.ExecutionContextExecutor;
  * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}, many of them in one task
  * of the dispatcher. A task for each one would cost more than most callbacks do.
  *
- * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT}, an additional task runs them.
- * After the actor system has terminated, callbacks run in the common pool, because dispatchers and
- * timers have ended.
+ * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
+ * an additional task runs them. After the actor system has terminated, callbacks run in the common
+ * pool, because dispatchers and timers have ended.
  */
 final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private static final ExtensionKey<CallbackExecutor> ID =
@@ -41,7 +41,10 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private volatile Executor afterTermination = ForkJoinPool.commonPool();
   private volatile boolean hasTerminated;
 
-  /** True from the time a check is scheduled until all callbacks that were queued at that time have started. */
+  /**
+   * True from the time a check is scheduled until all callbacks that were queued at that time have
+   * started.
+   */
   private volatile boolean isBehind;
 
   private CallbackExecutor(ActorSystem<?> system) {
@@ -75,18 +78,24 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     callbacks.add(callback);
     if (hasTerminated) {
       terminated();
-    } else if (current.get() == null) {
-      startFirst();
-    } else if (!isCheckScheduled.get() && isCheckScheduled.compareAndSet(false, true)) {
+    } else if (!startFirst()
+        && !isCheckScheduled.get()
+        && isCheckScheduled.compareAndSet(false, true)) {
       scheduleCheck();
     }
   }
 
-  private void startFirst() {
+  /** Starts a task unless one is running, and returns whether it has done so. */
+  private boolean startFirst() {
+    if (current.get() != null) {
+      return false;
+    }
     var task = new Task();
-    if (current.compareAndSet(null, task)) {
+    var isFirst = current.compareAndSet(null, task);
+    if (isFirst) {
       dispatcher().execute(task);
     }
+    return isFirst;
   }
 
   private final class Task implements Runnable {
