@@ -3,7 +3,6 @@ package io.pekkoraft.http;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.RaftException.CommandRefused.Reason;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
@@ -76,13 +75,28 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
               "The request was executed, but its result is not available. Do not repeat a write. "
                   + failure.getMessage()));
     }
-    if (failure instanceof CommandRefused refused && refused.reason() == Reason.TOO_LARGE) {
-      return Optional.of(of(StatusCodes.CONTENT_TOO_LARGE, failure.getMessage()));
+    if (failure instanceof CommandRefused refused) {
+      return of(refused);
     }
     if (failure instanceof ChangeRefused refused) {
       return Optional.of(of(refused));
     }
     return Optional.empty();
+  }
+
+  private static Optional<Problem> of(CommandRefused refused) {
+    return switch (refused.reason()) {
+      case TOO_LARGE -> Optional.of(of(StatusCodes.CONTENT_TOO_LARGE, refused.getMessage()));
+      case NO_SUCH_INDEX ->
+          Optional.of(of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage()));
+      // Without the message, which quotes an exception of the application.
+      case SET_ASIDE ->
+          Optional.of(
+              unavailable(
+                  "The entity can't be loaded until an operator repairs it. The request had no"
+                      + " effect."));
+      case NOT_SERIALIZABLE -> Optional.empty();
+    };
   }
 
   private static Problem of(ChangeRefused refused) {

@@ -40,11 +40,14 @@ class ProblemTest {
         Arguments.of(new Overloaded("full"), 503, true),
         Arguments.of(new OutcomeUnknown("late"), 504, false),
         Arguments.of(new ResultLost("no serializer"), 500, false),
+        Arguments.of(new CommandRefused(Reason.SET_ASIDE, "unreadable"), 503, true),
+        Arguments.of(new CommandRefused(Reason.NO_SUCH_INDEX, "too high"), 422, false),
         Arguments.of(new CommandRefused(Reason.TOO_LARGE, "too large"), 413, false));
   }
 
   @Test
-  @DisplayName("Problem.of is empty for server faults: a failed command, or one without a serializer")
+  @DisplayName(
+      "Problem.of is empty for server faults: a failed command, or one without a serializer")
   void serverFaults() {
     assertThat(Problem.of(new CommandFailed("fault", new ArithmeticException()))).isEmpty();
     assertThat(Problem.of(new CommandRefused(Reason.NOT_SERIALIZABLE, "no serializer"))).isEmpty();
