@@ -363,6 +363,7 @@
                 <exclude>io/pekkoraft/testkit/**/*Test.class</exclude>
                 <exclude>io/pekkoraft/testkit/**/*Test$*</exclude>
                 <exclude>io/pekkoraft/testkit/**/*Testbed*</exclude>
+                <exclude>io/pekkoraft/testkit/linearizability/ExhaustiveSearch*</exclude>
                 <exclude>io/pekkoraft/testkit/Lab*</exclude>
                 <exclude>io/pekkoraft/testkit/OracleTrials*</exclude>
                 <exclude>io/pekkoraft/testkit/Register*</exclude>

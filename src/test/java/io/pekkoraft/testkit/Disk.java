@@ -85,7 +85,9 @@ public final class Disk {
       return event;
     }
 
-    /** Deserializes the event. The result is cached, because the journal is replayed at each boot. */
+    /**
+     * Deserializes the event. The result is cached, because the journal is replayed at each boot.
+     */
     Object read(Serialization serialization) {
       if (read == null) {
         read = serialization.deserialize(bytes, serializer, manifest).get();
@@ -108,7 +110,8 @@ public final class Disk {
    * The latency and reliability of a disk.
    *
    * @param maxNanos the longest time of a sync; above {@code minNanos}
-   * @param failure the probability that a write fails; a failed write may still have reached the disk
+   * @param failure the probability that a write fails; a failed write may still have reached the
+   *     disk
    */
   record Conditions(long minNanos, long maxNanos, double failure) {
     static final Conditions FAST = new Conditions(MILLIS / 10, MILLIS, 0);
@@ -187,6 +190,8 @@ public final class Disk {
         identity = PeerIdentity.of(created.incarnation());
       } else if (record.event() instanceof StoreEvent.GroupJoined joined) {
         identity = new PeerIdentity(identity.incarnation(), joined.group(), joined.founded());
+      } else if (record.event() instanceof StoreEvent.GroupForced forced) {
+        identity = forced.identity();
       } else if (record.event() instanceof StoreEvent.Compacted compacted) {
         identity = compacted.identity();
       }
@@ -246,7 +251,9 @@ public final class Disk {
   }
 
   /**
-   * Runs {@code then} after the latency of a read. Writes that survived a kill in the operating system's cache are synced first, because the production journal also syncs the events that it recovers before it uses them.
+   * Runs {@code then} after the latency of a read. Writes that survived a kill in the operating
+   * system's cache are synced first, because the production journal also syncs the events that it
+   * recovers before it uses them.
    */
   void afterReading(Node node, Runnable then) {
     world.after(
@@ -259,7 +266,10 @@ public final class Disk {
         });
   }
 
-  /** Runs blocking file operations after a delay that stands for their duration. In production they block a separate thread, so the node's actors continue meanwhile. */
+  /**
+   * Runs blocking file operations after a delay that stands for their duration. In production they
+   * block a separate thread, so the node's actors continue meanwhile.
+   */
   void afterBlocking(Node node, Runnable work) {
     var takes = random.nextLong(conditions.minNanos(), MAX_FILE_SYNCS * conditions.maxNanos());
     var begins = Math.max(world.now(), stalledUntil);
