@@ -9,9 +9,9 @@ import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request that a client sends to a single peer. Each request gets one reply, unless the peer stops first.
- * An error is a {@link RaftException}, whose type tells whether the request may have taken effect.
- * {@code RaftGroup} and {@code RaftClient} send these requests to the right peer.
+ * A request that a client sends to a single peer. Each request gets one reply, unless the peer
+ * stops first. An error is a {@link RaftException}, whose type tells whether the request may have
+ * taken effect. {@code RaftGroup} and {@code RaftClient} send these requests to the right peer.
  */
 public sealed interface ClientMessage extends RaftMessage {
   /**
@@ -114,10 +114,13 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Replicates a command that takes effect at most once, however often it is sent with the same serial number. {@link RaftException.SessionExpired} means that this attempt had no effect; an earlier attempt may have taken effect. {@link
-   * RaftException.Overloaded} may also mean that the session has too many commands without a reply.
+   * Replicates a command that takes effect at most once, however often it is sent with the same
+   * serial number. {@link RaftException.SessionExpired} means that this attempt had no effect; an
+   * earlier attempt may have taken effect. {@link RaftException.Overloaded} may also mean that the
+   * session has too many commands without a reply.
    *
-   * @param number the serial number. Its session and sequence number are the same in each attempt to send the command; its {@code lowestUnanswered} may change
+   * @param number the serial number. Its session and sequence number are the same in each attempt
+   *     to send the command; its {@code lowestUnanswered} may change
    */
   record ProposeOnce<R>(
       SerialNumber number, Command<R> command, ActorRef<StatusReply<IndexedResult<R>>> replyTo)
@@ -133,7 +136,8 @@ public sealed interface ClientMessage extends RaftMessage {
    * Prevents the session of an idle client from expiring. The reply is {@link
    * RaftException.SessionExpired} if it has expired already.
    *
-   * @param lowestUnanswered the group may discard the cached replies to all commands with a lower sequence number
+   * @param lowestUnanswered the group may discard the cached replies to all commands with a lower
+   *     sequence number
    */
   record KeepAlive(
       SessionId session, long lowestUnanswered, ActorRef<StatusReply<SessionId>> replyTo)
@@ -156,7 +160,8 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Asks the leader to transfer leadership (thesis §3.10), for example before maintenance of its
-   * node. The leader accepts no commands during the transfer, and aborts a transfer that takes longer than an election timeout.
+   * node. The leader accepts no commands during the transfer, and aborts a transfer that takes
+   * longer than an election timeout.
    *
    * @param to the successor; empty if the leader chooses it
    * @param replyTo receives the successor when it has won the election
@@ -170,7 +175,9 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If it is still running then, it takes part in elections again.
+   * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does
+   * not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If it is
+   * still running then, it takes part in elections again.
    *
    * @param leaving the peers that will be stopped at the same time; leadership is not transferred
    *     to them
@@ -229,7 +236,8 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Asks the leader for its configuration, which may not be committed yet. A {@link MembershipChange} is based on the version of this configuration.
+   * Asks the leader for its configuration, which may not be committed yet. A {@link
+   * MembershipChange} is based on the version of this configuration.
    */
   record GetMembers(ActorRef<StatusReply<VersionedConfiguration>> replyTo)
       implements Request<VersionedConfiguration> {

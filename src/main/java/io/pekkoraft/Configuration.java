@@ -24,7 +24,9 @@ import java.util.function.Predicate;
  * @param learners the peers that receive the log and do not vote (thesis §4.2.1). An outgoing voter
  *     may be among them: it votes until the joint configuration is left, and is a learner
  *     afterwards
- * @param incarnations the incarnation that the group has recorded for each peer, where it knows one. A recorded incarnation does not change while the peer belongs to the group; votes and acknowledgements from another incarnation of the peer do not count
+ * @param incarnations the incarnation that the group has recorded for each peer, where it knows
+ *     one. A recorded incarnation does not change while the peer belongs to the group; votes and
+ *     acknowledgements from another incarnation of the peer do not count
  */
 public record Configuration(
     SortedSet<PeerId> voters,
@@ -165,7 +167,8 @@ public record Configuration(
   }
 
   /**
-   * This configuration with the incarnations in {@code more} added. Incarnations that it already has are kept, and those of peers outside the configuration are ignored.
+   * This configuration with the incarnations in {@code more} added. Incarnations that it already
+   * has are kept, and those of peers outside the configuration are ignored.
    */
   public Configuration withIncarnations(Map<PeerId, Incarnation> more) {
     var all = new TreeMap<>(more);
@@ -205,7 +208,8 @@ public record Configuration(
 
   /**
    * The configuration that a leader appends to the log to start {@code change}. It is a joint
-   * configuration if the voters change. If only learners change, it is already the final configuration, because the quorums stay the same.
+   * configuration if the voters change. If only learners change, it is already the final
+   * configuration, because the quorums stay the same.
    *
    * @throws ChangeRefused if the change is not possible. The version of {@code change} is not
    *     checked here
@@ -270,7 +274,8 @@ public record Configuration(
   }
 
   /**
-   * Whether this configuration may directly follow {@code previous} in a log. The rule ensures that each quorum of one configuration overlaps with each quorum of the other (§6), and that known
+   * Whether this configuration may directly follow {@code previous} in a log. The rule ensures that
+   * each quorum of one configuration overlaps with each quorum of the other (§6), and that known
    * incarnations do not change.
    */
   public boolean mayFollow(Configuration previous) {

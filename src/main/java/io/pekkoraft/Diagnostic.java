@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 
 /**
  * One finding of an {@link Explanation}, as typed values for programs and as text for people. New
- * versions may add subtypes and record components: code that distinguishes the subtypes needs a default branch.
+ * versions may add subtypes and record components: code that distinguishes the subtypes needs a
+ * default branch.
  */
 public sealed interface Diagnostic {
   /**
@@ -193,8 +194,8 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The peer's last attempt to take a snapshot failed, so its log keeps growing. When the log reaches {@code
-   * pekko-raft.snapshots.max-log-size}, a leader refuses commands.
+   * The peer's last attempt to take a snapshot failed, so its log keeps growing. When the log
+   * reaches {@code pekko-raft.snapshots.max-log-size}, a leader refuses commands.
    */
   record SnapshotFailed(String reason) implements Diagnostic {
     @Override
@@ -351,7 +352,10 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** A follower has not answered the leader for the duration {@code since}. The leader still has a quorum without this follower. */
+  /**
+   * A follower has not answered the leader for the duration {@code since}. The leader still has a
+   * quorum without this follower.
+   */
   record FollowerSilent(PeerId follower, Duration since) implements Diagnostic {
     @Override
     public String description() {

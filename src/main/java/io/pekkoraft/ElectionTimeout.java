@@ -5,12 +5,13 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * The range of the election timeout. Each election timeout is drawn at random from this range, so that
- * peers rarely become candidates at the same time (§5.2).
+ * The range of the election timeout. Each election timeout is drawn at random from this range, so
+ * that peers rarely become candidates at the same time (§5.2).
  *
  * @param min the shortest timeout, inclusive
  * @param max the longest timeout, exclusive
- * @param maxExtensionFactor the maximum factor by which {@code min} and {@code max} are extended when a busy machine delays messages or timers; 1 turns the extension off
+ * @param maxExtensionFactor the maximum factor by which {@code min} and {@code max} are extended
+ *     when a busy machine delays messages or timers; 1 turns the extension off
  */
 public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
   /** A timeout that is not extended on a busy machine. */
@@ -36,9 +37,9 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * The additional time that a peer waits before it becomes a candidate, if {@code rank} voters have a
-   * higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so that a group soon
-   * has a leader when its preferred peers are down.
+   * The additional time that a peer waits before it becomes a candidate, if {@code rank} voters
+   * have a higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so
+   * that a group soon has a leader when its preferred peers are down.
    */
   public Duration priorityDelay(int rank) {
     if (rank == 0) {
@@ -82,12 +83,18 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
     return needed(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
   }
 
-  /** The {@code min} that is needed to tolerate {@code silence} from a running peer: twice the silence. */
+  /**
+   * The {@code min} that is needed to tolerate {@code silence} from a running peer: twice the
+   * silence.
+   */
   private static Duration needed(Duration silence) {
     return silence.plus(silence);
   }
 
-  /** Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code least}. */
+  /**
+   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
+   * least}.
+   */
   public ElectionTimeout atLeast(Duration least) {
     if (least.compareTo(min) <= 0) {
       return this;

@@ -7,8 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The leader priority of each peer. Priorities influence which peer becomes a candidate first, and a
- * leader can transfer leadership to a peer with a higher priority. Priorities do not affect how a peer votes.
+ * The leader priority of each peer. Priorities influence which peer becomes a candidate first, and
+ * a leader can transfer leadership to a peer with a higher priority. Priorities do not affect how a
+ * peer votes.
  *
  * @param byPeer the priorities: a higher number is preferred; a peer that is not listed has 0
  */

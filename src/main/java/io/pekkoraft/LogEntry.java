@@ -20,8 +20,9 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
    */
   public enum Kind {
     /**
-     * No operation. A leader appends one at the start of its term, to commit the entries of earlier terms (§8). It also appends one to mark the index at which the peers' states are compared ({@code
-     * pekko-raft.monitoring.state-check}).
+     * No operation. A leader appends one at the start of its term, to commit the entries of earlier
+     * terms (§8). It also appends one to mark the index at which the peers' states are compared
+     * ({@code pekko-raft.monitoring.state-check}).
      */
     NO_OP(0),
     /** A command for the state machine. */

@@ -1,7 +1,8 @@
 package io.pekkoraft;
 
 /**
- * An entry's index together with its term. If two logs contain the same position, they are identical up to that position (Log Matching Property, §5.3).
+ * An entry's index together with its term. If two logs contain the same position, they are
+ * identical up to that position (Log Matching Property, §5.3).
  */
 public record LogPosition(Term term, LogIndex index) {
   /** The position before the first entry, which every log contains. */

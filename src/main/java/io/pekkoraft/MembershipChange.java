@@ -8,8 +8,9 @@ import java.util.stream.Stream;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * A change of the voters and learners of a group. It takes effect as a whole or not at all. {@link VersionedConfiguration#change} creates an empty change, and each method returns a copy that also adds or removes the given peer:
- * {@code members.change().add("p4").addLearner("p5").remove("p1")}.
+ * A change of the voters and learners of a group. It takes effect as a whole or not at all. {@link
+ * VersionedConfiguration#change} creates an empty change, and each method returns a copy that also
+ * adds or removes the given peer: {@code members.change().add("p4").addLearner("p5").remove("p1")}.
  *
  * @param voters new voters, or learners that become voters
  * @param removed voters or learners that leave the group

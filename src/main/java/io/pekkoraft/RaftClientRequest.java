@@ -40,7 +40,8 @@ public sealed interface RaftClientRequest {
   }
 
   /**
-   * Closes the client: it accepts no further requests, waits for the replies to those in flight, closes its session and stops.
+   * Closes the client: it accepts no further requests, waits for the replies to those in flight,
+   * closes its session and stops.
    *
    * @param replyTo receives {@link Done} when the client has stopped
    */

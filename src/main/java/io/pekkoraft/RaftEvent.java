@@ -11,7 +11,8 @@ import java.util.SortedSet;
  * actor system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
  * EventStream.Subscribe<>(RaftEvent.class, subscriber))}.
  *
- * <p>New versions may add events and record components: code that distinguishes the event types needs a default branch.
+ * <p>New versions may add events and record components: code that distinguishes the event types
+ * needs a default branch.
  */
 public sealed interface RaftEvent {
   String group();
@@ -156,7 +157,8 @@ public sealed interface RaftEvent {
    * The peer has formed or joined a group.
    *
    * @param groupId identifies the group independently of its name
-   * @param founders the initial peers of the group, if this peer is one of them; empty if a leader has added this peer
+   * @param founders the initial peers of the group, if this peer is one of them; empty if a leader
+   *     has added this peer
    */
   record GroupJoined(String group, PeerId peer, GroupId groupId, SortedSet<PeerId> founders)
       implements RaftEvent {
@@ -399,12 +401,16 @@ public sealed interface RaftEvent {
     @Override
     public String description() {
       return String.format(
-          Locale.ROOT, "no longer waits for its disk: the stalled write took %d ms", after.toMillis());
+          Locale.ROOT,
+          "no longer waits for its disk: the stalled write took %d ms",
+          after.toMillis());
     }
   }
 
   /**
-   * The leader has refused commands. For each reason, the first refusal is published at once. Later refusals are only counted; the first refusal after {@code pekko-raft.monitoring.refusals-interval} has passed publishes their number.
+   * The leader has refused commands. For each reason, the first refusal is published at once. Later
+   * refusals are only counted; the first refusal after {@code
+   * pekko-raft.monitoring.refusals-interval} has passed publishes their number.
    *
    * @param count the number of refused commands since the last such event
    */
@@ -414,7 +420,10 @@ public sealed interface RaftEvent {
     public enum Reason {
       /** The leader is transferring leadership. */
       TRANSFERRING_LEADERSHIP,
-      /** A limit is reached, such as the number of pending commands or the memory budget, or the leader cannot apply a committed entry. */
+      /**
+       * A limit is reached, such as the number of pending commands or the memory budget, or the
+       * leader cannot apply a committed entry.
+       */
       OVERLOADED,
       /** The command is larger than {@code pekko-raft.proposals.max-command-size}. */
       TOO_LARGE,
@@ -444,8 +453,8 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer cannot apply a committed entry, and applies no later entries. The peer tries again from time to
-   * time. The entry can be {@linkplain RaftAdmin#skipEntry skipped}.
+   * The peer cannot apply a committed entry, and applies no later entries. The peer tries again
+   * from time to time. The entry can be {@linkplain RaftAdmin#skipEntry skipped}.
    */
   record ApplyFailed(String group, PeerId peer, LogIndex index, String reason)
       implements RaftEvent {

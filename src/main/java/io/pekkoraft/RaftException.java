@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link OutcomeUnknown}: it may or may not have taken effect.
  *   <li>{@link CommandFailed}: it failed and did not change the state.
  *   <li>{@link ResultLost}: it was executed, but the result is not available.
- *   <li>{@link SessionExpired}: this attempt had no effect, but an earlier attempt to send the same command may have taken effect.
+ *   <li>{@link SessionExpired}: this attempt had no effect, but an earlier attempt to send the same
+ *       command may have taken effect.
  * </ul>
  *
  * <p>New versions may add types and reasons: code that distinguishes them needs a default branch.
@@ -21,11 +22,14 @@ public abstract sealed class RaftException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private RaftException(String message, @Nullable Throwable cause) {
-    // These exceptions are sent as replies. Filling in a stack trace would cost more than the request itself.
+    // These exceptions are sent as replies. Filling in a stack trace would cost more than the
+    // request itself.
     super(message, cause, false, false);
   }
 
-  /** No leader served the request. The request had no effect; send it again to {@link #leader()}. */
+  /**
+   * No leader served the request. The request had no effect; send it again to {@link #leader()}.
+   */
   public static final class NotLeader extends RaftException {
     private static final long serialVersionUID = 1L;
     private final transient @Nullable Optional<PeerId> leader;
@@ -171,7 +175,8 @@ public abstract sealed class RaftException extends RuntimeException {
   }
 
   /**
-   * The session has expired, was closed, or was never opened (thesis §6.3). This attempt had no effect. An earlier attempt to send the same command may have taken effect.
+   * The session has expired, was closed, or was never opened (thesis §6.3). This attempt had no
+   * effect. An earlier attempt to send the same command may have taken effect.
    */
   public static final class SessionExpired extends RaftException {
     private static final long serialVersionUID = 1L;
@@ -181,7 +186,10 @@ public abstract sealed class RaftException extends RuntimeException {
     }
   }
 
-  /** The request was executed, but its result cannot be returned. If it was a command, do not send it again: it would be executed twice. */
+  /**
+   * The request was executed, but its result cannot be returned. If it was a command, do not send
+   * it again: it would be executed twice.
+   */
   public static final class ResultLost extends RaftException {
     private static final long serialVersionUID = 1L;
 

@@ -58,7 +58,10 @@ public record RaftSettings(
     Monitoring monitoring,
     Quiescence quiescence) {
 
-  /** The minimum number of heartbeats in the shortest election timeout, so that one lost heartbeat does not cause an election. */
+  /**
+   * The minimum number of heartbeats in the shortest election timeout, so that one lost heartbeat
+   * does not cause an election.
+   */
   private static final int MIN_HEARTBEATS = 2;
 
   public RaftSettings {
@@ -281,7 +284,8 @@ public record RaftSettings(
     }
 
     /**
-     * The lease duration: after each message from its leader, a follower promises to elect no other leader for this long, measured by the follower's clock; zero if leases are off.
+     * The lease duration: after each message from its leader, a follower promises to elect no other
+     * leader for this long, measured by the follower's clock; zero if leases are off.
      */
     public Duration leaseLength(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
@@ -303,7 +307,8 @@ public record RaftSettings(
   /**
    * Settings of membership changes.
    *
-   * @param maxCatchUpRounds a change is refused after this many catch-up rounds of a new voter have each taken longer than the shortest election timeout
+   * @param maxCatchUpRounds a change is refused after this many catch-up rounds of a new voter have
+   *     each taken longer than the shortest election timeout
    * @param catchUpTimeout how long a new voter may make no progress before the change is refused
    * @param removalNoticeHeartbeats the maximum number of heartbeats that tell a removed peer that
    *     it was removed
@@ -334,13 +339,14 @@ public record RaftSettings(
    *
    * @param directory the directory of the snapshot files; each peer uses a subdirectory
    * @param policy when a peer takes a snapshot, and how much of the log it keeps
-   * @param maxLogBytes the maximum size of the log in memory. While the log is larger, a leader refuses commands
-   *     until it has taken a snapshot and discarded entries
+   * @param maxLogBytes the maximum size of the log in memory. While the log is larger, a leader
+   *     refuses commands until it has taken a snapshot and discarded entries
    * @param retryAfter the wait after a failed snapshot; the next attempt starts earlier if {@link
    *     SnapshotPolicy#minEntries} more entries are applied
    * @param transferLimits limits for sending a snapshot to a follower
    * @param syncBytes the number of bytes after which a snapshot file is synced
-   * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for the duration of that write multiplied by this factor, but at most for 100 ms. The factor is from 0 to 100
+   * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for the duration of
+   *     that write multiplied by this factor, but at most for 100 ms. The factor is from 0 to 100
    * @param dispatcherId the id of the dispatcher for the blocking reads and writes of snapshots
    */
   public record Snapshots(
@@ -431,7 +437,9 @@ public record RaftSettings(
    * @param resendAfter how long a {@link RaftClient} waits for a reply before it sends a request
    *     again; also how long a {@link RaftClient} or a {@link RaftGroup} waits for each peer while
    *     it searches for the leader
-   * @param maxInFlight the maximum number of commands of a {@link RaftClient} in flight. The count starts at the oldest command without a reply, and includes later commands that have a reply already
+   * @param maxInFlight the maximum number of commands of a {@link RaftClient} in flight. The count
+   *     starts at the oldest command without a reply, and includes later commands that have a reply
+   *     already
    * @param maxPending the maximum number of requests of a {@link RaftClient} without a reply
    */
   public record Client(
@@ -520,7 +528,8 @@ public record RaftSettings(
    * Settings of leadership.
    *
    * @param priorities which peer should lead; the same for all peers of a group
-   * @param returnLeadershipAfter how long a peer with a higher priority must have kept up with the log before the leader transfers leadership to that peer; empty for never
+   * @param returnLeadershipAfter how long a peer with a higher priority must have kept up with the
+   *     log before the leader transfers leadership to that peer; empty for never
    * @param transferTimeout how long a peer that is about to stop may take to transfer leadership
    * @param diskTimeout how long a write may take; after that, a leader transfers leadership, and a
    *     follower does not become a candidate

@@ -8,7 +8,9 @@ import java.util.SortedMap;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * The status of one peer, as the peer itself sees it. New versions may add record components, so an application's tests should create a status with {@link #recovering} and the {@code with} methods, not with the constructor.
+ * The status of one peer, as the peer itself sees it. New versions may add record components, so an
+ * application's tests should create a status with {@link #recovering} and the {@code with} methods,
+ * not with the constructor.
  *
  * @param firstIndex the index of the first entry in its log; {@code lastIndex} + 1 when the log is
  *     empty
@@ -54,11 +56,14 @@ public record RaftStatus(
     /** The peer is recovering from its journal and does not take part in the group yet. */
     RECOVERING,
     /**
-     * The peer does not belong to a group yet. It is forming a group with the other founders, or waiting for a leader to add it.
+     * The peer does not belong to a group yet. It is forming a group with the other founders, or
+     * waiting for a leader to add it.
      */
     JOINING,
     FOLLOWER,
-    /** The peer is asking the other voters whether it could win an election (pre-vote, thesis §9.6). */
+    /**
+     * The peer is asking the other voters whether it could win an election (pre-vote, thesis §9.6).
+     */
     PRE_CANDIDATE,
     CANDIDATE,
     LEADER

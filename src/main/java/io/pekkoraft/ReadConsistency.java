@@ -25,12 +25,15 @@ public sealed interface ReadConsistency {
   record Lease() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged before the read was sent. Any peer can answer: a follower asks its leader for the commit index, and answers when it has applied the log through that index.
+   * Sees every write that was acknowledged before the read was sent. Any peer can answer: a
+   * follower asks its leader for the commit index, and answers when it has applied the log through
+   * that index.
    */
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; a peer whose state may be older than that first asks its leader for the commit index.
+   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; a
+   * peer whose state may be older than that first asks its leader for the commit index.
    *
    * @param atMost from 0 to 36500 days
    */
@@ -56,8 +59,8 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least all writes up to {@code index}. Any peer can answer. Suits a client that has seen this
-   * index in an earlier {@link IndexedResult}.
+   * Sees at least all writes up to {@code index}. Any peer can answer. Suits a client that has seen
+   * this index in an earlier {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
     public AtLeast {
@@ -66,8 +69,10 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least everything that the same {@link RaftClient} has written or read before (read-your-writes and monotonic reads). Any peer can answer. Only a {@link RaftClient} supports this consistency. A peer
-   * or a {@link io.pekkoraft.javadsl.RaftGroup} treats it as {@link #follower()}.
+   * Sees at least everything that the same {@link RaftClient} has written or read before
+   * (read-your-writes and monotonic reads). Any peer can answer. Only a {@link RaftClient} supports
+   * this consistency. A peer or a {@link io.pekkoraft.javadsl.RaftGroup} treats it as {@link
+   * #follower()}.
    */
   record Session() implements ReadConsistency {}
 

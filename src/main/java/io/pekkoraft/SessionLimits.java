@@ -14,8 +14,10 @@ import org.apache.pekko.annotation.InternalApi;
  * @param expireAfter the time after which an idle session expires, measured by the timestamps in
  *     the log; at least 1 ms
  * @param maxSessions the maximum number of sessions of all clients
- * @param maxTotalReplyBytes the maximum total size of the cached replies of all sessions; each reply counts as its size plus 64 bytes
- * @param maxInFlight the maximum number of commands of one session in flight. The count starts at the oldest command without a reply, and includes later commands that have a reply already
+ * @param maxTotalReplyBytes the maximum total size of the cached replies of all sessions; each
+ *     reply counts as its size plus 64 bytes
+ * @param maxInFlight the maximum number of commands of one session in flight. The count starts at
+ *     the oldest command without a reply, and includes later commands that have a reply already
  */
 public record SessionLimits(
     Duration expireAfter, int maxSessions, long maxTotalReplyBytes, int maxInFlight) {
@@ -26,7 +28,8 @@ public record SessionLimits(
   public static final int MAX_SESSIONS = 1 << 24;
 
   /**
-   * The upper bound of {@link #maxTotalReplyBytes}. Together with {@link #MAX_SESSIONS} it ensures that a serialized session table fits into one byte array, as a snapshot requires.
+   * The upper bound of {@link #maxTotalReplyBytes}. Together with {@link #MAX_SESSIONS} it ensures
+   * that a serialized session table fits into one byte array, as a snapshot requires.
    */
   public static final long MAX_TOTAL_REPLY_BYTES = 1 << 30;
 

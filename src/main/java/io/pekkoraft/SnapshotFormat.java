@@ -51,7 +51,10 @@ public interface SnapshotFormat<State> {
     return state;
   }
 
-  /** Called when {@code frozen}, a result of {@link #freeze}, is no longer needed, whether it was written or not. */
+  /**
+   * Called when {@code frozen}, a result of {@link #freeze}, is no longer needed, whether it was
+   * written or not.
+   */
   default void release(State frozen) {}
 
   /**
@@ -61,10 +64,12 @@ public interface SnapshotFormat<State> {
    * with the object that {@link #freeze} has returned.
    *
    * <p>An implementation whose output depends only on the content of the state can return {@link
-   * #digestOfBytes}. That is not the case if it writes a {@code HashMap} or a {@code Set.of} in iteration order, which can differ between peers.
+   * #digestOfBytes}. That is not the case if it writes a {@code HashMap} or a {@code Set.of} in
+   * iteration order, which can differ between peers.
    *
    * @param maxSize the maximum number of bytes of the state to read
-   * @return the digest; empty if the state is larger than {@code maxSize}, or if the format does not support digests (the default). A state without a digest is not compared
+   * @return the digest; empty if the state is larger than {@code maxSize}, or if the format does
+   *     not support digests (the default). A state without a digest is not compared
    */
   default OptionalLong digest(State frozen, long maxSize) throws IOException {
     return OptionalLong.empty();

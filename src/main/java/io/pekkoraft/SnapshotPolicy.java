@@ -9,10 +9,13 @@ import org.apache.pekko.annotation.InternalApi;
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken
- * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. The threshold rises to a quarter of the last snapshot's size if that is larger
- * @param minEntries the number of applied entries below which no snapshot is due, unless the peer has to free memory because its log or the memory budget of its node is full
+ * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. The
+ *     threshold rises to a quarter of the last snapshot's size if that is larger
+ * @param minEntries the number of applied entries below which no snapshot is due, unless the peer
+ *     has to free memory because its log or the memory budget of its node is full
  * @param keepEntries the number of entries before the snapshot that stay in the log, so that
- *     followers that are slightly behind do not need the snapshot. A peer that has to free memory keeps none of these entries
+ *     followers that are slightly behind do not need the snapshot. A peer that has to free memory
+ *     keeps none of these entries
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepEntries) {
   private static final int SNAPSHOT_SIZE_DIVISOR = 4;

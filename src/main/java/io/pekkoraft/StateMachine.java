@@ -13,12 +13,14 @@ import org.apache.pekko.serialization.Serialization;
  * <p>Every peer applies the same commands in the same order and must arrive at the same state. The
  * command handler must therefore be <em>deterministic</em>: no clock, no randomness, no I/O, no
  * iteration over unordered collections. The state must be <em>immutable</em>: a handler returns a
- * new state instead of changing the current one. A state that is stored off-heap needs an implementation of {@link SnapshotFormat#freeze}.
+ * new state instead of changing the current one. A state that is stored off-heap needs an
+ * implementation of {@link SnapshotFormat#freeze}.
  *
  * <p>If the handler throws an exception or an {@code AssertionError}, the caller receives a {@link
  * RaftException.CommandFailed} and the state does not change. Any other error, such as an {@code
- * OutOfMemoryError}, does not count as the command's result, because other peers may be able to apply the command. The peer then retries the command, and applies no further entries until an attempt succeeds, or until all peers {@linkplain
- * RaftAdmin#skipEntry skip} the command.
+ * OutOfMemoryError}, does not count as the command's result, because other peers may be able to
+ * apply the command. The peer then retries the command, and applies no further entries until an
+ * attempt succeeds, or until all peers {@linkplain RaftAdmin#skipEntry skip} the command.
  *
  * <p>A result must have the same serialized size on every peer, because the size of the cached
  * replies decides which client sessions expire.
@@ -35,7 +37,8 @@ public abstract class StateMachine<State> {
   /**
    * The handler of the queries. Called once. By default, every query is refused.
    *
-   * <p>The handler must not modify the state: a query runs on one peer only, so the states of the peers would diverge.
+   * <p>The handler must not modify the state: a query runs on one peer only, so the states of the
+   * peers would diverge.
    */
   public QueryHandler<State> queryHandler() {
     return newQueryHandlerBuilder().build();

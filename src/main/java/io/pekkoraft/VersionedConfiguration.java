@@ -14,8 +14,8 @@ public record VersionedConfiguration(LogIndex version, Configuration configurati
   }
 
   /**
-   * Creates an empty change that is based on this configuration. The leader refuses the change if its own configuration has
-   * another version.
+   * Creates an empty change that is based on this configuration. The leader refuses the change if
+   * its own configuration has another version.
    */
   public MembershipChange change() {
     var none = PeerId.setOf();

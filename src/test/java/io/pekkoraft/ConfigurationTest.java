@@ -67,8 +67,8 @@ class ConfigurationTest {
 
   @Test
   @DisplayName(
-      "§6 the match index of a joint configuration is the highest index that majorities of the old and of"
-          + " the new voters have")
+      "§6 the match index of a joint configuration is the highest index that majorities of the old"
+          + " and of the new voters have")
   void jointMatch() {
     var indexes = Map.of(PeerId.of("x"), 1, A, 9, B, 3, C, 7, D, 5);
     Function<PeerId, LogIndex> matched = peer -> LogIndex.of(indexes.get(peer));
@@ -91,7 +91,8 @@ class ConfigurationTest {
   }
 
   @Test
-  @DisplayName("§6 a joint configuration can be followed only by the configuration of its new voters")
+  @DisplayName(
+      "§6 a joint configuration can be followed only by the configuration of its new voters")
   void afterJoint() {
     var others =
         Configuration.of(JOINT.voters())

@@ -10,7 +10,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * see {@code pekko-raft.node.tcp.port-offset}. Both are outside of Linux's default range for
  * outgoing connections.
  *
- * <p>Tests run in several processes, and a node may bind its port seconds after it was chosen. So each process has a block of ports for itself. A process reserves its block by listening on a port that belongs to the block.
+ * <p>Tests run in several processes, and a node may bind its port seconds after it was chosen. So
+ * each process has a block of ports for itself. A process reserves its block by listening on a port
+ * that belongs to the block.
  */
 public final class FreePorts {
   /** The default of {@code pekko-raft.node.tcp.port-offset}. */

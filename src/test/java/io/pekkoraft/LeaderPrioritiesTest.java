@@ -37,7 +37,8 @@ class LeaderPrioritiesTest {
 
   @Test
   @DisplayName(
-      "the peer with the highest priority is preferred; with equal priorities the current leader stays")
+      "the peer with the highest priority is preferred; with equal priorities the current leader"
+          + " stays")
   void preferred() {
     assertThat(SOME.preferredTo(P3, ALL)).contains(P1);
     assertThat(SOME.preferredTo(P3, PeerId.setOf("p2", "p3"))).contains(P2);

@@ -30,7 +30,8 @@ class MajorityTest {
 
   @ParameterizedTest(name = "{0} stored: {1}")
   @DisplayName(
-      "§5.3 the match index of a majority is the highest index that more than half of the peers have")
+      "§5.3 the match index of a majority is the highest index that more than half of the peers"
+          + " have")
   @CsvSource({
     "'5',         5",
     "'5 3',       3",

@@ -23,7 +23,8 @@ class SnapshotPolicyTest {
 
   @ParameterizedTest(name = "{0} entries, {1} bytes, last snapshot {2} bytes, log full {3}: {4}")
   @DisplayName(
-      "§7 applied entries, the last snapshot's size and a full log decide when the next snapshot is due")
+      "§7 applied entries, the last snapshot's size and a full log decide when the next snapshot is"
+          + " due")
   @CsvSource({
     "999,  4095, 0,     false, false",
     "1000, 0,    0,     false, true",

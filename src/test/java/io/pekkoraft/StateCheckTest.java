@@ -64,7 +64,8 @@ class StateCheckTest {
 
   @Test
   @DisplayName(
-      "if one peer has an older handler, the state divergence is reported by events and by explain()")
+      "if one peer has an older handler, the state divergence is reported by events and by"
+          + " explain()")
   void twoVersions() throws Exception {
     var events = kit.<RaftEvent.StateDiverged>createTestProbe();
     kit.system()

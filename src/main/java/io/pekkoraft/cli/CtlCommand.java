@@ -128,7 +128,10 @@ final class CtlCommand implements Runnable {
     return spec.commandLine().getOut();
   }
 
-  /** Prints a line without control characters, because text that comes from a server may contain them. */
+  /**
+   * Prints a line without control characters, because text that comes from a server may contain
+   * them.
+   */
   void println(String line) {
     out().println(PrintableText.line(line));
   }

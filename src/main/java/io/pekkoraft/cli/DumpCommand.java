@@ -237,8 +237,8 @@ final class DumpCommand implements Callable<Integer> {
   }
 
   /**
-   * A serialized command begins with the id of its serializer (4 bytes), the size of the manifest (2 bytes) and the
-   * manifest.
+   * A serialized command begins with the id of its serializer (4 bytes), the size of the manifest
+   * (2 bytes) and the manifest.
    */
   private static String commandAsText(Bytes command) {
     var in = command.buffer();

@@ -91,7 +91,8 @@ final class Endpoints {
   }
 
   /**
-   * @param field a JSON field that a successful response must contain to count as coming from a Pekko Raft node
+   * @param field a JSON field that a successful response must contain to count as coming from a
+   *     Pekko Raft node
    */
   Response get(String path, String field) {
     return ask(
@@ -121,8 +122,8 @@ final class Endpoints {
 
   /**
    * @param headers values by name
-   * @param expected tests whether a successful response comes from a Pekko Raft node, and not from another server or
-   *     a proxy
+   * @param expected tests whether a successful response comes from a Pekko Raft node, and not from
+   *     another server or a proxy
    */
   record EndpointRequest(
       Method method,
@@ -148,7 +149,8 @@ final class Endpoints {
   }
 
   /**
-   * Sends a request to one endpoint after the other, until a node responds with a status other than 503.
+   * Sends a request to one endpoint after the other, until a node responds with a status other than
+   * 503.
    *
    * @return the response; 503 if every node that responded returned 503
    * @throws CommandException when no node responds, or when the request may have taken effect
@@ -213,7 +215,10 @@ final class Endpoints {
     return request.build();
   }
 
-  /** Appends {@code path} to the endpoint's own path, because a proxy may serve a node under a prefix. */
+  /**
+   * Appends {@code path} to the endpoint's own path, because a proxy may serve a node under a
+   * prefix.
+   */
   private static URI resolve(URI endpoint, String path) {
     return URI.create(endpoint.toString().replaceFirst("/+$", "") + path);
   }

@@ -31,7 +31,8 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
 /**
- * Makes a peer the only member of a new group, to recover when so many disks are permanently lost that the group has no quorum left.
+ * Makes a peer the only member of a new group, to recover when so many disks are permanently lost
+ * that the group has no quorum left.
  */
 @Command(
     name = "force-new-group",

@@ -35,7 +35,10 @@ final class KeyValueCommands {
   private static final Set<Integer> RETRIED_STATUSES = Set.of(UNAVAILABLE, GATEWAY_TIMEOUT);
   private static final Pattern VERSION = Pattern.compile("\"[0-9]+\"");
 
-  /** More than the maximum size of a value, so that the node rejects an oversized value instead of storing a truncated one. */
+  /**
+   * More than the maximum size of a value, so that the node rejects an oversized value instead of
+   * storing a truncated one.
+   */
   private static final int MAX_READ_BYTES = 2 * 1024 * 1024;
 
   private KeyValueCommands() {}
@@ -57,7 +60,10 @@ final class KeyValueCommands {
     return response.header("ETag").orElse("").replace("\"", "");
   }
 
-  /** Whether the ETag is a version number, which shows that the response comes from a Pekko Raft node. */
+  /**
+   * Whether the ETag is a version number, which shows that the response comes from a Pekko Raft
+   * node.
+   */
   private static boolean hasVersion(Endpoints.Response response) {
     return VERSION.matcher(response.header("ETag").orElse("")).matches();
   }

@@ -21,7 +21,10 @@ final class PlacementCommands {
   private static final int NOT_FOUND = 404;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** After this many consecutive polls without a move in progress, the command prints possible reasons. */
+  /**
+   * After this many consecutive polls without a move in progress, the command prints possible
+   * reasons.
+   */
   private static final int IDLE_POLLS = 20;
 
   private PlacementCommands() {}
@@ -139,7 +142,9 @@ final class PlacementCommands {
   static final class Placement extends CtlCommand.Subcommand {
     @Option(
         names = "--wait",
-        description = "Waits until replicas and leaders are balanced across the nodes, and shows the progress.")
+        description =
+            "Waits until replicas and leaders are balanced across the nodes, and shows the"
+                + " progress.")
     private boolean waits;
 
     @Override
@@ -236,7 +241,9 @@ final class PlacementCommands {
     }
   }
 
-  @Command(name = "undrain", description = "Cancels the draining of a node, so that it gets replicas again.")
+  @Command(
+      name = "undrain",
+      description = "Cancels the draining of a node, so that it gets replicas again.")
   static final class Undrain extends CtlCommand.Subcommand {
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
     private String name;

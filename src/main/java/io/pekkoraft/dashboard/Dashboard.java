@@ -36,8 +36,8 @@ public final class Dashboard {
    * Other routes of the server that the page can use.
    *
    * @param keyValue whether the server has {@code /kv/{key}}
-   * @param peerControls whether the server has {@code /demo/peers/{id}/stop}, {@code start}, {@code restart}, {@code
-   *     isolate} and {@code heal}
+   * @param peerControls whether the server has {@code /demo/peers/{id}/stop}, {@code start}, {@code
+   *     restart}, {@code isolate} and {@code heal}
    */
   public record Features(boolean keyValue, boolean peerControls) {}
 
@@ -53,7 +53,8 @@ public final class Dashboard {
    * Creates the route, which must be bound by {@code RaftHttp}.
    *
    * @param name the name of {@code group}
-   * @param label describes a command of the group in at most 48 characters, which are visible to every user of the page; returns empty for commands that should not be shown
+   * @param label describes a command of the group in at most 48 characters, which are visible to
+   *     every user of the page; returns empty for commands that should not be shown
    * @throws IllegalArgumentException when a setting of {@code pekko-raft.dashboard} is out of range
    */
   public static Route of(
@@ -77,7 +78,9 @@ public final class Dashboard {
   }
 
   /**
-   * {@code GET /raft/events} streams events, states and messages as server-sent events. A client that reconnects with {@code Last-Event-ID} first gets the events that it has missed, from the {@link EventHistory}.
+   * {@code GET /raft/events} streams events, states and messages as server-sent events. A client
+   * that reconnects with {@code Last-Event-ID} first gets the events that it has missed, from the
+   * {@link EventHistory}.
    */
   static final class EventsRoute extends AllDirectives {
     /** The maximum length of an event id. Longer ones are ignored. */

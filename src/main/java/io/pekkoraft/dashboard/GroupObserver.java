@@ -29,11 +29,14 @@ import org.apache.pekko.stream.BoundedSourceQueue;
 import org.apache.pekko.stream.QueueOfferResult;
 
 /**
- * Observes a group for the browser pages that are connected to the dashboard. It requests the peers' states and
- * samples their messages only while a page is connected.
+ * Observes a group for the browser pages that are connected to the dashboard. It requests the
+ * peers' states and samples their messages only while a page is connected.
  */
 final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
-  /** How long to wait for a peer's status and log tail. If there is no reply in this time, the observer asks for the status alone. */
+  /**
+   * How long to wait for a peer's status and log tail. If there is no reply in this time, the
+   * observer asks for the status alone.
+   */
   private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(1);
 
   private final RaftAdmin admin;
@@ -169,7 +172,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * Asks the peers for their states. If a peer has not answered the previous poll, the known states are published first, so that a slow peer does not delay the pages.
+   * Asks the peers for their states. If a peer has not answered the previous poll, the known states
+   * are published first, so that a slow peer does not delay the pages.
    */
   private Behavior<Message> onPoll() {
     if (!awaited.isEmpty()) {
@@ -220,7 +224,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   /**
-   * A connected page. Updates that do not fit into its buffer are dropped; the next update that fits tells the page how many were dropped.
+   * A connected page. Updates that do not fit into its buffer are dropped; the next update that
+   * fits tells the page how many were dropped.
    */
   static final class ConnectedPage {
     private final BoundedSourceQueue<List<ServerSentEvent>> queue;

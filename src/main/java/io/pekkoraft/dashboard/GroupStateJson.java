@@ -19,7 +19,8 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * The states of the peers of a group, as JSON. Times are in milliseconds, except for the latencies of batches, which are in microseconds.
+ * The states of the peers of a group, as JSON. Times are in milliseconds, except for the latencies
+ * of batches, which are in microseconds.
  *
  * @param at the time, in milliseconds since 1970
  * @param isolated the peers that fault injection has disconnected from the others
@@ -110,7 +111,10 @@ record GroupStateJson(
     details.tail().forEach(entry -> terms.add(entry.term().value()));
   }
 
-  /** Adds the log tail of a peer to {@code entries}. An entry that several peers have is added only once. */
+  /**
+   * Adds the log tail of a peer to {@code entries}. An entry that several peers have is added only
+   * once.
+   */
   private static void addEntries(
       ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> added) {
     var index = details.first();

@@ -29,8 +29,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * {@code GET /raft/groups} returns the groups that have a responding peer in this actor system, sorted by name.
- * Values that this node doesn't know are {@code null}.
+ * {@code GET /raft/groups} returns the groups that have a responding peer in this actor system,
+ * sorted by name. Values that this node doesn't know are {@code null}.
  */
 final class GroupsRoute extends AllDirectives {
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
@@ -59,7 +59,10 @@ final class GroupsRoute extends AllDirectives {
             get(() -> optionalHeaderValueByName("Accept-Encoding", accepted -> answer(accepted))));
   }
 
-  /** {@code RaftHttp} turns off the parsing of headers, so Pekko HTTP can't negotiate the encoding itself. */
+  /**
+   * {@code RaftHttp} turns off the parsing of headers, so Pekko HTTP can't negotiate the encoding
+   * itself.
+   */
   private Route answer(Optional<String> accepted) {
     Supplier<Route> plain = () -> completeWithFuture(groups().thenApply(GroupsRoute::ok));
     return accepted.filter(GZIP.asPredicate()).isPresent()

@@ -25,7 +25,8 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
  * Samples the messages that the peers of a group send, and counts all of them. A sample has the
- * first few messages of each kind. The sampler also records how long each batch of entries takes until the leader has applied it. Thread-safe, with limited memory.
+ * first few messages of each kind. The sampler also records how long each batch of entries takes
+ * until the leader has applied it. Thread-safe, with limited memory.
  */
 final class MessageSampler implements MessageListeners.Listener {
   private static final int MAX_TIMES = 1024;
@@ -39,7 +40,8 @@ final class MessageSampler implements MessageListeners.Listener {
   private final AtomicIntegerArray micros = new AtomicIntegerArray(MAX_TIMES);
 
   /**
-   * @param maxSamples the maximum number of messages of each kind that are sampled between two calls of {@link #take}
+   * @param maxSamples the maximum number of messages of each kind that are sampled between two
+   *     calls of {@link #take}
    */
   MessageSampler(String group, int maxSamples) {
     this.group = group;
@@ -87,7 +89,8 @@ final class MessageSampler implements MessageListeners.Listener {
   /**
    * The times that batches took until they were applied, in microseconds.
    *
-   * @param batches the number of batches; only the first 1024 count towards {@code median} and {@code p99}
+   * @param batches the number of batches; only the first 1024 count towards {@code median} and
+   *     {@code p99}
    */
   record Times(int batches, int median, int p99) {}
 

@@ -14,7 +14,8 @@ import java.util.OptionalLong;
 import org.pcollections.TreePMap;
 
 /**
- * The results of the last {@link #CAPACITY} writes with an idempotency key. Results are evicted in log order and not by a clock, so that all peers keep the same results. Immutable.
+ * The results of the last {@link #CAPACITY} writes with an idempotency key. Results are evicted in
+ * log order and not by a clock, so that all peers keep the same results. Immutable.
  *
  * @param byKey the results, by idempotency key
  * @param byAge the keys, by the log index of the write

@@ -25,8 +25,8 @@ import org.apache.pekko.serialization.Serialization;
 import org.pcollections.TreePMap;
 
 /**
- * {@link KeyValue} with idempotency keys. A write that is sent again with the same idempotency key is not
- * executed again and returns the first result. This holds for the last {@link
+ * {@link KeyValue} with idempotency keys. A write that is sent again with the same idempotency key
+ * is not executed again and returns the first result. This holds for the last {@link
  * IdempotencyCache#CAPACITY} writes that had an idempotency key.
  */
 public final class IdempotentKeyValue extends StateMachine<State> {

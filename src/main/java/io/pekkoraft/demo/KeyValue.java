@@ -24,7 +24,8 @@ import org.apache.pekko.serialization.Serialization;
 import org.pcollections.TreePMap;
 
 /**
- * A key-value store. The version of a key is the log index of its last write, so a version is never used twice, even if a key is removed and created again.
+ * A key-value store. The version of a key is the log index of its last write, so a version is never
+ * used twice, even if a key is removed and created again.
  */
 public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versioned>> {
 
@@ -57,7 +58,8 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
   /**
    * A write with an idempotency key; see {@link IdempotentKeyValue}.
    *
-   * @param fingerprint the hash of {@code command}; used to detect a different request with the same idempotency key
+   * @param fingerprint the hash of {@code command}; used to detect a different request with the
+   *     same idempotency key
    */
   public record Once(
       String idempotencyKey,

@@ -32,7 +32,10 @@ record Outage(State state, int probed, SortedSet<String> waiting, Duration longe
     return new Outage(State.OUT, shows.size(), new TreeSet<>(shows), Duration.ZERO, 0);
   }
 
-  /** Records that a show has accepted a write that was sent after the kill. Only the first such write of each show counts. */
+  /**
+   * Records that a show has accepted a write that was sent after the kill. Only the first such
+   * write of each show counts.
+   */
   Outage answered(String show, Duration when) {
     if (state != State.OUT || !waiting.contains(show)) {
       return this;

@@ -19,7 +19,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Measures how long the shows of the ticket office accept no writes after a node was killed. The probe repeatedly sells and cancels a seat of each show, until the show has accepted both commands.
+ * Measures how long the shows of the ticket office accept no writes after a node was killed. The
+ * probe repeatedly sells and cancels a seat of each show, until the show has accepted both
+ * commands.
  */
 final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   static final Set<String> SHOWS =

@@ -14,7 +14,8 @@ public final class StartupException extends Exception {
   /**
    * The failure of an HTTP server to listen on one of its ports.
    *
-   * @param aboutMainPort the message to use, unless the port that failed is {@code pekko-raft.http.probes-port}
+   * @param aboutMainPort the message to use, unless the port that failed is {@code
+   *     pekko-raft.http.probes-port}
    */
   static StartupException ofHttpServer(String aboutMainPort, Throwable failure) {
     return new StartupException(

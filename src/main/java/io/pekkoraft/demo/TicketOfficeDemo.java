@@ -23,9 +23,10 @@ import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Directives;
 
 /**
- * A ticket office on the nodes of a Pekko Cluster, all in this process, in two variants: with replicated entities, and with plain Pekko Cluster Sharding entities. The HTTP server has its own actor system, which keeps running when a node is
- * killed. The server's settings are in {@code application.conf}, and those of the nodes in {@code
- * ticket-office-demo.conf}.
+ * A ticket office on the nodes of a Pekko Cluster, all in this process, in two variants: with
+ * replicated entities, and with plain Pekko Cluster Sharding entities. The HTTP server has its own
+ * actor system, which keeps running when a node is killed. The server's settings are in {@code
+ * application.conf}, and those of the nodes in {@code ticket-office-demo.conf}.
  */
 public final class TicketOfficeDemo {
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);

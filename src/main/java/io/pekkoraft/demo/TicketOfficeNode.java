@@ -29,7 +29,8 @@ import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
- * One run of a ticket office node: an actor system that is a cluster member, with its share of the Raft peers and of the {@linkplain PlainTicketOffice plain shows}.
+ * One run of a ticket office node: an actor system that is a cluster member, with its share of the
+ * Raft peers and of the {@linkplain PlainTicketOffice plain shows}.
  */
 final class TicketOfficeNode {
   static final String SYSTEM = "ticket-office";
@@ -165,14 +166,19 @@ final class TicketOfficeNode {
             });
   }
 
-  /** Whether the peer has recovered and knows its leader. A peer that is not a member of its group needs no leader: it is being moved to or from this node. */
+  /**
+   * Whether the peer has recovered and knows its leader. A peer that is not a member of its group
+   * needs no leader: it is being moved to or from this node.
+   */
   private static boolean isServing(RaftStatus status) {
     return status.role() != RaftStatus.Role.RECOVERING
         && (status.leader().isPresent() || !status.isMember());
   }
 
   /**
-   * Imitates {@code kill -9} within this process. The network is disconnected first, because a terminating actor system would otherwise tell the other nodes that its actors have stopped, which a killed process cannot do.
+   * Imitates {@code kill -9} within this process. The network is disconnected first, because a
+   * terminating actor system would otherwise tell the other nodes that its actors have stopped,
+   * which a killed process cannot do.
    *
    * @param others the addresses of the other nodes
    */
@@ -229,7 +235,10 @@ final class TicketOfficeNode {
                       other, both, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
     }
 
-    /** Returns {@code Direction.Both} by reflection, because Java code can't name this nested Scala object. */
+    /**
+     * Returns {@code Direction.Both} by reflection, because Java code can't name this nested Scala
+     * object.
+     */
     private static ThrottlerTransportAdapter.Direction both() {
       try {
         return (ThrottlerTransportAdapter.Direction)

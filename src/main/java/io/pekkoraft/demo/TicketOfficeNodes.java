@@ -34,7 +34,9 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The nodes of the ticket office in this process: the initial three, and any that were added later. */
+/**
+ * The nodes of the ticket office in this process: the initial three, and any that were added later.
+ */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
   private static final int MIN_NODES = 3;
@@ -92,7 +94,10 @@ final class TicketOfficeNodes {
     return slot;
   }
 
-  /** Finds a free Artery port for a node, such that the port of the library's TCP transport (this port plus {@code port-offset}) is free too. */
+  /**
+   * Finds a free Artery port for a node, such that the port of the library's TCP transport (this
+   * port plus {@code port-offset}) is free too.
+   */
   private int freePort() {
     var offset = config.getInt("pekko-raft.node.tcp.port-offset");
     try (var artery = new ServerSocket(0, 1, InetAddress.getByName(TicketOfficeNode.HOST))) {
@@ -178,7 +183,8 @@ final class TicketOfficeNodes {
    * Moves the replicas of a node to the other nodes. Then the node leaves the cluster, and its data
    * is deleted. If the node is killed before that, call this method again when it is running.
    *
-   * @throws ProblemException 409 when it is not running, or fewer than three nodes would keep running
+   * @throws ProblemException 409 when it is not running, or fewer than three nodes would keep
+   *     running
    */
   synchronized void remove(String id) {
     var node = require(id);
@@ -202,7 +208,8 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Repeats the drain request until all replicas have moved. One request is not enough, because a new node may not be in the placement table yet.
+   * Repeats the drain request until all replicas have moved. One request is not enough, because a
+   * new node may not be in the placement table yet.
    */
   private void drain(String id, TicketOfficeNode node) {
     var placement = node.placement();
@@ -221,7 +228,10 @@ final class TicketOfficeNodes {
             });
   }
 
-  /** Checks all stores with this node name, because the placement table may still list a removed node of the same name. */
+  /**
+   * Checks all stores with this node name, because the placement table may still list a removed
+   * node of the same name.
+   */
   private static boolean isDrained(PlacementStatus status, String id) {
     var states =
         status.stores().stream()

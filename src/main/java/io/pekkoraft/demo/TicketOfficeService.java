@@ -54,7 +54,10 @@ final class TicketOfficeService implements DemoService {
         route, MAX_BODY_BYTES, USAGE, () -> CompletableFuture.completedStage(Done.done()));
   }
 
-  /** Starts the entities. The number of replicas is limited to the number of nodes, because a node has at most one replica of a group. */
+  /**
+   * Starts the entities. The number of replicas is limited to the number of nodes, because a node
+   * has at most one replica of a group.
+   */
   private static CompletionStage<Done> init(ActorSystem<?> system, int nodes) {
     var settings = ShardingSettings.create(system);
     return RaftSharding.get(system)

@@ -19,7 +19,8 @@ import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * The health checks of a node. Each check waits at most {@code pekko-raft.health.timeout} for the replies of the peers. Thread-safe.
+ * The health checks of a node. Each check waits at most {@code pekko-raft.health.timeout} for the
+ * replies of the peers. Thread-safe.
  *
  * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
  * #ID}.
@@ -77,7 +78,8 @@ public class Health implements Extension {
   }
 
   /**
-   * Reports on the peers of this node, except for replicas that are being moved to or from this node and are currently not members of their group.
+   * Reports on the peers of this node, except for replicas that are being moved to or from this
+   * node and are currently not members of their group.
    */
   private CompletionStage<List<LocalPeerStatus.PeerReport>> settledPeers() {
     return LocalPeerStatus.ask(system, timeout)
@@ -99,7 +101,8 @@ public class Health implements Extension {
   }
 
   /**
-   * Adds a condition for readiness. A node without peers can be ready only if it has at least one condition.
+   * Adds a condition for readiness. A node without peers can be ready only if it has at least one
+   * condition.
    *
    * @param name the name of the condition; a second one with the same name replaces the first
    * @param problems returns the problems that prevent readiness; called for each health check, on

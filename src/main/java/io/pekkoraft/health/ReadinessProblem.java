@@ -5,9 +5,10 @@ import java.util.Objects;
 /**
  * A reason why a node is not ready.
  *
- * @param description a complete sentence that names the affected object, such as a peer or an entity type
- * @param isElsewhere whether only other nodes or an operator can solve the problem, so that restarting this
- *     node would not help
+ * @param description a complete sentence that names the affected object, such as a peer or an
+ *     entity type
+ * @param isElsewhere whether only other nodes or an operator can solve the problem, so that
+ *     restarting this node would not help
  */
 public record ReadinessProblem(String description, boolean isElsewhere) {
   public ReadinessProblem {

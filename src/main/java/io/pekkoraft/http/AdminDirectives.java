@@ -12,7 +12,9 @@ public abstract class AdminDirectives extends AllDirectives {
   protected AdminDirectives() {}
 
   /**
-   * Accepts POST. If {@code pekko-raft.http} has an admin token, a request without this token gets status 401. The route must be bound by {@link RaftHttp}: another server doesn't know the token, so each request gets status 500 there.
+   * Accepts POST. If {@code pekko-raft.http} has an admin token, a request without this token gets
+   * status 401. The route must be bound by {@link RaftHttp}: another server doesn't know the token,
+   * so each request gets status 500 there.
    */
   protected final Route adminPost(Supplier<Route> inner) {
     return post(

@@ -14,7 +14,8 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Checks whether requests have the admin token of the server. The guard attaches itself to each request as an attribute, so that {@link AdminDirectives} can find it.
+ * Checks whether requests have the admin token of the server. The guard attaches itself to each
+ * request as an attribute, so that {@link AdminDirectives} can find it.
  */
 final class AdminGuard extends AllDirectives {
   private static final AttributeKey<AdminGuard> KEY =
@@ -80,7 +81,8 @@ final class AdminGuard extends AllDirectives {
     }
 
     /**
-     * @throws IllegalArgumentException when the secret is not a valid token; the message does not contain the secret
+     * @throws IllegalArgumentException when the secret is not a valid token; the message does not
+     *     contain the secret
      */
     static AdminToken of(String secret) {
       if (!VALID.matcher(secret).matches()) {

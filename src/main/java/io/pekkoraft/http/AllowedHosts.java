@@ -17,7 +17,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  * neither a loopback name or address nor a configured name.
  *
  * <p>This prevents DNS rebinding. If the host name of a foreign web page resolves to 127.0.0.1, the
- * browser lets the page send requests to this server. The {@code Host} header of these requests still has the page's host name, so they are refused.
+ * browser lets the page send requests to this server. The {@code Host} header of these requests
+ * still has the page's host name, so they are refused.
  */
 final class AllowedHosts extends AllDirectives {
   /** Matches a {@code Host} header: a name or address, and an optional port. */

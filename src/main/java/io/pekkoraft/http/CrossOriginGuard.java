@@ -11,7 +11,9 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Rejects changes that come from web pages of another origin. This prevents cross-site request forgery: through a browser on the same machine, any page could otherwise reach a server that needs no token. The browser sends the page's origin in the {@code Origin} header (RFC 6454 §7).
+ * Rejects changes that come from web pages of another origin. This prevents cross-site request
+ * forgery: through a browser on the same machine, any page could otherwise reach a server that
+ * needs no token. The browser sends the page's origin in the {@code Origin} header (RFC 6454 §7).
  */
 final class CrossOriginGuard extends AllDirectives {
   /** Methods that change nothing (RFC 9110 §9.2.1). */
@@ -45,6 +47,7 @@ final class CrossOriginGuard extends AllDirectives {
         StatusCodes.FORBIDDEN,
         "This request comes from a web page of another origin (Origin: "
             + header(request, "Origin").orElse("")
-            + "), which is not allowed to make changes. Serve the page from this node's own address.");
+            + "), which is not allowed to make changes. Serve the page from this node's own"
+            + " address.");
   }
 }

@@ -64,7 +64,8 @@ record HttpSettings(
   }
 
   /**
-   * If there is no admin token, accepts only requests whose {@code Host} header names this server; see {@link AllowedHosts}.
+   * If there is no admin token, accepts only requests whose {@code Host} header names this server;
+   * see {@link AllowedHosts}.
    *
    * @param host the name or address on which the server listens
    */

@@ -95,7 +95,10 @@ final class JsonBody {
     return Optional.ofNullable(object.get(field)).map(value -> peer(field, value));
   }
 
-  /** The peer ids in a list field, which must not contain duplicates; empty when the field is missing. */
+  /**
+   * The peer ids in a list field, which must not contain duplicates; empty when the field is
+   * missing.
+   */
   SortedSet<PeerId> peers(String field) {
     var peers = new TreeSet<PeerId>();
     var list = object.get(field);
@@ -158,7 +161,10 @@ final class JsonBody {
     return value.longValue();
   }
 
-  /** A whole number that is sent as a string, because many JSON tools lose precision in numbers of more than 53 bits. */
+  /**
+   * A whole number that is sent as a string, because many JSON tools lose precision in numbers of
+   * more than 53 bits.
+   */
   long numberFromText(String field) {
     try {
       return Long.parseLong(text(field));

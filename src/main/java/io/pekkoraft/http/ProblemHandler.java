@@ -90,7 +90,10 @@ final class ProblemHandler extends AllDirectives {
         .with(RawHeader.create("Allow", allowed));
   }
 
-  /** Pekko HTTP's own error responses are plain text. This converts one to a problem, with the text as its {@code detail}. */
+  /**
+   * Pekko HTTP's own error responses are plain text. This converts one to a problem, with the text
+   * as its {@code detail}.
+   */
   private static HttpResponse asProblem(HttpResponse response) {
     if (!(response.entity() instanceof HttpEntity.Strict strict)
         || strict.getContentType().toString().startsWith("application/problem+json")) {

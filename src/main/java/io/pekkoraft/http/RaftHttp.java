@@ -26,15 +26,20 @@ public final class RaftHttp {
 
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(1);
 
-  /** Added to the timeout of a membership change to get the minimum idle timeout. It covers the steps before the change, such as starting new peers. */
+  /**
+   * Added to the timeout of a membership change to get the minimum idle timeout. It covers the
+   * steps before the change, such as starting new peers.
+   */
   private static final Duration CHANGE_MARGIN = Duration.ofSeconds(15);
 
   /**
-   * The Pekko HTTP settings that the routes need. The URI limit is raised because a URI may contain a key of the key-value store, whose 1024
-   * bytes become 3072 characters when they are percent-encoded. Headers are not parsed, because Pekko HTTP would return a parsed header in another form than the client sent. A chunk may be as large as a body, which
-   * {@link RequestBodyLimit} limits. The send buffer is small: Linux would otherwise buffer
-   * megabytes for a client that has stopped reading, and {@link ServerSentEvents} would not notice
-   * that for minutes.
+   * The Pekko HTTP settings that the routes need. The URI limit is raised because a URI may contain
+   * a key of the key-value store, whose 1024 bytes become 3072 characters when they are
+   * percent-encoded. Headers are not parsed, because Pekko HTTP would return a parsed header in
+   * another form than the client sent. A chunk may be as large as a body, which {@link
+   * RequestBodyLimit} limits. The send buffer is small: Linux would otherwise buffer megabytes for
+   * a client that has stopped reading, and {@link ServerSentEvents} would not notice that for
+   * minutes.
    */
   private static final String SETTINGS =
       String.format(
@@ -129,7 +134,9 @@ public final class RaftHttp {
   }
 
   /**
-   * The server settings. Pekko HTTP's idle timeout also closes connections that are waiting for a response, so it is raised, if necessary, above the duration of the longest request, a membership change.
+   * The server settings. Pekko HTTP's idle timeout also closes connections that are waiting for a
+   * response, so it is raised, if necessary, above the duration of the longest request, a
+   * membership change.
    */
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));

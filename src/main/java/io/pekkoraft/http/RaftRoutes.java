@@ -36,7 +36,10 @@ import org.apache.pekko.http.javadsl.server.Route;
  * </pre>
  */
 public final class RaftRoutes extends AdminDirectives {
-  /** Shorter than Pekko HTTP's default request timeout, so that the client gets the snapshot's own outcome instead of a generic timeout. */
+  /**
+   * Shorter than Pekko HTTP's default request timeout, so that the client gets the snapshot's own
+   * outcome instead of a generic timeout.
+   */
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(15);
 
   private static final Comparator<RaftStatus> LEADER_FIRST =
@@ -98,7 +101,10 @@ public final class RaftRoutes extends AdminDirectives {
     return completeWithFuture(value.thenApply(json.andThen(RaftJson::ok)));
   }
 
-  /** The status of the given peer, or else of the leader. While there is no leader, a peer in the latest term takes its place. */
+  /**
+   * The status of the given peer, or else of the leader. While there is no leader, a peer in the
+   * latest term takes its place.
+   */
   private Route status(Optional<String> peer) {
     var status =
         peer.map(name -> admin.status(requireKnown(name)))
@@ -174,7 +180,8 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * Takes a snapshot on the peer that the body names ({@code {"peer": "p2"}}). If the body names none, takes one on every peer that answers.
+   * Takes a snapshot on the peer that the body names ({@code {"peer": "p2"}}). If the body names
+   * none, takes one on every peer that answers.
    */
   private CompletionStage<ObjectNode> takeSnapshots(HttpRequest request) {
     var peer = JsonBody.of(request, "peer").peer("peer");

@@ -23,9 +23,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * }</pre>
  *
  * <p>The initial peers of a group are its founders. They are {@linkplain #create created} with the
- * same set of peers, and form the group once all of them are running. The set is then stored in their
- * journals, and {@link ClientMessage.ChangeMembership} changes the members (§6). Peers that are
- * added later {@linkplain #join join}.
+ * same set of peers, and form the group once all of them are running. The set is then stored in
+ * their journals, and {@link ClientMessage.ChangeMembership} changes the members (§6). Peers that
+ * are added later {@linkplain #join join}.
  */
 public final class Raft {
   private Raft() {}
@@ -37,7 +37,8 @@ public final class Raft {
    * code that blocks the default dispatcher does not delay the peer.
    *
    * @param group the name of the group; together with {@code id} it names the journal
-   * @param peers the ids of all founders, including {@code id}; every founder must be given the same set. Peers with different sets do not form a group together
+   * @param peers the ids of all founders, including {@code id}; every founder must be given the
+   *     same set. Peers with different sets do not form a group together
    * @param machine creates the state machine
    * @throws IllegalArgumentException if {@code peers} is empty or has more than {@link
    *     Configuration#MAX_PEERS} ids

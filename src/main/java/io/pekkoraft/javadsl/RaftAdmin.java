@@ -152,7 +152,8 @@ public final class RaftAdmin {
   // Status.
 
   /**
-   * The status of each peer. Peers that do not answer within {@code client.timeout} are missing from the map.
+   * The status of each peer. Peers that do not answer within {@code client.timeout} are missing
+   * from the map.
    */
   public CompletionStage<SortedMap<PeerId, RaftStatus>> status() {
     CompletionStage<SortedMap<PeerId, RaftStatus>> all =
@@ -206,10 +207,11 @@ public final class RaftAdmin {
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
    * includes (§7). Peers do this automatically; call this method for example before a backup.
    *
-   * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
+   * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write
+   *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
    * @return the last entry that the snapshot includes, when the snapshot is on disk. {@link
-   *     RaftException.ChangeRefused} tells why no snapshot was taken; {@link RaftException.OutcomeUnknown}
-   *     means that the peer has not answered
+   *     RaftException.ChangeRefused} tells why no snapshot was taken; {@link
+   *     RaftException.OutcomeUnknown} means that the peer has not answered
    */
   public CompletionStage<LogPosition> takeSnapshot(PeerId peer, Duration timeout) {
     requireNonNull(peer, "peer must not be null");
@@ -219,12 +221,14 @@ public final class RaftAdmin {
 
   /**
    * Makes all peers skip a committed command that none of them can apply, for example because its
-   * handler overflows the stack. {@link #explain} reports the index of the command. The client that sent the command gets the error {@link RaftException.CommandFailed}, if it is still waiting.
+   * handler overflows the stack. {@link #explain} reports the index of the command. The client that
+   * sent the command gets the error {@link RaftException.CommandFailed}, if it is still waiting.
    *
    * <p>A peer that has applied the command may have acknowledged it. Therefore the command is
    * skipped only if each voter confirms that it has not applied it.
    *
-   * @param lost permanently lost voters, which need not confirm. If such a voter has applied the command and replied to the client, that acknowledged write is lost
+   * @param lost permanently lost voters, which need not confirm. If such a voter has applied the
+   *     command and replied to the client, that acknowledged write is lost
    * @return the position of the log entry that skips the command, when this entry is committed.
    *     {@link RaftException.ChangeRefused} tells why the command was not skipped
    */
@@ -274,9 +278,9 @@ public final class RaftAdmin {
   // Peers of this actor system.
 
   /**
-   * Spawns another peer in this actor system, in addition to those that {@link RaftGroup#spawn} has spawned. A
-   * new peer is passive until {@link #changeMembership} adds it to the group. A peer that belonged
-   * to the group before recovers from its journal.
+   * Spawns another peer in this actor system, in addition to those that {@link RaftGroup#spawn} has
+   * spawned. A new peer is passive until {@link #changeMembership} adds it to the group. A peer
+   * that belonged to the group before recovers from its journal.
    *
    * @return completes when the peer is running
    * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
@@ -383,7 +387,7 @@ public final class RaftAdmin {
   synchronized CompletionStage<Done> stop() {
     if (stopped == null || stopped.toCompletableFuture().isCompletedExceptionally()) {
       RaftNode.find(peers.system())
-          .ifPresent(node -> own.forEach(peer -> node.announceNoMore(name(), peer)));
+          .ifPresent(node -> own.forEach(peer -> node.stopAnnouncing(name(), peer)));
       stopped = guardian.map(this::stopAll).orElse(CompletableFuture.completedStage(Done.done()));
     }
     return stopped;

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client of a group that retries requests. Each command takes effect at most once, because the
  * client uses a session of the group (thesis §6.3). The client finds the leader, waits while there
- * is none, limits the requests in flight, opens a session with its first command, keeps the session alive, and opens a new session if the old one has expired.
+ * is none, limits the requests in flight, opens a session with its first command, keeps the session
+ * alive, and opens a new session if the old one has expired.
  *
  * <p>After {@code pekko-raft.client.timeout} a request fails. The error tells whether the command
  * had no effect ({@link RaftException.NotLeader}, {@link RaftException.Overloaded}) or may have

@@ -59,7 +59,8 @@ public final class RaftGroup {
 
   /**
    * @param peers the known peers of the group, on all nodes
-   * @param own the peers that {@code guardian}, their parent actor, has spawned in this actor system
+   * @param own the peers that {@code guardian}, their parent actor, has spawned in this actor
+   *     system
    */
   private RaftGroup(
       GroupPeers peers,
@@ -302,8 +303,10 @@ public final class RaftGroup {
   }
 
   /**
-   * A view of this group for callers whose callbacks never block, such as {@code ActorContext.pipeToSelf}. The futures that the view returns may be completed on a peer's thread, which saves
-   * a thread switch to {@code pekko-raft.client-dispatcher}. A callback that blocks could therefore stall peers.
+   * A view of this group for callers whose callbacks never block, such as {@code
+   * ActorContext.pipeToSelf}. The futures that the view returns may be completed on a peer's
+   * thread, which saves a thread switch to {@code pekko-raft.client-dispatcher}. A callback that
+   * blocks could therefore stall peers.
    */
   public RaftGroup withDirectCallbacks() {
     return new RaftGroup(leader, admin, true);
@@ -359,7 +362,8 @@ public final class RaftGroup {
    * Stops all peers that this object has spawned. If the group has other peers, leaders first try
    * to transfer leadership.
    *
-   * @return completes when all peers have stopped; fails if that takes too long, in which case this method can be called again
+   * @return completes when all peers have stopped; fails if that takes too long, in which case this
+   *     method can be called again
    */
   public CompletionStage<Done> stop() {
     return admin.stop();

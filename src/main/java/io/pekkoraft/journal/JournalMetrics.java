@@ -5,7 +5,9 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * Receives counts and durations of the journal's writes, for a metrics library. {@link #synced} and
- * {@link #failed} are called on the writing thread, so they must not block. If one of the two methods throws, neither is called again until the journal is opened again. Durations are in nanoseconds.
+ * {@link #failed} are called on the writing thread, so they must not block. If one of the two
+ * methods throws, neither is called again until the journal is opened again. Durations are in
+ * nanoseconds.
  *
  * <p>{@code pekko-raft.journal.metrics} names the class of a {@link Factory}.
  */

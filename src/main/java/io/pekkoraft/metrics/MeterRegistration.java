@@ -38,7 +38,8 @@ final class MeterRegistration implements Extension {
   private final Admission admission;
 
   /**
-   * The functions that supply the counts of dropped messages, by reason. This field keeps them from being garbage-collected, because a registry has only weak references to them.
+   * The functions that supply the counts of dropped messages, by reason. This field keeps them from
+   * being garbage-collected, because a registry has only weak references to them.
    */
   private final Map<String, DoubleSupplier> dropped;
 
@@ -125,7 +126,10 @@ final class MeterRegistration implements Extension {
         : Tags.of("group", OTHER, "peer", OTHER);
   }
 
-  /** Gives only the first {@code maxGroups} groups meters of their own, which limits the cardinality of the tags. Later groups share the tag value {@code other}. */
+  /**
+   * Gives only the first {@code maxGroups} groups meters of their own, which limits the cardinality
+   * of the tags. Later groups share the tag value {@code other}.
+   */
   static final class Admission {
     private final int maxGroups;
     private final Set<String> admitted = new HashSet<>();

@@ -97,7 +97,10 @@ final class MetricsCollector {
     RaftMeter.SNAPSHOTS_SIZE.counter(meterRegistration.registry(), tags).increment(bytes);
   }
 
-  /** Asks the peers for their status. The next poll is scheduled only when this one has ended, so that polls can't accumulate. */
+  /**
+   * Asks the peers for their status. The next poll is scheduled only when this one has ended, so
+   * that polls can't accumulate.
+   */
   private Behavior<Message> poll() {
     context.pipeToSelf(
         LocalPeerStatus.ask(context.getSystem(), interval),

@@ -7,7 +7,8 @@ import java.util.Objects;
  * The name of a type of entities, and the class of their commands.
  *
  * @param name 1 to 64 ASCII letters, digits, {@code .}, {@code -} or {@code _}; neither {@code .}
- *     nor {@code ..}. The type's groups and their journals are named after it, so it must not change
+ *     nor {@code ..}. The type's groups and their journals are named after it, so it must not
+ *     change
  */
 public record EntityTypeKey<Command>(Class<Command> commands, String name) {
   private static final NameRule RULE = new NameRule("The name of an entity type", 64);

@@ -9,8 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the current TLS context for a node's certificate. The first new connection after {@code pekko-raft.tls.reload-after} has passed causes the PEM files to be read again, so that certificates can be replaced while the
- * node runs. If the files can't be read, the previous context stays in use and a warning is logged.
+ * Provides the current TLS context for a node's certificate. The first new connection after {@code
+ * pekko-raft.tls.reload-after} has passed causes the PEM files to be read again, so that
+ * certificates can be replaced while the node runs. If the files can't be read, the previous
+ * context stays in use and a warning is logged.
  */
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);

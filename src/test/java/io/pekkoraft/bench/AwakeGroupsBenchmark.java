@@ -30,7 +30,9 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures the cost of idle groups that are not quiescent. They run on three nodes, which are actor systems in one JVM. Each node has a journal, and the nodes are connected over the loopback interface.
+ * Measures the cost of idle groups that are not quiescent. They run on three nodes, which are actor
+ * systems in one JVM. Each node has a journal, and the nodes are connected over the loopback
+ * interface.
  *
  * <pre>
  *   mvn -q test-compile exec:java -Dexec.classpathScope=test \

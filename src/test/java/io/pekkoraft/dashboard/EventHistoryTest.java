@@ -13,7 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EventHistoryTest {
   @Test
   @DisplayName(
-      "a page that reconnects gets the events that it has missed, and is told how many of them are no longer kept")
+      "a page that reconnects gets the events that it has missed, and is told how many of them are"
+          + " no longer kept")
   void resumes() {
     var history = new EventHistory("run", 3);
     for (var i = 1; i <= 5; i++) {

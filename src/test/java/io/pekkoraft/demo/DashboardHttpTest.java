@@ -134,7 +134,10 @@ class DashboardHttpTest {
         });
   }
 
-  /** Repeats {@code open}, because a page that was closed a moment ago may still count towards the maximum number of pages. */
+  /**
+   * Repeats {@code open}, because a page that was closed a moment ago may still count towards the
+   * maximum number of pages.
+   */
   private <T> T untilAccepted(Callable<T> open) {
     return kit.createTestProbe()
         .awaitAssert(
@@ -295,7 +298,8 @@ class DashboardHttpTest {
   }
 
   @Test
-  @DisplayName("/raft/groups lists each group with a peer on this node, and whether this node leads it")
+  @DisplayName(
+      "/raft/groups lists each group with a peer on this node, and whether this node leads it")
   void groups() {
     http.putWithRetries("/kv/first", "x");
     var groups = http.get("/raft/groups").is(200).json().get("groups");

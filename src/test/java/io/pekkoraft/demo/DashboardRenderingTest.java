@@ -59,7 +59,10 @@ class DashboardRenderingTest {
     return Directives.path(PathMatchers.segment("raft").slash(name), inner);
   }
 
-  /** Serves the content that the test has set. If there is none, it rejects the request, so that the routes of the real group answer. */
+  /**
+   * Serves the content that the test has set. If there is none, it rejects the request, so that the
+   * routes of the real group answer.
+   */
   private static Route serve(ContentType.NonBinary type, AtomicReference<String> content) {
     var text = content.get();
     return text == null

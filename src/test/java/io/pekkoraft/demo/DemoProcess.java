@@ -15,7 +15,10 @@ import java.util.regex.Pattern;
 
 /** The demo, a node or another program in a separate JVM. */
 final class DemoProcess implements AutoCloseable {
-  /** JVM options for tests that do not measure timeouts, so that a short pause of the machine causes no election. */
+  /**
+   * JVM options for tests that do not measure timeouts, so that a short pause of the machine causes
+   * no election.
+   */
   static final String[] LONG_TIMEOUTS = {
     "-Dpekko-raft.election-timeout.min=1s",
     "-Dpekko-raft.election-timeout.max=2s",

@@ -31,7 +31,10 @@ class GrowingClusterTest {
   private static final long FAULT_SECONDS = Long.getLong("nodes.seconds", 0);
   private static final int GROUPS = Integer.getInteger("nodes.groups", 12);
 
-  /** For measurements, set a longer warm-up than the default, so that the JIT compilers have finished. */
+  /**
+   * For measurements, set a longer warm-up than the default, so that the JIT compilers have
+   * finished.
+   */
   private static final long WARM_UP_SECONDS = Long.getLong("nodes.warm-up", 3);
 
   private static final String[] SETTINGS =

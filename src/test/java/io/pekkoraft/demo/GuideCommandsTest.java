@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs shell commands of docs/guide, with another port. Each must exit with 0. An HTTP request must get the status at the beginning of its trailing comment, or 200 if there is no such comment.
+ * Runs shell commands of docs/guide, with another port. Each must exit with 0. An HTTP request must
+ * get the status at the beginning of its trailing comment, or 200 if there is no such comment.
  */
 class GuideCommandsTest {
   private static final String JAR = "java -jar target/pekko-raft.jar ";

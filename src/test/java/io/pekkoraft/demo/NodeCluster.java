@@ -137,7 +137,8 @@ final class NodeCluster implements AutoCloseable {
   }
 
   /**
-   * Stops a node for good. As behind a load balancer, the node first stops receiving requests and answers those in flight.
+   * Stops a node for good. As behind a load balancer, the node first stops receiving requests and
+   * answers those in flight.
    */
   void retire(String id) {
     serving.remove(id);

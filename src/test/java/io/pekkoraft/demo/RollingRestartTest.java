@@ -41,7 +41,8 @@ class RollingRestartTest {
 
   @Test
   @DisplayName(
-      "in a rolling restart under load every request is answered without waiting for an election timeout")
+      "in a rolling restart under load every request is answered without waiting for an election"
+          + " timeout")
   void rollingRestart() throws Exception {
     try (var demo =
         DemoProcess.start(

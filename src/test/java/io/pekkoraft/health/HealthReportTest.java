@@ -93,7 +93,9 @@ class HealthReportTest {
     assertThat(problems(following("p2"), failed))
         .containsExactly("kv/p1 has failed: can't read the state");
     var again = with(following("p2"), Optional.of("can't read the state"), true);
-    assertThat(problems(again)).as("problems of a peer that has just been restarted after a failure").hasSize(1);
+    assertThat(problems(again))
+        .as("problems of a peer that has just been restarted after a failure")
+        .hasSize(1);
     assertThat(HealthReport.ofLiveness(List.of(failed)).isHealthy())
         .as("liveness of a node with a failed peer, which a restart would not repair")
         .isTrue();
@@ -115,7 +117,11 @@ class HealthReportTest {
     assertThat(isStarted(behind(following("p2")))).isFalse();
     assertThat(isStarted(following(null))).as("started during an election").isFalse();
     var alone = with(following(null), Optional.empty(), false);
-    assertThat(isStarted(alone)).as("started without a majority, because the next node may be waiting for this one to start").isTrue();
+    assertThat(isStarted(alone))
+        .as(
+            "started without a majority, because the next node may be waiting for this one to"
+                + " start")
+        .isTrue();
     assertThat(problems(alone)).singleElement().asString().contains("no majority");
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false))).isTrue();
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true))).isTrue();

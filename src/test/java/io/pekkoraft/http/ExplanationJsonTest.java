@@ -23,7 +23,8 @@ class ExplanationJsonTest {
   private static final PeerId P2 = PeerId.of("p2");
 
   @Test
-  @DisplayName("ids are text, times are milliseconds, and obstacles are listed before other findings")
+  @DisplayName(
+      "ids are text, times are milliseconds, and obstacles are listed before other findings")
   void parts() throws Exception {
     var silent = new TreeMap<>(Map.of(P2, Duration.ofMillis(700)));
     var explanation =

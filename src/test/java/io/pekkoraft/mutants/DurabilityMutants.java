@@ -22,8 +22,8 @@ final class DurabilityMutants {
             Story.CHAOS,
             edit(
                 "internal/role/Follower.java",
-                "request.proves().min(peer.store().durableIndex())",
-                "request.proves()")),
+                "request.lastIndex().min(peer.store().durableIndex())",
+                "request.lastIndex()")),
         mutant(
                 "a heartbeat round is answered in a term that is not on disk",
                 "§5.1",

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  * @param name the mistake
  * @param breaks the rule: a section of the paper or the thesis, or a guarantee of this library
  * @param story the story that must fail
- * @param seed the first seed to run; for a mutant that few seeds catch, a seed that is known to catch it
+ * @param seed the first seed to run; for a mutant that few seeds catch, a seed that is known to
+ *     catch it
  * @param edits the changes that make the mistake
  */
 record Mutant(String name, String breaks, Story story, long seed, List<Edit> edits) {

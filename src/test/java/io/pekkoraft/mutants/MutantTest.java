@@ -29,9 +29,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the rule and the seed of each;
- * {@code -Dmutants.from=N} starts with seed N, and {@code -Dmutants.named=REGEX} selects mutants by
- * name.
+ * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
+ * rule and the seed of each; {@code -Dmutants.from=N} starts with seed N, and {@code
+ * -Dmutants.named=REGEX} selects mutants by name.
  */
 @Tag("simulated")
 class MutantTest {

@@ -12,7 +12,8 @@ final class Mutants {
 
   /**
    * Makes a leader probe from the match index after each rejection. This is correct (§5.3), but
-   * slower. Some mutants of the follower need this edit: the unchanged leader searches for the first entry in which the logs differ, and that hides their mistakes.
+   * slower. Some mutants of the follower need this edit: the unchanged leader searches for the
+   * first entry in which the logs differ, and that hides their mistakes.
    */
   static final Mutant.Edit PROBE_FROM_MATCH =
       edit(

@@ -88,7 +88,10 @@ final class PaperStories {
             });
   }
 
-  /** A leader that is elected again must ignore a delayed acknowledgement from its earlier term (§5.3). */
+  /**
+   * A leader that is elected again must ignore a delayed acknowledgement from its earlier term
+   * (§5.3).
+   */
   static void lateAcknowledgement(long seed) {
     simulation(5, seed).settings(elections(10, 30, 60)).run(PaperStories::lateAcknowledgement);
   }

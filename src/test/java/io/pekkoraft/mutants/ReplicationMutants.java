@@ -59,7 +59,7 @@ final class ReplicationMutants {
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/role/Follower.java",
-                "acceptance(request, request.proves())",
+                "acceptance(request, request.lastIndex())",
                 "acceptance(request, state.log().lastIndex())")));
   }
 
@@ -72,7 +72,7 @@ final class ReplicationMutants {
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/role/Follower.java",
-                "commitThrough(request.committed().min(request.proves()))",
+                "commitThrough(request.committed().min(request.lastIndex()))",
                 "commitThrough(request.committed().min(state.log().lastIndex()))")),
         mutant(
             "a follower commits up to the leader's commit index without checking its entries",
@@ -80,7 +80,7 @@ final class ReplicationMutants {
             Story.CHAOS,
             edit(
                 "internal/role/Follower.java",
-                "commitThrough(request.committed().min(request.proves()))",
+                "commitThrough(request.committed().min(request.lastIndex()))",
                 "commitThrough(request.committed())")),
         mutant(
                 "an entry of an older term is committed by counting replicas",

@@ -167,7 +167,10 @@ final class Stories {
             });
   }
 
-  /** A follower rejects entries that arrive out of order. The leader's resending must not cause a flood of messages. */
+  /**
+   * A follower rejects entries that arrive out of order. The leader's resending must not cause a
+   * flood of messages.
+   */
   static void reorderedMessages(long seed) {
     simulation(3, seed)
         .settings("replication { max-batch-size = 1, max-in-flight-messages = 64 }")

@@ -13,7 +13,10 @@ import java.util.function.BooleanSupplier;
 
 /** Common operations of the stories. */
 final class StoryDsl {
-  /** Settings with low limits. A size limit of one byte allows only one entry per message, and one event per write. */
+  /**
+   * Settings with low limits. A size limit of one byte allows only one entry per message, and one
+   * event per write.
+   */
   static final String LOW_LIMITS =
       "replication { max-batch-size = 1, max-in-flight-messages = 2 }, store.max-write-size = 1,"
           + " max-apply-batch = 3";

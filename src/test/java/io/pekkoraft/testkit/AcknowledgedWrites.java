@@ -5,7 +5,8 @@ import java.util.TreeMap;
 
 /**
  * Records when writes were acknowledged. Some reads may miss recent writes ({@link
- * ReadConsistency.Stale}, {@link ReadConsistency.AtLeast}); this class computes which writes such a read must still see.
+ * ReadConsistency.Stale}, {@link ReadConsistency.AtLeast}); this class computes which writes such a
+ * read must still see.
  */
 final class AcknowledgedWrites {
   /** A lower bound for the rate of the clock by which a peer measures the age of its state. */

@@ -109,7 +109,10 @@ final class AppliedOracle {
 
   // Snapshots (§7).
 
-  /** Records that a peer writes a snapshot of the state after {@code history}. All snapshots at one index must include the same commands. */
+  /**
+   * Records that a peer writes a snapshot of the state after {@code history}. All snapshots at one
+   * index must include the same commands.
+   */
   void wrote(PeerId peer, CommandHistory history) {
     var other = histories.putIfAbsent(history.last(), history);
     violations.require(
@@ -124,7 +127,9 @@ final class AppliedOracle {
     return histories.get(last);
   }
 
-  /** Checks a snapshot that has replaced the state of a peer: it must not be older than that state. */
+  /**
+   * Checks a snapshot that has replaced the state of a peer: it must not be older than that state.
+   */
   void restored(PeerId peer, LogPosition position) {
     logs.restored(peer, position);
     var before = lastApplied.getOrDefault(peer, LogIndex.ZERO);

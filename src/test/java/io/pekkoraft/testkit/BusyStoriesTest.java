@@ -44,7 +44,9 @@ class BusyStoriesTest {
   }
 
   @Test
-  @DisplayName("a leader does not step down if its only running follower pauses again for as long as it did before")
+  @DisplayName(
+      "a leader does not step down if its only running follower pauses again for as long as it did"
+          + " before")
   void slowFollowerAlone() {
     simulation()
         .settings("election-timeout { min = 150 ms, max = 300 ms, max-extension-factor = 8 }")

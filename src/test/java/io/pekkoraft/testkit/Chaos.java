@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * Injects random faults and sends requests, all drawn from the seed. Each run first draws which
- * faults occur and how often (swarm testing), because with all kinds of faults in every run, some would hide the effects of others.
+ * faults occur and how often (swarm testing), because with all kinds of faults in every run, some
+ * would hide the effects of others.
  */
 public final class Chaos {
   private static final long MILLIS = 1_000_000;
@@ -141,7 +142,8 @@ public final class Chaos {
   }
 
   /**
-   * Random settings for {@link Simulation#settings}, often with limits so low that a run reaches them. Some seeds enable quiescence; with {@code -Dsim.quiet=true}, all do.
+   * Random settings for {@link Simulation#settings}, often with limits so low that a run reaches
+   * them. Some seeds enable quiescence; with {@code -Dsim.quiet=true}, all do.
    */
   public static String settings(long seed) {
     return RandomSettings.of(new SplittableRandom(seed));
@@ -177,7 +179,9 @@ public final class Chaos {
         .collect(Collectors.toSet());
   }
 
-  /** A random duration with a log-uniform distribution: each order of magnitude is equally likely. */
+  /**
+   * A random duration with a log-uniform distribution: each order of magnitude is equally likely.
+   */
   private Duration logUniform(double fromMillis, double toMillis) {
     var millis = fromMillis * Math.pow(toMillis / fromMillis, random.nextDouble());
     return Duration.ofNanos((long) (millis * MILLIS));

@@ -85,7 +85,9 @@ final class Clients {
   }
 
   /**
-   * Checks that the peer holds no more unanswered requests than {@code proposals.max-pending} and {@code reads.max-pending} allow together. The check is skipped while requests may still wait in the mailbox of a paused or busy peer.
+   * Checks that the peer holds no more unanswered requests than {@code proposals.max-pending} and
+   * {@code reads.max-pending} allow together. The check is skipped while requests may still wait in
+   * the mailbox of a paused or busy peer.
    */
   private void requireBound(Node node) {
     var settings = shared.settings();

@@ -102,13 +102,17 @@ public final class Cluster {
   }
 
   /**
-   * Kills the process, like kill -9. Of the writes in progress, a random prefix survives in the operating system's cache; the rest is lost.
+   * Kills the process, like kill -9. Of the writes in progress, a random prefix survives in the
+   * operating system's cache; the rest is lost.
    */
   public void crash(PeerId id) {
     processes.kill(network.requirePeer(id));
   }
 
-  /** Simulates a power loss of the peer's machine. Of the writes that were not synced, a random prefix survives; the rest is lost. */
+  /**
+   * Simulates a power loss of the peer's machine. Of the writes that were not synced, a random
+   * prefix survives; the rest is lost.
+   */
   public void losePower(PeerId id) {
     processes.losePower(network.requirePeer(id));
   }
@@ -133,7 +137,10 @@ public final class Cluster {
     processes.start(id);
   }
 
-  /** Simulates the loss of the peer's machine with its disk. When the peer is started again, its disk is empty. */
+  /**
+   * Simulates the loss of the peer's machine with its disk. When the peer is started again, its
+   * disk is empty.
+   */
   public void loseDisk(PeerId id) {
     processes.losePower(network.requirePeer(id));
     processes.add(id);
@@ -147,14 +154,16 @@ public final class Cluster {
   }
 
   /**
-   * Keeps the actors of a process busy for {@code duration}: timers expire and messages arrive, but none is handled until that time has passed.
+   * Keeps the actors of a process busy for {@code duration}: timers expire and messages arrive, but
+   * none is handled until that time has passed.
    */
   public void busy(PeerId id, Duration duration) {
     processes.busy(network.requirePeer(id), duration);
   }
 
   /**
-   * From now on, the command handler of this peer takes {@code duration} of virtual time for each command. By default, it takes no time.
+   * From now on, the command handler of this peer takes {@code duration} of virtual time for each
+   * command. By default, it takes no time.
    */
   public void slowHandler(PeerId id, Duration duration) {
     processes.slowHandler(network.requirePeer(id), duration);
@@ -173,7 +182,8 @@ public final class Cluster {
   }
 
   /**
-   * Changes the settings of one peer from its next start on, as in a rolling restart with new settings.
+   * Changes the settings of one peer from its next start on, as in a rolling restart with new
+   * settings.
    *
    * @param settings the settings that differ from those of the simulation, without the prefix
    *     {@code pekko-raft}
@@ -183,7 +193,10 @@ public final class Cluster {
     shared.record(id, "uses these settings from its next start on: " + settings);
   }
 
-  /** Restarts all processes. From now on, each of them also runs {@code application}, which is called at each start of a process. */
+  /**
+   * Restarts all processes. From now on, each of them also runs {@code application}, which is
+   * called at each start of a process.
+   */
   public void runInEachProcess(Consumer<PeerProcess> application) {
     processes.alsoRun(node -> application.accept(new PeerProcess(node, shared)));
     ids.forEach(this::restart);
@@ -198,7 +211,10 @@ public final class Cluster {
     shared.record(id, "is the only peer of a new group");
   }
 
-  /** Delivers messages of another group to this peer, which must ignore them. The peers of that group have the same ids as those of this cluster. */
+  /**
+   * Delivers messages of another group to this peer, which must ignore them. The peers of that
+   * group have the same ids as those of this cluster.
+   */
   public void receiveFromOtherGroup(PeerId id) {
     var node = processes.reachable(network.requirePeer(id));
     if (node.isPresent()) {
@@ -542,7 +558,8 @@ public final class Cluster {
   }
 
   /**
-   * Ends the faults of the network and the disks and the delays of {@link #slowHandler}, starts all peers, and waits for a leader.
+   * Ends the faults of the network and the disks and the delays of {@link #slowHandler}, starts all
+   * peers, and waits for a leader.
    */
   public void recover() {
     endFaults();

@@ -71,7 +71,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Records that a peer has become leader. Returns whether its voters are a quorum of the configuration in its log.
+   * Records that a peer has become leader. Returns whether its voters are a quorum of the
+   * configuration in its log.
    *
    * @param voters the peers that voted for the leader
    */
@@ -102,7 +103,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Records that an entry is committed. Returns whether a quorum of the entry's configuration, or of a later configuration, has stored the entry. Disks that were lost since then count, too.
+   * Records that an entry is committed. Returns whether a quorum of the entry's configuration, or
+   * of a later configuration, has stored the entry. Disks that were lost since then count, too.
    *
    * @param holders the peers that have the entry on disk
    */
@@ -129,7 +131,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Whether every configuration that is in use, or may be used again, has lost so many disks that it has no quorum.
+   * Whether every configuration that is in use, or may be used again, has lost so many disks that
+   * it has no quorum.
    */
   boolean isLost() {
     var inUse = inUse(disks.peers()).toList();
@@ -179,7 +182,8 @@ final class ConfigurationOracle {
           var next = ConfigurationFormat.decode(entry.payload());
           violations.require(
               next.mayFollow(before),
-              "each configuration is a legal successor of the previous one (§6): %s appends %s after %s",
+              "each configuration is a legal successor of the previous one (§6): %s appends %s"
+                  + " after %s",
               peer,
               next,
               before);

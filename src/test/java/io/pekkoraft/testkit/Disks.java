@@ -34,7 +34,10 @@ final class Disks {
     return lost.contains(peer);
   }
 
-  /** Whether this peer is a founder whose disk belongs to the group. Such a peer prevents the other founders from founding a new group if they lose their disks. */
+  /**
+   * Whether this peer is a founder whose disk belongs to the group. Such a peer prevents the other
+   * founders from founding a new group if they lose their disks.
+   */
   boolean isFounderWithData(PeerId peer) {
     return founders.contains(peer) && of(peer).hasGroup();
   }

@@ -25,7 +25,10 @@ final class ElectionOracle {
   /** The newest term in which each peer has sent a vote, an acknowledgement or entries. */
   private final Map<PeerId, Term> promised = new TreeMap<>();
 
-  /** Identifies a vote by the voter's disk instead of its id, because a voter that has lost its disk may vote again. */
+  /**
+   * Identifies a vote by the voter's disk instead of its id, because a voter that has lost its disk
+   * may vote again.
+   */
   private record Ballot(PersistentState disk, Term term) {}
 
   ElectionOracle(Oracles.Violations violations, Disks disks, ConfigurationOracle configurations) {
@@ -57,10 +60,7 @@ final class ElectionOracle {
       requireOneVote(from, vote.term(), to, "a vote is sent only when it is durable");
     } else if (message instanceof RequestVote request) {
       requireOneVote(
-          from,
-          request.term(),
-          from,
-          "a candidate's own vote is durable before it requests votes");
+          from, request.term(), from, "a candidate's own vote is durable before it requests votes");
     }
   }
 

@@ -30,22 +30,27 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Checks that a new version of an application reads the data that the previous version wrote, and computes the same
- * states. Record samples once for each release, keep the files with the tests, and replay them in
- * each build:
+ * Checks that a new version of an application reads the data that the previous version wrote, and
+ * computes the same states. Record samples once for each release, keep the files with the tests,
+ * and replay them in each build:
  *
  * <pre>{@code
  * Evolution.of(new Counter()).record(Path.of("src/test/evolution/1.0"), new Add(1), new Add(2));
  * Evolution.of(new Counter()).replay(Path.of("src/test/evolution/1.0"));
  * }</pre>
  *
- * <p>{@link #record} writes two files for each sample. One contains the input (the command of a state machine, or the event of an entity) in the format of the log. The other contains the state after that input in the format of a snapshot.
+ * <p>{@link #record} writes two files for each sample. One contains the input (the command of a
+ * state machine, or the event of an entity) in the format of the log. The other contains the state
+ * after that input in the format of a snapshot.
  *
  * @param <Input> the commands of a state machine, or the events of an entity
  * @param <State> the state of the state machine or entity
  */
 public final class Evolution<Input, State> {
-  /** The context of every command. It is constant, because the state that a handler computes may depend on it. */
+  /**
+   * The context of every command. It is constant, because the state that a handler computes may
+   * depend on it.
+   */
   private static final CommandContext CONTEXT = new CommandContext(LogIndex.of(1), Term.of(1));
 
   private static final String INPUT = ".input";
@@ -98,7 +103,8 @@ public final class Evolution<Input, State> {
 
   /**
    * Applies the inputs one after the other, and writes each of them and the state after it to
-   * files. Choose inputs that together cover every type and every field of the inputs and the state.
+   * files. Choose inputs that together cover every type and every field of the inputs and the
+   * state.
    *
    * @param directory the directory of this release; created if it does not exist
    * @param inputs commands of a state machine or events of an entity
@@ -123,7 +129,8 @@ public final class Evolution<Input, State> {
   }
 
   /**
-   * Records samples of the messages that nodes of different versions exchange during an upgrade: commands to entities, and replies. {@link #replay} checks that they can still be read.
+   * Records samples of the messages that nodes of different versions exchange during an upgrade:
+   * commands to entities, and replies. {@link #replay} checks that they can still be read.
    *
    * @param directory the directory of this release; created if it does not exist
    * @throws IllegalStateException if the directory has recorded messages already

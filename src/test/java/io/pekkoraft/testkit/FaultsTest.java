@@ -77,7 +77,8 @@ class FaultsTest {
   }
 
   @Test
-  @DisplayName("a write that survived kill -9 in the operating system's cache may be lost in a power loss")
+  @DisplayName(
+      "a write that survived kill -9 in the operating system's cache may be lost in a power loss")
   void killedAndThenWithoutPower() {
     var killed = survivors(Cluster::crash);
     var both =

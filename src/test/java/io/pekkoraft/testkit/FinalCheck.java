@@ -60,7 +60,9 @@ final class FinalCheck {
   }
 
   /**
-   * Whether all running members have the same last index, and have committed and applied their whole log. It is not enough that they have applied the same entries: none of them may have applied the last acknowledged entry until a new leader commits an entry of its own term.
+   * Whether all running members have the same last index, and have committed and applied their
+   * whole log. It is not enough that they have applied the same entries: none of them may have
+   * applied the last acknowledged entry until a new leader commits an entry of its own term.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
@@ -75,8 +77,8 @@ final class FinalCheck {
   }
 
   /**
-   * Checks that each acknowledged command was applied, and that a command that was proposed only once was applied at
-   * most once, and not at all if it was refused.
+   * Checks that each acknowledged command was applied, and that a command that was proposed only
+   * once was applied at most once, and not at all if it was refused.
    */
   private void requireRepliesMatchState() {
     var proposals = cluster.requests().stream().filter(r -> !r.isRead()).toList();

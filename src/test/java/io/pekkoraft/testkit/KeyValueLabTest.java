@@ -43,7 +43,8 @@ class KeyValueLabTest {
           .formatted(COMPACTION_LIMIT);
 
   /** Limits that no run reaches. */
-  private static final String NO_SNAPSHOTS = "snapshots { max-entries = 1000000, max-size = 128 MiB }";
+  private static final String NO_SNAPSHOTS =
+      "snapshots { max-entries = 1000000, max-size = 128 MiB }";
 
   record Story(
       int peers,

@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A client in {@code KeyValueLabTest}. It sends one request after the other: usually to the last elected
- * leader if it can reach it, and otherwise to a random peer.
+ * A client in {@code KeyValueLabTest}. It sends one request after the other: usually to the last
+ * elected leader if it can reach it, and otherwise to a random peer.
  */
 final class LabClient {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(2);

@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and peers have on disk
- * what they acknowledge.
+ * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and peers have
+ * on disk what they acknowledge.
  */
 final class LogOracle {
   private final Oracles.Violations violations;
@@ -172,7 +172,9 @@ final class LogOracle {
   }
 
   /**
-   * Checks that a peer truncates no committed entry. An entry that was committed in a term newer than the peer's is exempt, because the peer may still follow an older leader that lacks the entry.
+   * Checks that a peer truncates no committed entry. An entry that was committed in a term newer
+   * than the peer's is exempt, because the peer may still follow an older leader that lacks the
+   * entry.
    */
   private void requireNotCommitted(PeerId peer, PersistentState disk, LogIndex first) {
     for (var index = first; disk.last().isAtLeast(index); index = index.next()) {
@@ -230,7 +232,8 @@ final class LogOracle {
     var known = committed.get(position.index());
     violations.require(
         known == null || known.term().equals(position.term()),
-        "a snapshot has only committed entries: the snapshot of %s ends at %s, but the committed entry at that index is %s",
+        "a snapshot has only committed entries: the snapshot of %s ends at %s, but the committed"
+            + " entry at that index is %s",
         peer,
         position,
         known);

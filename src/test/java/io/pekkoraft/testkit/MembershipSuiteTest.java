@@ -327,7 +327,8 @@ class MembershipSuiteTest {
 
   @Test
   @DisplayName(
-      "thesis §4.2.1 a change is refused if its new voter loses its disk, and the peer can be added again")
+      "thesis §4.2.1 a change is refused if its new voter loses its disk, and the peer can be added"
+          + " again")
   void learnerLosesItsDisk() {
     overSeeds(
         3,

@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks the reads of sessions: a read never returns an older state than the client's earlier reads and writes (thesis §6.4). This class applies all commands to its own state machine, so that it knows the state at every index.
+ * Checks the reads of sessions: a read never returns an older state than the client's earlier reads
+ * and writes (thesis §6.4). This class applies all commands to its own state machine, so that it
+ * knows the state at every index.
  */
 final class MonotonicReads {
   private final States<?> states;
@@ -79,7 +81,8 @@ final class MonotonicReads {
   }
 
   /**
-   * Checks the result of a read, and returns the index up to which the client has now seen all writes.
+   * Checks the result of a read, and returns the index up to which the client has now seen all
+   * writes.
    *
    * @param seen the index up to which the client had seen all writes before the read
    * @throws AssertionError if no state at or after {@code seen} gives the read's result

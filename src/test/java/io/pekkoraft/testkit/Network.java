@@ -141,7 +141,10 @@ public final class Network {
             maxDelay.toNanos()));
   }
 
-  /** Ends the random loss and duplication of messages, and the delays of replies. Cut and slow links stay as they are. */
+  /**
+   * Ends the random loss and duplication of messages, and the delays of replies. Cut and slow links
+   * stay as they are.
+   */
   public void makeReliable() {
     conditions(Conditions.RELIABLE);
   }
@@ -340,7 +343,10 @@ public final class Network {
         });
   }
 
-  /** A message's contribution to the hash of the run, computed from the other peer's id and the serialized message. */
+  /**
+   * A message's contribution to the hash of the run, computed from the other peer's id and the
+   * serialized message.
+   */
   private static long code(PeerId other, byte[] packed) {
     return 31L * other.value().hashCode() + Arrays.hashCode(packed);
   }

@@ -65,7 +65,10 @@ final class Node {
     return alive;
   }
 
-  /** Counts events that the journal replays. They enter one mailbox at once, so {@link World} raises its limit for the size of mailboxes by their number. */
+  /**
+   * Counts events that the journal replays. They enter one mailbox at once, so {@link World} raises
+   * its limit for the size of mailboxes by their number.
+   */
   void replays(int events) {
     replayed += events;
   }
@@ -171,7 +174,10 @@ final class Node {
     return world.schedule(this, ahead + inWorldTime(nanos), inWorldTime(period), task, executor);
   }
 
-  /** Converts a duration on the node's clock to virtual time. Rounds up, because a timer that expires too early would be set again and again. */
+  /**
+   * Converts a duration on the node's clock to virtual time. Rounds up, because a timer that
+   * expires too early would be set again and again.
+   */
   private long inWorldTime(long nanos) {
     return (long) Math.ceil(nanos / clockRate);
   }

@@ -6,7 +6,9 @@ import java.util.Collections;
 import java.util.Enumeration;
 
 /**
- * The class loader of simulated nodes. To speed up their boot, it hides the files that each actor system would read from all jars: the manifests and {@code reference.conf}. A node receives its complete configuration from {@link NodeConfig} instead.
+ * The class loader of simulated nodes. To speed up their boot, it hides the files that each actor
+ * system would read from all jars: the manifests and {@code reference.conf}. A node receives its
+ * complete configuration from {@link NodeConfig} instead.
  */
 final class NodeClassLoader extends ClassLoader {
   /**

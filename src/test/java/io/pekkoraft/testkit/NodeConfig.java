@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The initial configuration of simulated nodes. The mutant tests load this class once, but the other classes of the simulator again for each mutant. Classes of different class loaders have no package access to each other, so this class is public.
+ * The initial configuration of simulated nodes. The mutant tests load this class once, but the
+ * other classes of the simulator again for each mutant. Classes of different class loaders have no
+ * package access to each other, so this class is public.
  */
 public final class NodeConfig {
   public static final Config WHOLE =

@@ -25,7 +25,9 @@ import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's state and the commands that led to it. A snapshot contains only the index of the last of these commands; when the snapshot is read, {@link AppliedOracle} provides the commands for that index.
+ * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's
+ * state and the commands that led to it. A snapshot contains only the index of the last of these
+ * commands; when the snapshot is read, {@link AppliedOracle} provides the commands for that index.
  */
 final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Seen<S>> {
   private final PeerId peer;
@@ -60,7 +62,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
     }
   }
 
-  /** Called when the peer has installed a snapshot: the state that was read last becomes the current one. */
+  /**
+   * Called when the peer has installed a snapshot: the state that was read last becomes the current
+   * one.
+   */
   void restored() {
     current = read;
   }

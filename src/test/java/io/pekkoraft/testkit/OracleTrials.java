@@ -43,7 +43,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Event sequences that test the oracles: for each rule a violation that must be reported, and one legal sequence that must not be reported. */
+/**
+ * Event sequences that test the oracles: for each rule a violation that must be reported, and one
+ * legal sequence that must not be reported.
+ */
 final class OracleTrials {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
@@ -51,7 +54,10 @@ final class OracleTrials {
 
   private OracleTrials() {}
 
-  /** The trials that violate a rule. Each returns the messages of the oracles; its key is a text that these messages must contain. */
+  /**
+   * The trials that violate a rule. Each returns the messages of the oracles; its key is a text
+   * that these messages must contain.
+   */
   static Map<String, Supplier<String>> all() {
     var trials = new LinkedHashMap<String, Supplier<String>>();
     trials.putAll(elections());

@@ -94,7 +94,10 @@ final class Oracles {
     return states;
   }
 
-  /** Sets the limit for the no-op entries that leaders append for state checks. The limit grows with virtual time. */
+  /**
+   * Sets the limit for the no-op entries that leaders append for state checks. The limit grows with
+   * virtual time.
+   */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;
   }
@@ -143,7 +146,8 @@ final class Oracles {
             || (!before.term().isNewerThan(status.term())
                 && status.commitIndex().isAtLeast(before.commitIndex())
                 && status.lastApplied().isAtLeast(before.lastApplied())),
-        "terms, commit index and applied index never decrease: the status is %s, but before it was %s",
+        "terms, commit index and applied index never decrease: the status is %s, but before it was"
+            + " %s",
         status,
         before);
   }
@@ -216,7 +220,10 @@ final class Oracles {
     }
   }
 
-  /** Called when a disk syncs a write, before {@link #synced} is called for each event of that write. */
+  /**
+   * Called when a disk syncs a write, before {@link #synced} is called for each event of that
+   * write.
+   */
   void syncs(PeerId peer) {
     disks.of(peer).beginWrite();
   }

@@ -19,7 +19,10 @@ public final class PeerProcess {
     lookForPeers();
   }
 
-  /** Periodically updates which peers this process can reach, so that it notices changes with a delay, as with a failure detector. */
+  /**
+   * Periodically updates which peers this process can reach, so that it notices changes with a
+   * delay, as with a failure detector.
+   */
   private void lookForPeers() {
     if (node.isAlive()) {
       shared

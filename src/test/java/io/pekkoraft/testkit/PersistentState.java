@@ -126,7 +126,8 @@ final class PersistentState {
   }
 
   /**
-   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the configuration names no incarnation, or if that of the disk is unknown.
+   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the
+   * configuration names no incarnation, or if that of the disk is unknown.
    */
   boolean isKnownTo(Configuration configuration, PeerId peer) {
     var named = configuration.incarnationOf(peer);
@@ -156,7 +157,8 @@ final class PersistentState {
   }
 
   /**
-   * Whether the log held the position at any moment of the last write. One write may both append and truncate an entry.
+   * Whether the log held the position at any moment of the last write. One write may both append
+   * and truncate an entry.
    */
   boolean heldInLastWrite(LogPosition position) {
     return holds(position) || removed.contains(position);

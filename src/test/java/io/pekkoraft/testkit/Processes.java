@@ -211,7 +211,10 @@ final class Processes {
         });
   }
 
-  /** Changes the disk of a stopped peer in the same way as the command {@code journal force-new-group}. */
+  /**
+   * Changes the disk of a stopped peer in the same way as the command {@code journal
+   * force-new-group}.
+   */
   void forceNewGroup(PeerId id, GroupId group) {
     var disk = disks.get(id);
     var serialization = SerializationExtension.get(nodes.get(id).system());

@@ -17,7 +17,10 @@ final class RandomSettings {
         + (random.nextBoolean() || Boolean.getBoolean("sim.quiet") ? quiescence(random) : "");
   }
 
-  /** Settings that may differ from those of the other peers, as during a rolling restart with new settings. */
+  /**
+   * Settings that may differ from those of the other peers, as during a rolling restart with new
+   * settings.
+   */
   static String differentFrom(RaftSettings settings, RandomGenerator random) {
     var heartbeat = settings.heartbeatInterval().toNanos();
     var min = (long) (settings.electionTimeout().min().toNanos() * (1 + 3 * random.nextDouble()));

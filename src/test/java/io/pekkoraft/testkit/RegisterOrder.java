@@ -55,7 +55,9 @@ final class RegisterOrder {
     }
 
     private boolean isCertain() {
-      return value.equals(INITIAL_VALUE) || found != Span.NONE || (write != null && !write.isUnknown());
+      return value.equals(INITIAL_VALUE)
+          || found != Span.NONE
+          || (write != null && !write.isUnknown());
     }
 
     private Span span() {
@@ -174,7 +176,10 @@ final class RegisterOrder {
     return successors;
   }
 
-  /** Follows the chain of values that begins at {@code head}, checks their order, and removes them from {@code successors}. Returns the span of all their operations. */
+  /**
+   * Follows the chain of values that begins at {@code head}, checks their order, and removes them
+   * from {@code successors}. Returns the span of all their operations.
+   */
   private Span chain(Version head, Map<String, Version> successors) {
     var all = Span.NONE;
     for (var version = head; version != null; version = successors.remove(version.value)) {
@@ -197,7 +202,10 @@ final class RegisterOrder {
     }
   }
 
-  /** Checks that the chains can be put in some order. Checking pairs is enough: if no two chains must each precede the other, the relation "must precede" has no cycle. */
+  /**
+   * Checks that the chains can be put in some order. Checking pairs is enough: if no two chains
+   * must each precede the other, the relation "must precede" has no cycle.
+   */
   private void requireSomeOrder(List<Span> chains) {
     for (var i = 0; i < chains.size(); i++) {
       for (var j = 0; j < i; j++) {

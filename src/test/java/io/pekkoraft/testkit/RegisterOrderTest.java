@@ -82,7 +82,9 @@ class RegisterOrderTest {
   }
 
   @Test
-  @DisplayName("on thousands of small histories, the verdict equals that of the general linearizability search")
+  @DisplayName(
+      "on thousands of small histories, the verdict equals that of the general linearizability"
+          + " search")
   void sameAsSearch() {
     var linearizable = 0;
     var histories = 4000;

@@ -18,7 +18,8 @@ public final class Request<R> {
   private StatusReply<R> reply;
 
   /**
-   * @param process the process that received the request from the test. If it ends before the reply, the outcome is unknown. Null if the peer can't be reached.
+   * @param process the process that received the request from the test. If it ends before the
+   *     reply, the outcome is unknown. Null if the peer can't be reached.
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;
@@ -51,7 +52,8 @@ public final class Request<R> {
   }
 
   /**
-   * Fails the run if the command has no serializer. Otherwise the test would only see that the group makes no progress.
+   * Fails the run if the command has no serializer. Otherwise the test would only see that the
+   * group makes no progress.
    */
   private void requireSerializable() {
     if (reply.isError()

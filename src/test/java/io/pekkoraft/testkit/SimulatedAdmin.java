@@ -64,7 +64,8 @@ public final class SimulatedAdmin {
   /**
    * Asks a peer to change the configuration and does not wait.
    *
-   * @return a supplier of the reply. It returns empty until the reply has arrived, and an error if the peer has stopped before it replied.
+   * @return a supplier of the reply. It returns empty until the reply has arrived, and an error if
+   *     the peer has stopped before it replied.
    */
   public Supplier<Optional<StatusReply<VersionedConfiguration>>> change(
       PeerId at, MembershipChange change) {
@@ -88,7 +89,8 @@ public final class SimulatedAdmin {
   }
 
   /**
-   * Changes the membership and waits until the change is committed, for up to a minute of virtual time. The request is repeated after a refusal or a change of leader.
+   * Changes the membership and waits until the change is committed, for up to a minute of virtual
+   * time. The request is repeated after a refusal or a change of leader.
    *
    * @param add the peers that become voters
    * @param remove the peers that leave the group

@@ -19,7 +19,8 @@ import java.util.stream.LongStream;
  * Runs a test on a simulated cluster. The seed determines everything that happens. Immutable: each
  * setting returns a changed copy.
  *
- * <p>A run that fails is repeated with the same seed, to record its last events for the error message.
+ * <p>A run that fails is repeated with the same seed, to record its last events for the error
+ * message.
  *
  * <pre>{@code
  * Simulation.of(Counter::new).peers(3).seed(42).run(cluster -> {
@@ -97,10 +98,12 @@ public final class Simulation {
   }
 
   /**
-   * Requires at the end that the history of each key is linearizable, with the state machine as the specification. The state machine's results must not depend on log positions.
+   * Requires at the end that the history of each key is linearizable, with the state machine as the
+   * specification. The state machine's results must not depend on log positions.
    *
    * @param type the common type of all commands and queries
-   * @param key returns the key of a command or query. A request must not read or change other keys than its own.
+   * @param key returns the key of a command or query. A request must not read or change other keys
+   *     than its own.
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
     return checkHistory(Linearizability.of(machine.get()).perKey(type, key)::requireLinearizable);

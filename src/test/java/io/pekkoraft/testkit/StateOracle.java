@@ -29,7 +29,8 @@ final class StateOracle {
   private record Held(PeerId peer, Object state, int size) {}
 
   /**
-   * @param afterEach whether to compare after each command, so that the error can name the first command after which the states differ
+   * @param afterEach whether to compare after each command, so that the error can name the first
+   *     command after which the states differ
    */
   StateOracle(boolean afterEach, Consumer<AssertionError> violation) {
     this.afterEach = afterEach;
@@ -42,7 +43,12 @@ final class StateOracle {
     if (afterEach) {
       compare(peer, index, seen, format, "They differ since " + command + " at index " + index);
     } else if (index.value() % INDEX_INTERVAL == 0) {
-      compare(peer, index, seen, format, "They differ at index " + index + ", and may have diverged earlier");
+      compare(
+          peer,
+          index,
+          seen,
+          format,
+          "They differ at index " + index + ", and may have diverged earlier");
     }
   }
 
@@ -60,7 +66,8 @@ final class StateOracle {
     }
     var commands =
         other.size() != size
-            ? "the same commands, for some of which the handler threw in only one of the two executions,"
+            ? "the same commands, for some of which the handler threw in only one of the two"
+                + " executions,"
             : size == 1 ? "the same command" : "the same " + size + " commands";
     var shown = difference(other.state(), seen.state());
     var what =
@@ -122,7 +129,8 @@ final class StateOracle {
   }
 
   /**
-   * Whether the states are equal. Not every state implements {@code equals}, so states with the same digest or the same serialized bytes count as equal, too.
+   * Whether the states are equal. Not every state implements {@code equals}, so states with the
+   * same digest or the same serialized bytes count as equal, too.
    */
   @SuppressWarnings("unchecked") // All states of a simulation are of the format's type.
   private <S> boolean areEqual(Object one, S other, SnapshotFormat<S> format) {

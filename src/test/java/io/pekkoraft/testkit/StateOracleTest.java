@@ -85,7 +85,9 @@ class StateOracleTest {
         .hasMessageContaining("the handler is not deterministic");
   }
 
-  /** {@code toString} depends on the iteration order of the collections; {@code equals} does not. */
+  /**
+   * {@code toString} depends on the iteration order of the collections; {@code equals} does not.
+   */
   private record Names(Set<String> names, Map<String, Integer> sizes) implements CborSerializable {}
 
   private static int turns;

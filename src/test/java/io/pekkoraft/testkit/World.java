@@ -49,7 +49,8 @@ final class World {
   }
 
   /**
-   * A separate source of random numbers for each component, so that a draw by one component does not change the numbers that the others get.
+   * A separate source of random numbers for each component, so that a draw by one component does
+   * not change the numbers that the others get.
    */
   SplittableRandom random() {
     return seeds.split();
@@ -95,7 +96,9 @@ final class World {
     }
   }
 
-  /** Rejects calls from other threads, because they would make the run depend on more than its seed. */
+  /**
+   * Rejects calls from other threads, because they would make the run depend on more than its seed.
+   */
   private void requireOwnThread(String what) {
     if (Thread.currentThread() != thread) {
       var leak =
@@ -156,7 +159,8 @@ final class World {
     }
 
     /**
-     * Runs a periodic timer with a fixed delay, not at a fixed rate, so that it fires only once after a pause.
+     * Runs a periodic timer with a fixed delay, not at a fixed rate, so that it fires only once
+     * after a pause.
      */
     private void repeat() {
       action.run();
@@ -258,7 +262,10 @@ final class World {
     }
   }
 
-  /** Fails the run if a mailbox exceeds {@link #MAX_MAILBOX_SIZE}. Most tasks take no virtual time, so only a mailbox that grows without a limit gets that long. */
+  /**
+   * Fails the run if a mailbox exceeds {@link #MAX_MAILBOX_SIZE}. Most tasks take no virtual time,
+   * so only a mailbox that grows without a limit gets that long.
+   */
   private void requireBound(Task task) {
     if (trace.steps() % STEPS_PER_CHECK == 0
         && task.body() instanceof Mailbox mailbox

@@ -85,7 +85,8 @@ class ArteryTlsTest {
   }
 
   /**
-   * Checks that no message of the other node arrives, while later messages of a cluster member do arrive.
+   * Checks that no message of the other node arrives, while later messages of a cluster member do
+   * arrive.
    */
   private void requireNoAccess(ActorTestKit other) {
     var from = probeAsSeenFrom(other);

@@ -134,9 +134,12 @@ public final class Applier<State> {
    * Applies committed entries. It stops at an entry that cannot be applied; the state is then as
    * before that entry, and the next call tries it again.
    *
-   * <p>A command that a committed {@code SKIP} entry names is not applied. While the {@code SKIP} entry is in the log but not committed, applying stops before the command, because it is undecided whether the other peers apply the command.
+   * <p>A command that a committed {@code SKIP} entry names is not applied. While the {@code SKIP}
+   * entry is in the log but not committed, applying stops before the command, because it is
+   * undecided whether the other peers apply the command.
    *
-   * @param mayContinue receives the number of entries that this call has applied so far, and returns whether to apply another; it is not asked before the first entry
+   * @param mayContinue receives the number of entries that this call has applied so far, and
+   *     returns whether to apply another; it is not asked before the first entry
    * @return whether more entries can be applied now
    */
   public boolean applyCommitted(RaftLog log, IntPredicate mayContinue, Listener listener) {
@@ -231,7 +234,8 @@ public final class Applier<State> {
               Objects.requireNonNull(
                   queryHandler.answer(state, query), "The query handler must not return null."));
     } catch (ApplicationFailure e) {
-      // A query changes nothing and runs on this peer only, so any failure can be returned to the client.
+      // A query changes nothing and runs on this peer only, so any failure can be returned to the
+      // client.
       throw failed("query", e);
     }
   }

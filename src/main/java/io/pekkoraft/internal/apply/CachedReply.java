@@ -12,8 +12,9 @@ import java.util.Arrays;
 
 /**
  * The outcome of a session's command in the binary format that is cached for repeated requests.
- * Cached replies are part of snapshots, so every change of the format needs a new code (the first byte). Below, {@code text:250}
- * is a field of 250 bytes, and {@code 0:1} is the value 0 in one byte.
+ * Cached replies are part of snapshots, so every change of the format needs a new code (the first
+ * byte). Below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is the value 0 in one
+ * byte.
  *
  * <pre>
  *   result        0:1 result, as the codec writes it
@@ -21,7 +22,9 @@ import java.util.Arrays;
  *   result lost   2:1 text:250                    applied, but the result can't be serialized
  * </pre>
  *
- * <p>A text is UTF-8, truncated or padded with zeros to a fixed size. The text may differ from peer to peer, for example if it contains an object's address. Its size must not differ, because the total size of the cached replies decides which sessions expire.
+ * <p>A text is UTF-8, truncated or padded with zeros to a fixed size. The text may differ from peer
+ * to peer, for example if it contains an object's address. Its size must not differ, because the
+ * total size of the cached replies decides which sessions expire.
  */
 final class CachedReply {
   private static final byte RESULT = 0;
@@ -89,7 +92,8 @@ final class CachedReply {
   }
 
   /**
-   * The decoded result is only a reply to the client and not part of the state. A failure to decode it is therefore returned to the client and does not stop the peer.
+   * The decoded result is only a reply to the client and not part of the state. A failure to decode
+   * it is therefore returned to the client and does not stop the peer.
    */
   private static Outcome result(Bytes result, CommandCodec codec) {
     try {

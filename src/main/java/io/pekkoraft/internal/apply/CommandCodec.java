@@ -16,7 +16,8 @@ public interface CommandCodec {
   Object decode(Bytes payload);
 
   /**
-   * Serializes a value and checks that it can be deserialized. Use this method if the bytes may become the only copy of the value.
+   * Serializes a value and checks that it can be deserialized. Use this method if the bytes may
+   * become the only copy of the value.
    *
    * @throws ApplicationFailure when the value cannot be serialized or deserialized
    */

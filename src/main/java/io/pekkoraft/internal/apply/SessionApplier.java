@@ -56,7 +56,8 @@ final class SessionApplier {
   }
 
   /**
-   * An entry that can't be decoded must not be skipped: another peer may have applied it, and the states of the two peers would diverge.
+   * An entry that can't be decoded must not be skipped: another peer may have applied it, and the
+   * states of the two peers would diverge.
    */
   private static SessionEntry read(LogEntry entry) {
     try {
@@ -101,7 +102,8 @@ final class SessionApplier {
                       + " has more commands in flight than pekko-raft.sessions.max-in-flight"
                       + " allows ("
                       + sessions.limits().maxInFlight()
-                      + "). Send the command again when the session has fewer commands in flight."));
+                      + "). Send the command again when the session has fewer commands in"
+                      + " flight."));
       case EXPIRED -> failed(expired(number.session()));
     };
   }

@@ -19,7 +19,10 @@ final class CommandSequence {
     return session;
   }
 
-  /** The lowest sequence number that still waits for a reply. The client needs no replies to commands with lower numbers. */
+  /**
+   * The lowest sequence number that still waits for a reply. The client needs no replies to
+   * commands with lower numbers.
+   */
   long lowestUnanswered() {
     return unanswered.isEmpty() ? next : unanswered.first();
   }

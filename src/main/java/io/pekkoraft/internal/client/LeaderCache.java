@@ -86,7 +86,8 @@ public final class LeaderCache {
   /**
    * Records that a peer does not lead. Ignored unless requests currently go to this peer.
    *
-   * @param hint the leader that the peer has named, if any. The number of hints that are followed in a row is limited to the number of peers, because two peers may name each other
+   * @param hint the leader that the peer has named, if any. The number of hints that are followed
+   *     in a row is limited to the number of peers, because two peers may name each other
    */
   public void doesNotLead(PeerId peer, Optional<PeerId> hint, long now) {
     if (!peer.equals(likelyLeader)) {

@@ -24,7 +24,9 @@ public final class PendingRequest<A> {
   private Optional<RaftException> refusal = Optional.empty();
   private int attempts;
 
-  /** The number of attempts that were not refused, and so may have taken effect or may still do so. */
+  /**
+   * The number of attempts that were not refused, and so may have taken effect or may still do so.
+   */
   private int unresolved;
 
   private int failedAttempts;
@@ -132,7 +134,8 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Whether the request needs the periodic {@link RequestRetrier#tick}: it is waiting to be sent, or has to be sent again if no reply arrives in time.
+   * Whether the request needs the periodic {@link RequestRetrier#tick}: it is waiting to be sent,
+   * or has to be sent again if no reply arrives in time.
    */
   boolean needsTick() {
     return asked.isEmpty() || retry == Retry.SESSION;
@@ -194,7 +197,9 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other attempts of a session request may have taken effect, the request is reported as timed out with an unknown outcome. An error of the state machine applies to all attempts.
+   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other
+   * attempts of a session request may have taken effect, the request is reported as timed out with
+   * an unknown outcome. An error of the state machine applies to all attempts.
    */
   void failed(Throwable failure) {
     if (failure instanceof CommandRefused refused && unresolved > 1 && retry == Retry.SESSION) {

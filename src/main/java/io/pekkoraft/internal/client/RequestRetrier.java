@@ -26,7 +26,10 @@ import org.apache.pekko.pattern.StatusReply;
  * Retry} allows.
  */
 public final class RequestRetrier {
-  /** The maximum number of times that the backoff is doubled, which limits the shift that computes it. */
+  /**
+   * The maximum number of times that the backoff is doubled, which limits the shift that computes
+   * it.
+   */
   private static final int MAX_DOUBLINGS = 20;
 
   private final ClientSetup setup;
@@ -134,7 +137,9 @@ public final class RequestRetrier {
   }
 
   /**
-   * Searches for the leader with {@code GetMembers}, which changes nothing and which only a leader can serve. A request that must not be retried is not used as the probe: if the asked peer did not answer, the request's outcome would be unknown, even if that peer does not lead.
+   * Searches for the leader with {@code GetMembers}, which changes nothing and which only a leader
+   * can serve. A request that must not be retried is not used as the probe: if the asked peer did
+   * not answer, the request's outcome would be unknown, even if that peer does not lead.
    */
   private void findLeader(long number, PendingRequest<?> request, long now) {
     if (search.isEmpty()) {
@@ -280,7 +285,9 @@ public final class RequestRetrier {
   }
 
   /**
-   * The delay before the next attempt after {@code NotLeader}, in nanoseconds. A request that is sent only to a known leader backs off after repeated refusals, because that leader may be transferring leadership.
+   * The delay before the next attempt after {@code NotLeader}, in nanoseconds. A request that is
+   * sent only to a known leader backs off after repeated refusals, because that leader may be
+   * transferring leadership.
    */
   private long waitAfterNotLeader(PendingRequest<?> request) {
     if (!request.isForLeader()) {

@@ -17,7 +17,8 @@ import java.util.SortedSet;
  * The facts that a peer knows about itself at one moment.
  *
  * @param leaderless the duration for which the peer has known no leader; empty if it knows one
- * @param diskWaitingFor how long the current write has been waiting for the disk; zero if no write is in progress
+ * @param diskWaitingFor how long the current write has been waiting for the disk; zero if no write
+ *     is in progress
  * @param memory the memory budget that all peers of the actor system share
  * @param preparingToStop whether the peer is about to be stopped
  * @param votes the peers that have granted a vote or pre-vote; empty if the peer is neither a

@@ -33,7 +33,9 @@ final class DigestGenerator extends GeneratorBase {
   private static final long DEFAULT = mix(0);
 
   /**
-   * {@code sums}, {@code names} and {@code beans} are stacks with one element for each open array or object. They hold the sum of the hashes of its elements or fields, the hash of the current field's name, and whether it is a bean.
+   * {@code sums}, {@code names} and {@code beans} are stacks with one element for each open array
+   * or object. They hold the sum of the hashes of its elements or fields, the hash of the current
+   * field's name, and whether it is a bean.
    */
   private long[] sums = new long[8];
 
@@ -233,7 +235,8 @@ final class DigestGenerator extends GeneratorBase {
   }
 
   /**
-   * Digests 1.0 like 1, because a number without a declared type may change its Java type when it is serialized and deserialized.
+   * Digests 1.0 like 1, because a number without a declared type may change its Java type when it
+   * is serialized and deserialized.
    */
   @Override
   public void writeNumber(double number) throws IOException {

@@ -24,7 +24,8 @@ public final class StateDigest {
   private StateDigest() {}
 
   /**
-   * Computes the digest of a plain value, or of a state with a Jackson serializer. Other states have no digest, because the order of their sets and maps is not known.
+   * Computes the digest of a plain value, or of a state with a Jackson serializer. Other states
+   * have no digest, because the order of their sets and maps is not known.
    *
    * @param maxSize the largest content to digest, in bytes
    * @return empty if the state has no digest or more than {@code maxSize} bytes

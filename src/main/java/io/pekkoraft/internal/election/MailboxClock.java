@@ -5,9 +5,12 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * A clock for deciding whether another peer or node is silent. The clock stops while the actor that owns it is busy, paused or short of CPU time, because the messages of the others wait unread in the actor's mailbox meanwhile.
+ * A clock for deciding whether another peer or node is silent. The clock stops while the actor that
+ * owns it is busy, paused or short of CPU time, because the messages of the others wait unread in
+ * the actor's mailbox meanwhile.
  *
- * <p>The clock follows the monotonic clock, but stops when the actor's next timer is due. It continues when the actor handles that timer's message.
+ * <p>The clock follows the monotonic clock, but stops when the actor's next timer is due. It
+ * continues when the actor handles that timer's message.
  *
  * <p>Leases are measured in real time instead.
  */

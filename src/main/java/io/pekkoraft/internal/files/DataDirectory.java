@@ -18,7 +18,8 @@ public final class DataDirectory {
 
   /**
    * Creates the directory and its missing parents with mode 0700, where the file system has POSIX
-   * permissions, and {@linkplain #sync syncs} their directory entries. An existing directory keeps its mode.
+   * permissions, and {@linkplain #sync syncs} their directory entries. An existing directory keeps
+   * its mode.
    */
   public static void create(Path directory) throws IOException {
     var absolute = directory.toAbsolutePath();

@@ -95,7 +95,8 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * The identity of a file: its device and inode if the file system has them, otherwise its real path. The inode is preferred, because links and mounts can give a file several paths.
+   * The identity of a file: its device and inode if the file system has them, otherwise its real
+   * path. The inode is preferred, because links and mounts can give a file several paths.
    */
   private static Object key(Path file) throws IOException {
     var inode = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
@@ -136,7 +137,10 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  /** A file's id as {@code /proc/locks} shows it: the major and minor device number in hexadecimal, and the inode. */
+  /**
+   * A file's id as {@code /proc/locks} shows it: the major and minor device number in hexadecimal,
+   * and the inode.
+   */
   private static String idInProcLocks(Map<String, Object> attributes) {
     var device = (long) attributes.get("dev");
     return String.format(

@@ -12,8 +12,8 @@ import java.util.zip.CRC32C;
  * batch  position:8  size of the records:4  crc32c:4  record ...  0 to 7 zeros
  * </pre>
  *
- * The checksum also covers the random number that identifies the journal, so that the data of another journal is not mistaken for a
- * batch. A batch without records ends its segment.
+ * The checksum also covers the random number that identifies the journal, so that the data of
+ * another journal is not mistaken for a batch. A batch without records ends its segment.
  */
 final class BatchFormat {
   static final int HEADER_BYTES = Long.BYTES + 2 * Integer.BYTES;
@@ -72,7 +72,10 @@ final class BatchFormat {
     return content.getInt(offset + SIZE_AT);
   }
 
-  /** Visits the records of the valid batch at {@code offset}, and returns the offset after the batch. */
+  /**
+   * Visits the records of the valid batch at {@code offset}, and returns the offset after the
+   * batch.
+   */
   static int read(Segment segment, ByteBuffer content, int offset, Visitor visitor) {
     int recordBytes = recordBytes(content, offset);
     ByteBuffer records = content.slice(offset + HEADER_BYTES, recordBytes);

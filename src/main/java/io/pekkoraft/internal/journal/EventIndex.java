@@ -87,7 +87,8 @@ final class EventIndex {
    * sequence number.
    *
    * @return whether the persistence id is new
-   * @throws JournalException.OutOfSequence if their sequence numbers do not continue from the last accepted event
+   * @throws JournalException.OutOfSequence if their sequence numbers do not continue from the last
+   *     accepted event
    */
   synchronized boolean accept(List<LogRecord> events) {
     String id = events.get(0).persistenceId();
@@ -105,7 +106,9 @@ final class EventIndex {
   }
 
   /**
-   * The sequence number up to which a deletion through {@code to} deletes events; 0 if they are already deleted. It is at most that of the last accepted event, so that later events are not deleted.
+   * The sequence number up to which a deletion through {@code to} deletes events; 0 if they are
+   * already deleted. It is at most that of the last accepted event, so that later events are not
+   * deleted.
    */
   synchronized long lastToDelete(String persistenceId, long to) {
     Events events = of(persistenceId);
@@ -113,7 +116,10 @@ final class EventIndex {
     return last <= events.deletedThrough ? 0 : last;
   }
 
-  /** Indexes the record at {@code position} of the log. An earlier copy of the record then no longer counts as needed. */
+  /**
+   * Indexes the record at {@code position} of the log. An earlier copy of the record then no longer
+   * counts as needed.
+   */
   synchronized void put(LogRecord record, long position) {
     Events events = of(record.persistenceId());
     long sequenceNr = record.sequenceNr();

@@ -4,7 +4,8 @@ package io.pekkoraft.internal.journal;
  * The positions in the log of a range of events of one persistence id.
  *
  * @param first the sequence number of the first event that must exist
- * @param last the sequence number of the last event that must exist; less than {@code first} if there is none
+ * @param last the sequence number of the last event that must exist; less than {@code first} if
+ *     there is none
  * @param start the sequence number of the event at {@code positions[0]}
  * @param positions the position of each event in the log, from {@code start} on; {@link #MISSING}
  *     for a missing event

@@ -15,9 +15,9 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 
 /**
- * Stores the events of one actor system in one directory. It does not depend on actors. The sequence
- * numbers of a persistence id have no gaps and no duplicates: a write that would cause one is
- * rejected, and a replay that finds one fails.
+ * Stores the events of one actor system in one directory. It does not depend on actors. The
+ * sequence numbers of a persistence id have no gaps and no duplicates: a write that would cause one
+ * is rejected, and a replay that finds one fails.
  *
  * <p>The futures of writes complete on the thread that commits, so their callbacks must be short or
  * run elsewhere.
@@ -164,7 +164,10 @@ final class EventStore implements AutoCloseable {
         bytes);
   }
 
-  /** Prepends a deletion record for all sequence numbers before the first event. Without it, a replay would report them as lost. */
+  /**
+   * Prepends a deletion record for all sequence numbers before the first event. Without it, a
+   * replay would report them as lost.
+   */
   private static List<LogRecord> withoutEarlierEvents(List<LogRecord> events) {
     LogRecord first = events.get(0);
     List<LogRecord> records = new ArrayList<>();

@@ -26,7 +26,8 @@ import scala.concurrent.BlockContext;
  * write in progress.
  *
  * <p>After a failed write, no further write is accepted. The state of the disk after a failed sync
- * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have to be read again, which happens when the store is reopened.
+ * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have
+ * to be read again, which happens when the store is reopened.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);
@@ -35,7 +36,8 @@ final class GroupCommit implements AutoCloseable {
   private static final long MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
   /**
-   * The disk counts as slow while a sync takes longer than this on average. Commits then run on {@code slowWriter}, because the sync costs more than the thread switch.
+   * The disk counts as slow while a sync takes longer than this on average. Commits then run on
+   * {@code slowWriter}, because the sync costs more than the thread switch.
    */
   private static final long SLOW_SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -172,7 +174,10 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Commits on the {@code writer} executor only if its pool can replace a thread that blocks on a stalled disk. Otherwise this and all later commits run on {@code slowWriter}. */
+  /**
+   * Commits on the {@code writer} executor only if its pool can replace a thread that blocks on a
+   * stalled disk. Otherwise this and all later commits run on {@code slowWriter}.
+   */
   private void runOnWriter() {
     canWriterBlock = BlockContext.current() != BlockContext.defaultBlockContext();
     if (canWriterBlock) {

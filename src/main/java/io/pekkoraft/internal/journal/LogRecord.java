@@ -9,12 +9,15 @@ import java.nio.ByteBuffer;
  * @param bytes the whole record in the format of {@link RecordFormat}
  */
 record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer bytes) {
-  /** The kind of a record. Its ordinal is stored on disk, so the constants must not be reordered. */
+  /**
+   * The kind of a record. Its ordinal is stored on disk, so the constants must not be reordered.
+   */
   enum Kind {
     EVENT,
 
     /**
-     * Marks the sequence number of a rejected event. The writer has used the number, and without this marker a replay could not distinguish it from a lost event.
+     * Marks the sequence number of a rejected event. The writer has used the number, and without
+     * this marker a replay could not distinguish it from a lost event.
      */
     REJECTED,
 

@@ -15,13 +15,18 @@ import java.util.stream.Stream;
 /**
  * Reads all segments of a log, and fills the index of its events.
  *
- * <p>An interrupted write may leave an invalid batch at the end of the log, followed by stale data if the file was recycled. Each batch is synced before the next one is written, so no valid batch
- * follows an interrupted one. A valid batch after an invalid one therefore means that the log is damaged.
+ * <p>An interrupted write may leave an invalid batch at the end of the log, followed by stale data
+ * if the file was recycled. Each batch is synced before the next one is written, so no valid batch
+ * follows an interrupted one. A valid batch after an invalid one therefore means that the log is
+ * damaged.
  */
 final class LogScan {
   private static final String SEGMENT = ".segment";
 
-  /** An empty file in each directory with a journal. It distinguishes a journal that has lost all its segments from a new directory. */
+  /**
+   * An empty file in each directory with a journal. It distinguishes a journal that has lost all
+   * its segments from a new directory.
+   */
   private static final String MARKER = "journal.marker";
 
   private final Path directory;

@@ -56,7 +56,10 @@ final class ReopeningJournal implements AutoCloseable {
         : useWhenOpen(use);
   }
 
-  /** Chains the waiting operations so that they run in the order of their calls. Callbacks on one future would run in no defined order. */
+  /**
+   * Chains the waiting operations so that they run in the order of their calls. Callbacks on one
+   * future would run in no defined order.
+   */
   private synchronized <T> CompletableFuture<T> useWhenOpen(
       Function<EventStore, CompletableFuture<T>> use) {
     var started = new AtomicReference<CompletableFuture<T>>();

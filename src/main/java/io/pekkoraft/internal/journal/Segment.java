@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file of the log. A <em>position</em> is a byte offset in the whole log, counted across all segments. No two
- * bytes ever have the same position, even if a file is reused for a later segment.
+ * A file of the log. A <em>position</em> is a byte offset in the whole log, counted across all
+ * segments. No two bytes ever have the same position, even if a file is reused for a later segment.
  *
  * <pre>
  * file    header  batch  batch ...

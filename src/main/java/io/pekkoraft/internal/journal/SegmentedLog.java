@@ -18,11 +18,15 @@ import java.util.stream.Stream;
  * Appends batches of records to the newest segment, and deletes old segments. Only one thread at a
  * time may append; others may read the index and the segments meanwhile.
  *
- * <p>Segments are deleted in the order of their numbers, once none of their records is needed. If the log has at least {@link #MIN_SEGMENTS_TO_MOVE} segments and at least half of its bytes are no longer needed, the needed records of the oldest segment are copied to the end of the log, so that this segment can be deleted.
+ * <p>Segments are deleted in the order of their numbers, once none of their records is needed. If
+ * the log has at least {@link #MIN_SEGMENTS_TO_MOVE} segments and at least half of its bytes are no
+ * longer needed, the needed records of the oldest segment are copied to the end of the log, so that
+ * this segment can be deleted.
  */
 final class SegmentedLog implements AutoCloseable {
   /**
-   * The suffix of spare files, which will become segments. The files of old segments are recycled, because a sync is faster if the file does not grow.
+   * The suffix of spare files, which will become segments. The files of old segments are recycled,
+   * because a sync is faster if the file does not grow.
    */
   private static final String SPARE = ".spare";
 
@@ -50,7 +54,8 @@ final class SegmentedLog implements AutoCloseable {
   /**
    * Opens the log, and creates it if the directory has none.
    *
-   * @param segmentBytes the size of a segment, in bytes. A segment exceeds it only to hold a single larger batch
+   * @param segmentBytes the size of a segment, in bytes. A segment exceeds it only to hold a single
+   *     larger batch
    * @throws JournalException.Damaged if acknowledged writes are missing. No file was changed
    */
   static SegmentedLog open(Path directory, int segmentBytes) throws IOException {
@@ -84,7 +89,9 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Continues an existing log. If the last sync failed, the last batch may be only in the page cache, and another sync would not write it to disk. The last batch is therefore written again. All earlier batches were synced successfully, because nothing is written after a failed write.
+   * Continues an existing log. If the last sync failed, the last batch may be only in the page
+   * cache, and another sync would not write it to disk. The last batch is therefore written again.
+   * All earlier batches were synced successfully, because nothing is written after a failed write.
    */
   private void resume(LogScan scan) throws IOException {
     DataDirectory.sync(directory);
@@ -98,7 +105,10 @@ final class SegmentedLog implements AutoCloseable {
     deleteUnneeded();
   }
 
-  /** Writes the empty batch that ends the previous segment again, because the process may have crashed before it was written. */
+  /**
+   * Writes the empty batch that ends the previous segment again, because the process may have
+   * crashed before it was written.
+   */
   private void endSegmentBefore(Segment next) throws IOException {
     var before = segments.before(next);
     if (before.isPresent()) {
@@ -165,7 +175,10 @@ final class SegmentedLog implements AutoCloseable {
     deleteUnneeded();
   }
 
-  /** Writes the header before the file gets its final name, so that every segment has a valid header. */
+  /**
+   * Writes the header before the file gets its final name, so that every segment has a valid
+   * header.
+   */
   private SegmentWriter create(Segment.Header header) throws IOException {
     Path file = LogScan.file(directory, header.number());
     Path prepared =
@@ -180,7 +193,9 @@ final class SegmentedLog implements AutoCloseable {
     return new SegmentWriter(segment, Segment.HEADER_BYTES, segmentBytes, buffer);
   }
 
-  /** Deletes the segments before the oldest needed one, as recorded in the newest segment's header. */
+  /**
+   * Deletes the segments before the oldest needed one, as recorded in the newest segment's header.
+   */
   private void deleteUnneeded() throws IOException {
     if (!segments.exclusiveLock().tryLock()) {
       return; // Files are being read. A later call deletes the segments.

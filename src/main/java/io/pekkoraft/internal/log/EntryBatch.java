@@ -38,7 +38,10 @@ public final class EntryBatch implements Iterable<LogEntry> {
 
   private static final int SIZE_AT = KIND_AT + 1;
 
-  /** The {@code starts} array that all batches with one entry share, because a log may hold millions of such batches. */
+  /**
+   * The {@code starts} array that all batches with one entry share, because a log may hold millions
+   * of such batches.
+   */
   private static final int[] ONE_START = {0};
 
   private final Bytes packed;
@@ -46,7 +49,10 @@ public final class EntryBatch implements Iterable<LogEntry> {
   /** For each entry, the number of bytes before it. */
   private final int[] starts;
 
-  /** A bit set of the entries' kinds; see {@link #bit}. After slicing, it may include kinds that no entry has. */
+  /**
+   * A bit set of the entries' kinds; see {@link #bit}. After slicing, it may include kinds that no
+   * entry has.
+   */
   private final int kinds;
 
   private EntryBatch(Bytes packed, int[] starts, int kinds) {

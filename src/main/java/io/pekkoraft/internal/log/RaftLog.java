@@ -35,7 +35,8 @@ public final class RaftLog {
 
   /**
    * @param base the position just before {@code recovered}; the entries through it are committed
-   * @param recovered the entries that were read from the journal; the log takes ownership of the list
+   * @param recovered the entries that were read from the journal; the log takes ownership of the
+   *     list
    */
   public RaftLog(LogPosition base, EntryList recovered) {
     this.base = base;
@@ -223,8 +224,10 @@ public final class RaftLog {
   }
 
   /**
-   * Returns the last position of this log, at or before {@code position}, at which it could match another log that contains {@code position}. The search skips all entries of newer terms in one step, which saves round trips (end of §5.3). Before
-   * the base the terms are not known, so every position could match.
+   * Returns the last position of this log, at or before {@code position}, at which it could match
+   * another log that contains {@code position}. The search skips all entries of newer terms in one
+   * step, which saves round trips (end of §5.3). Before the base the terms are not known, so every
+   * position could match.
    */
   public LogPosition lastThatCouldMatch(LogPosition position) {
     var index = position.index().min(lastIndex());
@@ -266,13 +269,17 @@ public final class RaftLog {
   // Skipped commands.
 
   /**
-   * The index of the entry that skips the command at {@code index}, if there is one. While that {@code SKIP} entry is not committed, it is undecided whether peers apply the command.
+   * The index of the entry that skips the command at {@code index}, if there is one. While that
+   * {@code SKIP} entry is not committed, it is undecided whether peers apply the command.
    */
   public Optional<LogIndex> skippedBy(LogIndex index) {
     return skips.of(index);
   }
 
-  /** The indexes of the commands that are skipped by the {@code SKIP} entries between {@code from} (exclusive) and {@code to} (inclusive). */
+  /**
+   * The indexes of the commands that are skipped by the {@code SKIP} entries between {@code from}
+   * (exclusive) and {@code to} (inclusive).
+   */
   public Iterable<LogIndex> skipped(LogIndex from, LogIndex to) {
     return skips.targets(from, to);
   }

@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Usually there are none. */
+/**
+ * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Usually
+ * there are none.
+ */
 final class SkippedEntries {
   /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
   private final SortedMap<LogIndex, LogIndex> targets = new TreeMap<>();
@@ -40,7 +43,10 @@ final class SkippedEntries {
         .findFirst();
   }
 
-  /** The indexes of the commands that are skipped by the {@code SKIP} entries between {@code from} (exclusive) and {@code to} (inclusive). */
+  /**
+   * The indexes of the commands that are skipped by the {@code SKIP} entries between {@code from}
+   * (exclusive) and {@code to} (inclusive).
+   */
   Iterable<LogIndex> targets(LogIndex from, LogIndex to) {
     return targets.subMap(from.next(), to.next()).values();
   }

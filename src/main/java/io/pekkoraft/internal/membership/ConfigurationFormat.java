@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The binary format of a configuration in log entries and snapshots, on disk and on the wire. Every change of the format needs a new format version. Below, {@code group:8} is a field of 8 bytes, and {@code id*}
- * is any number of ids.
+ * The binary format of a configuration in log entries and snapshots, on disk and on the wire. Every
+ * change of the format needs a new format version. Below, {@code group:8} is a field of 8 bytes,
+ * and {@code id*} is any number of ids.
  *
  * <pre>
  *   in a snapshot  group:8 versioned

@@ -103,7 +103,8 @@ public final class Membership {
   }
 
   /**
-   * The peers that are in the previous configuration, but not in the current one. Empty if compaction has discarded the previous configuration.
+   * The peers that are in the previous configuration, but not in the current one. Empty if
+   * compaction has discarded the previous configuration.
    */
   public SortedSet<PeerId> removedPeers() {
     var before = byVersion.lowerEntry(version());
@@ -119,7 +120,8 @@ public final class Membership {
 
   /**
    * Returns the configuration that a leader appends to begin {@code change}. Only one change may be
-   * in progress, and the leader must first have committed an entry of its own term. Until then, an earlier leader's configuration that is missing from this leader's log could still be committed
+   * in progress, and the leader must first have committed an entry of its own term. Until then, an
+   * earlier leader's configuration that is missing from this leader's log could still be committed
    * (thesis §4.1 and its correction of 2015).
    *
    * @param firstOwn the index of the first entry of the leader's own term
@@ -174,7 +176,9 @@ public final class Membership {
 
   /**
    * Whether {@code peer} may become a candidate. This includes a peer that the current
-   * configuration removes from the voters, as long as the peer does not know that this configuration is committed: it may be the only peer that has the configuration's entry (thesis §4.2.2, figure 4.6).
+   * configuration removes from the voters, as long as the peer does not know that this
+   * configuration is committed: it may be the only peer that has the configuration's entry (thesis
+   * §4.2.2, figure 4.6).
    */
   public boolean mayCampaign(PeerId peer, LogIndex committed) {
     if (current().isVoter(peer)) {

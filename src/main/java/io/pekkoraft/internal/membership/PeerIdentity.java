@@ -9,13 +9,17 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The identity of a peer, as recorded in its journal. It does not change when the peer is restarted with other settings.
+ * The identity of a peer, as recorded in its journal. It does not change when the peer is restarted
+ * with other settings.
  *
  * @param group the group that the peer belongs to; {@link GroupId#NONE} until it has founded or
  *     joined one
  * @param founded the first configuration of the group, if this peer is a founder; {@link
  *     Configuration#NONE} for a peer that a leader added later
- * @param former the previous group of the peer; {@link GroupId#NONE} if there is none. If {@code group} is set, {@code former} is the group that the peer belonged to before an operator made it the only peer of a new group. If {@code group} is not set, {@code former} is the group that knows the peer under another incarnation
+ * @param former the previous group of the peer; {@link GroupId#NONE} if there is none. If {@code
+ *     group} is set, {@code former} is the group that the peer belonged to before an operator made
+ *     it the only peer of a new group. If {@code group} is not set, {@code former} is the group
+ *     that knows the peer under another incarnation
  */
 public record PeerIdentity(
     Incarnation incarnation, GroupId group, Configuration founded, GroupId former) {

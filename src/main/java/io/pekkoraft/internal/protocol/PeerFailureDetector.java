@@ -31,8 +31,8 @@ public interface PeerFailureDetector {
       };
 
   /**
-   * The uid of a peer or its node: a number that changes with each restart. Empty
-   * if the peer is not running, or its node has not answered recently.
+   * The uid of a peer or its node: a number that changes with each restart. Empty if the peer is
+   * not running, or its node has not answered recently.
    */
   OptionalLong uid(PeerId peer);
 

@@ -32,7 +32,9 @@ public sealed interface PeerMessage extends RaftMessage {
   sealed interface FromMember extends PeerMessage {}
 
   /**
-   * A reply that may count towards a quorum. It counts only if {@code incarnation} is the one under which the group knows the sender: a peer that has lost its disk has also lost its votes and acknowledgements.
+   * A reply that may count towards a quorum. It counts only if {@code incarnation} is the one under
+   * which the group knows the sender: a peer that has lost its disk has also lost its votes and
+   * acknowledgements.
    */
   sealed interface Reply extends FromMember {
     Incarnation incarnation();
@@ -50,7 +52,8 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * Asks whether the sender's group exists. The sender belongs to no group yet, and its log is empty.
+   * Asks whether the sender's group exists. The sender belongs to no group yet, and its log is
+   * empty.
    *
    * @param founders the initial configuration of the group that the sender would found, with the
    *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
@@ -62,7 +65,8 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Formation {}
 
   /**
-   * Makes the receiver a peer of the sender's group, unless the receiver already belongs to a group.
+   * Makes the receiver a peer of the sender's group, unless the receiver already belongs to a
+   * group.
    *
    * @param incarnation the incarnation of the receiver; other incarnations ignore the message
    * @param founded the initial configuration of the group if the receiver is one of its founders;
@@ -75,9 +79,12 @@ public sealed interface PeerMessage extends RaftMessage {
   record OtherGroup(PeerId from) implements Formation {}
 
   /**
-   * Tells the receiver that the group knows it under a different incarnation from {@code heard}, the one that the receiver has sent. The receiver's replies therefore do not count.
+   * Tells the receiver that the group knows it under a different incarnation from {@code heard},
+   * the one that the receiver has sent. The receiver's replies therefore do not count.
    *
-   * @param version the version of the sender's configuration. A receiver with the same or a newer version ignores the message. The exception is a message from the current leader to a receiver whose configuration comes from a deposed leader and is not committed
+   * @param version the version of the sender's configuration. A receiver with the same or a newer
+   *     version ignores the message. The exception is a message from the current leader to a
+   *     receiver whose configuration comes from a deposed leader and is not committed
    */
   record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation heard)
       implements PeerMessage {}
@@ -177,7 +184,7 @@ public sealed interface PeerMessage extends RaftMessage {
      * The index up to which the receiver's log is identical to the leader's after it has appended
      * the entries.
      */
-    public LogIndex proves() {
+    public LogIndex lastIndex() {
       return previous.index().plus(entries.size());
     }
   }
@@ -219,7 +226,8 @@ public sealed interface PeerMessage extends RaftMessage {
    * Acknowledges entries: the sender's log is identical to the leader's up to {@code matched}, and
    * this part is on disk.
    *
-   * @param matched at most the index of the last entry that the {@link AppendEntries} covers; the sender's log may be longer
+   * @param matched at most the index of the last entry that the {@link AppendEntries} covers; the
+   *     sender's log may be longer
    * @param round the round of the message that is answered
    */
   record AppendAccepted(

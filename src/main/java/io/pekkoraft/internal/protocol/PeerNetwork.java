@@ -38,8 +38,8 @@ public interface PeerNetwork {
   }
 
   /**
-   * Returns a view of this network that may drop messages: {@code filter} is called with each message and returns whether
-   * to send it.
+   * Returns a view of this network that may drop messages: {@code filter} is called with each
+   * message and returns whether to send it.
    */
   default PeerNetwork filtered(BiPredicate<PeerId, PeerMessage> filter) {
     var network = this;

@@ -57,7 +57,8 @@ public sealed interface SelfMessage extends RaftMessage
   /**
    * The recovered state of the peer. The store sends it once, before any {@link Stored}.
    *
-   * @param lease the duration of the longest lease promise of this peer that may still be valid, in nanoseconds
+   * @param lease the duration of the longest lease promise of this peer that may still be valid, in
+   *     nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
    */

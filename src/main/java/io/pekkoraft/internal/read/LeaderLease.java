@@ -3,15 +3,18 @@ package io.pekkoraft.internal.read;
 import java.time.Duration;
 
 /**
- * The time for which a leader may assume that no other peer leads (thesis §6.4.1). Once a majority has answered a heartbeat round, the lease counts from the time at which the leader sent that round.
+ * The time for which a leader may assume that no other peer leads (thesis §6.4.1). Once a majority
+ * has answered a heartbeat round, the lease counts from the time at which the leader sent that
+ * round.
  */
 public final class LeaderLease {
   private final long nanos;
 
   /**
-   * @param promised the time for which a follower neither votes for another peer nor becomes a candidate after a message of its leader, measured by the follower's clock
-   * @param maxDrift the maximum clock drift: how much faster or slower than real time a clock may run, as a
-   *     fraction; 0.1 is 10 %
+   * @param promised the time for which a follower neither votes for another peer nor becomes a
+   *     candidate after a message of its leader, measured by the follower's clock
+   * @param maxDrift the maximum clock drift: how much faster or slower than real time a clock may
+   *     run, as a fraction; 0.1 is 10 %
    */
   public LeaderLease(Duration promised, double maxDrift) {
     // The follower's clock may be fast and the leader's slow.

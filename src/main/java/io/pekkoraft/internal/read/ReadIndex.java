@@ -9,7 +9,9 @@ import java.util.function.Consumer;
 
 /**
  * Pending reads, which wait for the proof that the leader still leads (thesis §6.4). Each read
- * waits for a round that begins after the read has arrived. On a leader, this is a heartbeat round: the replies of a majority prove that no newer leader had been elected when the read arrived. On a follower, a round is a request to its leader for the read index. The read then waits until the
+ * waits for a round that begins after the read has arrived. On a leader, this is a heartbeat round:
+ * the replies of a majority prove that no newer leader had been elected when the read arrived. On a
+ * follower, a round is a request to its leader for the read index. The read then waits until the
  * entries that were committed when the round began are applied.
  *
  * <p>Reads that arrive during a round share the next one.
@@ -18,7 +20,9 @@ import java.util.function.Consumer;
  */
 public final class ReadIndex<T> {
   /**
-   * The number of waiting reads at which another round begins while an earlier one is still in progress. If the peers run in separate processes, a round costs about as much CPU time as this number of reads.
+   * The number of waiting reads at which another round begins while an earlier one is still in
+   * progress. If the peers run in separate processes, a round costs about as much CPU time as this
+   * number of reads.
    */
   static final int READS_PER_EXTRA_ROUND = 64;
 

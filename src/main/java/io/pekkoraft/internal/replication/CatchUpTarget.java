@@ -3,7 +3,9 @@ package io.pekkoraft.internal.replication;
 import io.pekkoraft.LogIndex;
 
 /**
- * The index that a peer has to apply before it counts as caught up. It is the first commit index that a leader announces after the peer's start. While the peer is far behind, each newly announced commit index replaces it.
+ * The index that a peer has to apply before it counts as caught up. It is the first commit index
+ * that a leader announces after the peer's start. While the peer is far behind, each newly
+ * announced commit index replaces it.
  */
 public final class CatchUpTarget {
   private final long lagThreshold;

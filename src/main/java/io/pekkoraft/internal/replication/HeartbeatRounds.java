@@ -23,7 +23,8 @@ public final class HeartbeatRounds {
   private final Map<PeerId, Long> answered = new TreeMap<>();
 
   /**
-   * The followers that have answered the round {@code lastToAll} or a later one, in the order of their replies. {@code lastToAll} is the last round that was sent to all followers.
+   * The followers that have answered the round {@code lastToAll} or a later one, in the order of
+   * their replies. {@code lastToAll} is the last round that was sent to all followers.
    */
   private final Set<PeerId> fastestFirst = new LinkedHashSet<>();
 
@@ -33,7 +34,8 @@ public final class HeartbeatRounds {
   private long confirmedRoundStart;
 
   /**
-   * @param now the time at which this peer won the election; all times in this class are nanoseconds of a monotonic clock
+   * @param now the time at which this peer won the election; all times in this class are
+   *     nanoseconds of a monotonic clock
    */
   public HeartbeatRounds(PeerId self, long now) {
     this.self = self;
@@ -63,7 +65,9 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Returns a majority that consists of the leader and its fastest followers: those that were the first to answer the last round that was sent to all. Empty while too few followers have answered.
+   * Returns a majority that consists of the leader and its fastest followers: those that were the
+   * first to answer the last round that was sent to all. Empty while too few followers have
+   * answered.
    */
   public Set<PeerId> fastestMajority(Configuration configuration) {
     var majority = new TreeSet<>(Set.of(self));
@@ -104,7 +108,8 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Determines the newest round that a majority of {@code configuration} has answered. The leader counts as having answered every round.
+   * Determines the newest round that a majority of {@code configuration} has answered. The leader
+   * counts as having answered every round.
    */
   public void count(Configuration configuration) {
     // Rounds are counted like log indexes: the result is the highest that a majority has reached.

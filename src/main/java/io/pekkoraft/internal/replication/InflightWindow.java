@@ -27,7 +27,10 @@ final class InflightWindow {
     bytes += size;
   }
 
-  /** Removes all messages whose entries end at or before {@code matched}, because the acknowledgements of earlier messages may have been lost. */
+  /**
+   * Removes all messages whose entries end at or before {@code matched}, because the
+   * acknowledgements of earlier messages may have been lost.
+   */
   void acknowledged(LogIndex matched) {
     while (!inFlight.isEmpty() && matched.isAtLeast(inFlight.peekFirst().last())) {
       bytes -= inFlight.removeFirst().bytes();

@@ -9,11 +9,12 @@ import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.log.RaftLog;
 
 /**
- * A leader's record of the replication to one follower ({@code nextIndex} and {@code matchIndex} of Figure
- * 2).
+ * A leader's record of the replication to one follower ({@code nextIndex} and {@code matchIndex} of
+ * Figure 2).
  *
  * <p>Messages may be lost. Each heartbeat names the position just before {@code next}. If an
- * earlier message was lost, the follower rejects the heartbeat, and the leader starts probing for the position at which their logs agree.
+ * earlier message was lost, the follower rejects the heartbeat, and the leader starts probing for
+ * the position at which their logs agree.
  */
 public final class Progress {
   private final InflightWindow window;
@@ -23,7 +24,8 @@ public final class Progress {
   private LogIndex match = LogIndex.ZERO;
 
   /**
-   * The first index of the next message; always higher than {@code match}. In the state {@code REPLICATE}, the entries between {@code match} and {@code next} are in flight.
+   * The first index of the next message; always higher than {@code match}. In the state {@code
+   * REPLICATE}, the entries between {@code match} and {@code next} are in flight.
    */
   private LogIndex next;
 
@@ -82,7 +84,8 @@ public final class Progress {
   }
 
   /**
-   * Records that the follower's log equals the leader's through {@code matched}. A late reply also advances {@code match}, but only a reply to the probe's round or a later round ends probing.
+   * Records that the follower's log equals the leader's through {@code matched}. A late reply also
+   * advances {@code match}, but only a reply to the probe's round or a later round ends probing.
    */
   public void accepted(LogIndex matched, long answeredRound) {
     match = match.max(matched);
@@ -126,7 +129,8 @@ public final class Progress {
 
   /**
    * Sets the round of the next probe; replies to earlier rounds no longer end or restart probing.
-   * Otherwise, on a network that reorders messages, late replies could each trigger a new probe, so that the number of messages would keep growing.
+   * Otherwise, on a network that reorders messages, late replies could each trigger a new probe, so
+   * that the number of messages would keep growing.
    */
   public void probeIn(long newRound) {
     probeRound = newRound;

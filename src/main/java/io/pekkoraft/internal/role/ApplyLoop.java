@@ -41,7 +41,8 @@ final class ApplyLoop {
 
   /**
    * The index that this peer has to apply before it has caught up. Until an entry of its own term
-   * is committed, a leader does not know the commit index (§8). While the commit index is not known, the target is at least the last index of the log.
+   * is committed, a leader does not know the commit index (§8). While the commit index is not
+   * known, the target is at least the last index of the log.
    */
   LogIndex catchUpTarget() {
     var log = state.log();
@@ -62,7 +63,8 @@ final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips. If it has, its state differs from that of the other peers.
+   * Checks that this peer has not applied a command that the group skips. If it has, its state
+   * differs from that of the other peers.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {

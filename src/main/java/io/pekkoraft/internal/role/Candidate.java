@@ -39,8 +39,8 @@ final class Candidate extends AbstractCandidate {
   }
 
   /**
-   * Starts no new election while this peer's vote for itself is not on disk. Another election could not succeed either, and
-   * would only add another vote to store.
+   * Starts no new election while this peer's vote for itself is not on disk. Another election could
+   * not succeed either, and would only add another vote to store.
    */
   @Override
   Role onSilence() {

@@ -6,7 +6,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Measures how long a leader's batches take until they are applied. It measures batches, because reading the clock for each command would cost too much.
+ * Measures how long a leader's batches take until they are applied. It measures batches, because
+ * reading the clock for each command would cost too much.
  */
 final class CommandLatency {
   private final Peer peer;

@@ -6,7 +6,9 @@ import io.pekkoraft.internal.storage.SnapshotWriter;
 import org.slf4j.event.Level;
 
 /**
- * Computes digests of this peer's state ({@code pekko-raft.monitoring.state-check}), so that the leader can detect state divergence. A digest is always computed right after a no-op entry: all peers apply the no-op at the same index, so their states must be equal at that point.
+ * Computes digests of this peer's state ({@code pekko-raft.monitoring.state-check}), so that the
+ * leader can detect state divergence. A digest is always computed right after a no-op entry: all
+ * peers apply the no-op at the same index, so their states must be equal at that point.
  */
 final class ConsistencyCheck {
   private final Peer peer;
@@ -45,13 +47,17 @@ final class ConsistencyCheck {
       peer.peerEventLog()
           .log(
               Level.DEBUG,
-              "can't capture its state after index {}, so the state is not compared with that of other peers. The cause is: {}",
+              "can't capture its state after index {}, so the state is not compared with that of"
+                  + " other peers. The cause is: {}",
               index,
               e.toString());
     }
   }
 
-  /** Whether {@code index} is close to the commit index. This keeps a peer that replays a long log after its start from computing a digest at every old no-op. */
+  /**
+   * Whether {@code index} is close to the commit index. This keeps a peer that replays a long log
+   * after its start from computing a digest at every old no-op.
+   */
   private boolean isRecent(LogIndex index) {
     return state.log().committed().value() - index.value() <= peer.settings().maxApplyBatch();
   }
@@ -61,7 +67,9 @@ final class ConsistencyCheck {
   }
 
   /**
-   * Whether the leader has to append a no-op so that the states can be compared after it. No no-op is due while the previous one is not applied yet: otherwise the log of a leader without a quorum would grow.
+   * Whether the leader has to append a no-op so that the states can be compared after it. No no-op
+   * is due while the previous one is not applied yet: otherwise the log of a leader without a
+   * quorum would grow.
    */
   boolean isDue() {
     return stateChanged

@@ -38,7 +38,9 @@ final class ElectionTimer {
   private boolean recheckingMailbox;
 
   /**
-   * Whether {@link #restartAfter} has started the timer with the long timeout of a quiescent follower. The next restart then has to reschedule the underlying timer, which would fire too late.
+   * Whether {@link #restartAfter} has started the timer with the long timeout of a quiescent
+   * follower. The next restart then has to reschedule the underlying timer, which would fire too
+   * late.
    */
   private boolean quiescent;
 
@@ -120,7 +122,8 @@ final class ElectionTimer {
   }
 
   /**
-   * Starts an election timeout, unless one is running. A timeout that {@link #restartAfter} has started is replaced.
+   * Starts an election timeout, unless one is running. A timeout that {@link #restartAfter} has
+   * started is replaced.
    */
   void startUnlessRunning() {
     if (!running || quiescent) {
@@ -142,9 +145,9 @@ final class ElectionTimer {
 
   /**
    * Handles the timer's message. After a pause of the JVM or the machine, messages of the leader
-   * may wait in the mailbox behind the timer's message, so the peer handles those first. If the timer was late,
-   * which indicates a pause, more messages may arrive. The peer then waits for as long as the timer
-   * was late, up to the shortest election timeout.
+   * may wait in the mailbox behind the timer's message, so the peer handles those first. If the
+   * timer was late, which indicates a pause, more messages may arrive. The peer then waits for as
+   * long as the timer was late, up to the shortest election timeout.
    *
    * @return whether the timer has expired
    */

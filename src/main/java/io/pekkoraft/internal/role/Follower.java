@@ -92,14 +92,17 @@ final class Follower extends Role {
     if (!answerRound(request)) {
       // The leader counts this reply towards a majority, so it must not leave before the entries
       // are durable (thesis §10.2.1).
-      peer.outbox().whenDurable(request.from(), acceptance(request, request.proves()));
+      peer.outbox().whenDurable(request.from(), acceptance(request, request.lastIndex()));
     }
-    // The log is known to match the leader's only through the entries of this request. Later entries may come from an earlier leader, even if their index is below the leader's commit index.
-    return commitThrough(request.committed().min(request.proves()));
+    // The log is known to match the leader's only through the entries of this request. Later
+    // entries may come from an earlier leader, even if their index is below the leader's commit
+    // index.
+    return commitThrough(request.committed().min(request.lastIndex()));
   }
 
   /**
-   * Rejects the entries for lack of memory. The reply names index 0, which every log contains, so that the leader does not change the follower's progress.
+   * Rejects the entries for lack of memory. The reply names index 0, which every log contains, so
+   * that the leader does not change the follower's progress.
    */
   private Role rejectForMemory(AppendEntries request) {
     peer.snapshots().makeRoom();
@@ -116,8 +119,9 @@ final class Follower extends Role {
   }
 
   /**
-   * Answers the first request of a new heartbeat round at once, and acknowledges only the entries that are already durable. Otherwise a slow disk
-   * would look to the leader like a follower that is down.
+   * Answers the first request of a new heartbeat round at once, and acknowledges only the entries
+   * that are already durable. Otherwise a slow disk would look to the leader like a follower that
+   * is down.
    *
    * @return whether a reply was sent that acknowledges all entries of the request
    */
@@ -126,9 +130,9 @@ final class Follower extends Role {
       return false;
     }
     answeredRound = request.round();
-    var onDisk = request.proves().min(peer.store().durableIndex());
+    var onDisk = request.lastIndex().min(peer.store().durableIndex());
     peer.outbox().now(request.from(), acceptance(request, onDisk));
-    return onDisk.equals(request.proves());
+    return onDisk.equals(request.lastIndex());
   }
 
   private AppendAccepted acceptance(AppendEntries request, LogIndex matched) {
@@ -166,7 +170,7 @@ final class Follower extends Role {
     quiescence.end();
     leaderSeen(request.from());
     peer.applyLoop().heardCommitted(request.chunk().meta().position().index());
-    installer.heard(request);
+    installer.onInstallSnapshot(request);
     return this;
   }
 
@@ -197,13 +201,19 @@ final class Follower extends Role {
     return quiescence.isQuiescent();
   }
 
-  /** Handles the failure detector's report that the leader is down. If the leader has certainly stopped, the follower starts a staggered election as soon as its lease promise allows. If the leader may only be slow or disconnected, only a quiescent follower reacts; other followers rely on their election timer. */
+  /**
+   * Handles the failure detector's report that the leader is down. If the leader has certainly
+   * stopped, the follower starts a staggered election as soon as its lease promise allows. If the
+   * leader may only be slow or disconnected, only a quiescent follower reacts; other followers rely
+   * on their election timer.
+   */
   @Override
   Role onPeerDown(PeerDown gone) {
     if (!quiescence.isAbout(gone, leader)) {
       return this;
     }
-    // The report may have been deferred until the end of a lease promise (see below), and the leader's node may have answered again meanwhile.
+    // The report may have been deferred until the end of a lease promise (see below), and the
+    // leader's node may have answered again meanwhile.
     var hasEnded = gone.hasEnded() && !quiescence.hasSameUid(gone.peer());
     if (hasEnded && !peer.leasePromise().isValid()) {
       var leaderless = become.toFollowerWithoutLeader();
@@ -238,7 +248,8 @@ final class Follower extends Role {
   void onLeaderlessPeer(PeerId from) {
     if (quiescence.isQuiescent() && isMember(from)) {
       if (!leader.equals(Optional.of(from)) && quiescence.isTrusting(leader)) {
-        // Give the leader an election timeout to send a message before this peer helps to replace it.
+        // Give the leader an election timeout to send a message before this peer helps to replace
+        // it.
         peer.leaderContact().heard();
       }
       wakeLeader();
@@ -298,7 +309,10 @@ final class Follower extends Role {
     reads.applied(this::answer);
   }
 
-  /** Redirects the waiting reads to the leader, because they would wait for as long as the entry fails. */
+  /**
+   * Redirects the waiting reads to the leader, because they would wait for as long as the entry
+   * fails.
+   */
   @Override
   void onApplyFailed() {
     reads.abandon(leader);
@@ -316,7 +330,9 @@ final class Follower extends Role {
   }
 
   /**
-   * A peer that may not become a candidate, such as a learner, stays a follower. Because its leader may be down, the peer forgets the leader and no longer redirects clients to it. The clients then ask another peer.
+   * A peer that may not become a candidate, such as a learner, stays a follower. Because its leader
+   * may be down, the peer forgets the leader and no longer redirects clients to it. The clients
+   * then ask another peer.
    */
   @Override
   Role onSilence() {
@@ -335,7 +351,10 @@ final class Follower extends Role {
     return this;
   }
 
-  /** Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that may become a candidate achieves the same with its pre-vote requests. */
+  /**
+   * Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that
+   * may become a candidate achieves the same with its pre-vote requests.
+   */
   private void findLeader() {
     if (peer.settings().quiescence().isOn() && isMember(state.id())) {
       var wake = new Wake(state.id(), state.term());
@@ -343,7 +362,10 @@ final class Follower extends Role {
     }
   }
 
-  /** Refuses the waiting reads, because a peer with an incarnation mismatch receives no more entries. */
+  /**
+   * Refuses the waiting reads, because a peer with an incarnation mismatch receives no more
+   * entries.
+   */
   @Override
   Role incarnationMismatchFound() {
     reads.abandon(leader);

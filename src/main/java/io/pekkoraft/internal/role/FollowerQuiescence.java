@@ -11,7 +11,8 @@ import java.util.OptionalLong;
 
 /**
  * The quiescence of a follower ({@code pekko-raft.quiescence}). A quiescent follower waits for the
- * failure detector to report that the leader's node is down; in case this report is lost, the follower also runs a long timeout.
+ * failure detector to report that the leader's node is down; in case this report is lost, the
+ * follower also runs a long timeout.
  */
 final class FollowerQuiescence {
   /** The minimum timeout of a quiescent follower, in heartbeat intervals of a quiescent group. */
@@ -21,7 +22,8 @@ final class FollowerQuiescence {
   private final PeerState state;
 
   /**
-   * The uid of the leader's node. It changes with a restart of the node, after which the restarted peer is no longer the leader of this term.
+   * The uid of the leader's node. It changes with a restart of the node, after which the restarted
+   * peer is no longer the leader of this term.
    */
   private OptionalLong leaderUid = OptionalLong.empty();
 
@@ -39,7 +41,9 @@ final class FollowerQuiescence {
     return quiescent;
   }
 
-  /** Whether this follower is quiescent, and the leader's node answers and has not been restarted. */
+  /**
+   * Whether this follower is quiescent, and the leader's node answers and has not been restarted.
+   */
   boolean isTrusting(Optional<PeerId> leader) {
     return quiescent && leader.filter(this::hasSameUid).isPresent();
   }
@@ -49,7 +53,10 @@ final class FollowerQuiescence {
     return leaderUid.isPresent() && peer.failureDetector().uid(leader).equals(leaderUid);
   }
 
-  /** Records a message of the leader, and starts to watch the leader's node as soon as its uid is known. */
+  /**
+   * Records a message of the leader, and starts to watch the leader's node as soon as its uid is
+   * known.
+   */
   void heard(PeerId leader) {
     if (leaderUid.isEmpty()) {
       leaderUid = peer.failureDetector().uid(leader);
@@ -73,7 +80,8 @@ final class FollowerQuiescence {
 
   /**
    * Handles the leader's request for quiescence. The follower declines if it still needs the
-   * leader, for example for an entry that it lacks, or if its failure detector could not report a failure of the leader.
+   * leader, for example for an entry that it lacks, or if its failure detector could not report a
+   * failure of the leader.
    *
    * @param waiting whether reads or a snapshot of this follower wait for the leader
    */
@@ -101,7 +109,10 @@ final class FollowerQuiescence {
     watch(request.from()); // Watch again, in case the leader's node is down already.
   }
 
-  /** The timeout of a quiescent follower. It is random, so that the timeouts of a node's groups do not all end at the same time. */
+  /**
+   * The timeout of a quiescent follower. It is random, so that the timeouts of a node's groups do
+   * not all end at the same time.
+   */
   private Duration timeout() {
     var interval = peer.settings().quiescence().heartbeatInterval().toNanos();
     return Duration.ofNanos(MIN_TIMEOUT_INTERVALS * interval + peer.random().nextLong(interval));

@@ -96,7 +96,8 @@ final class FollowerReads {
     if (!reads.isRoundInProgress() || reply.number() != reads.round()) {
       return;
     }
-    // The reply may answer the first of several copies of the request, so the age of the index counts from that copy.
+    // The reply may answer the first of several copies of the request, so the age of the index
+    // counts from that copy.
     confirmed = new ConfirmedIndex(Optional.of(firstSentAt), reply.index());
     reads.confirmed(reply.number(), reply.index());
     requestIndex(leader);

@@ -14,7 +14,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Detects two misconfigurations: peers of other groups send messages to this peer; or another peer waits to found a group with this peer, which already belongs to one.
+ * Detects two misconfigurations: peers of other groups send messages to this peer; or another peer
+ * waits to found a group with this peer, which already belongs to one.
  */
 final class ForeignGroupDetector {
   private static final long REPORT_INTERVAL = Duration.ofMinutes(1).toNanos();
@@ -81,7 +82,9 @@ final class ForeignGroupDetector {
   /** Handles the request of a peer that belongs to no group. */
   void onDiscoveryRequest(DiscoverGroup request) {
     var founded = state.identity().founded();
-    // The request is a problem only if this peer is configured with the same founders as the sender, but this peer's group was founded by other peers. Otherwise the sender may be a removed founder.
+    // The request is a problem only if this peer is configured with the same founders as the
+    // sender, but this peer's group was founded by other peers. Otherwise the sender may be a
+    // removed founder.
     if (state.identity().former().equals(GroupId.NONE)
         && !founded.equals(Configuration.NONE)
         && !request.founders().equals(Configuration.NONE)
@@ -110,12 +113,13 @@ final class ForeignGroupDetector {
                     + request.from()
                     + " waits to found a group with "
                     + request.founders().voters()
-                    + ". To keep the data of this peer, add the other founders to its group. To discard the data,"
-                    + " stop its node, empty the data directory, which has the data of all peers on"
-                    + " the node, and start the node again");
+                    + ". To keep the data of this peer, add the other founders to its group. To"
+                    + " discard the data, stop its node, empty the data directory, which has the"
+                    + " data of all peers on the node, and start the node again");
   }
 
   private boolean isFresh(long heardAt) {
-    return peer.nanoTime() - heardAt < MAX_AGE_TIMEOUTS * peer.settings().electionTimeout().max().toNanos();
+    return peer.nanoTime() - heardAt
+        < MAX_AGE_TIMEOUTS * peer.settings().electionTimeout().max().toNanos();
   }
 }

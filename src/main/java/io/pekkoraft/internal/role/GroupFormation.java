@@ -48,14 +48,16 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * before its incarnation is durable.
  *
  * <p>All founders may lose their disks one after the other while the group continues with other
- * peers. They must not found a second group. Therefore a peer stops acting as a founder once it learns that the group knows it under another incarnation. It records this in its journal, so that it holds after a restart too.
+ * peers. They must not found a second group. Therefore a peer stops acting as a founder once it
+ * learns that the group knows it under another incarnation. It records this in its journal, so that
+ * it holds after a restart too.
  */
 final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
 
   /**
-   * The number of rounds of discovery requests after which the peer logs why it belongs to no group, and no
-   * longer waits for founders that are being replaced.
+   * The number of rounds of discovery requests after which the peer logs why it belongs to no
+   * group, and no longer waits for founders that are being replaced.
    */
   private static final int ATTEMPTS_BEFORE_REPORT = 10;
 
@@ -178,9 +180,11 @@ final class GroupFormation {
   }
 
   /**
-   * The other founders that have to report an empty disk. A founder that the placement driver is replacing
-   * may be lost for good, and can be replaced only after the group is founded. So after {@code ATTEMPTS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that founder, provided that the remaining founders are a majority. All founders
-   * remain voters, so two groups of the same founders can't both have a quorum.
+   * The other founders that have to report an empty disk. A founder that the placement driver is
+   * replacing may be lost for good, and can be replaced only after the group is founded. So after
+   * {@code ATTEMPTS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that founder,
+   * provided that the remaining founders are a majority. All founders remain voters, so two groups
+   * of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.without(setup.id());
@@ -208,7 +212,9 @@ final class GroupFormation {
   }
 
   /**
-   * Founds the group if the discovery request of every awaited founder lists the same incarnations that this peer knows. A request with other incarnations may be outdated: it may come from a time at which another founder still had a disk with the group's data.
+   * Founds the group if the discovery request of every awaited founder lists the same incarnations
+   * that this peer knows. A request with other incarnations may be outdated: it may come from a
+   * time at which another founder still had a disk with the group's data.
    */
   private void foundIfAllAreEmpty() {
     var discovered = discoveredFounders();
@@ -266,7 +272,8 @@ final class GroupFormation {
   }
 
   /**
-   * Whether the founder that sent the message still has the disk with which it founded the group. A founder that has lost that disk may found another group.
+   * Whether the founder that sent the message still has the disk with which it founded the group. A
+   * founder that has lost that disk may found another group.
    */
   private boolean isFromKnownFounder(GroupDiscovered groupDiscovered) {
     var founder = discoveryRequests.get(groupDiscovered.from());
@@ -314,7 +321,8 @@ final class GroupFormation {
   private void reportProblem() {
     var problem = problem();
     var waiting = setup.settings().electionTimeout().max().multipliedBy(attempts);
-    var isWarning = !problem.equals(missingFounders()) || waiting.compareTo(STARTUP_GRACE_PERIOD) > 0;
+    var isWarning =
+        !problem.equals(missingFounders()) || waiting.compareTo(STARTUP_GRACE_PERIOD) > 0;
     var event = new RaftEvent.GroupNotJoined(setup.group(), setup.id(), problem, isWarning);
     if (!reported.equals(Optional.of(event))) {
       reported = Optional.of(event);
@@ -334,7 +342,10 @@ final class GroupFormation {
     return !former.equals(GroupId.NONE);
   }
 
-  /** The text of {@link #problem} while founders have not started yet, or have not heard from each other yet. */
+  /**
+   * The text of {@link #problem} while founders have not started yet, or have not heard from each
+   * other yet.
+   */
   private String missingFounders() {
     var missing = new TreeSet<>(founders.without(setup.id()));
     missing.removeAll(discoveryRequests.keySet());
@@ -348,7 +359,10 @@ final class GroupFormation {
             + " compare the addresses on all nodes";
   }
 
-  /** Explains why this peer belongs to no group. The text continues a sentence that begins with the peer's id. */
+  /**
+   * Explains why this peer belongs to no group. The text continues a sentence that begins with the
+   * peer's id.
+   */
   String problem() {
     if (hasIncarnationMismatch()) {
       return "is known to group "

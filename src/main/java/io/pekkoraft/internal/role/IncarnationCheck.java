@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * Decides whether to accept another peer's report that the group knows this peer under another
  * incarnation. The report has to be based on a newer configuration than this peer's, because this
- * peer may have been removed and added again. A report of the current leader also counts if this peer's configuration is an uncommitted entry of an earlier term, which the leader may overwrite.
+ * peer may have been removed and added again. A report of the current leader also counts if this
+ * peer's configuration is an uncommitted entry of an earlier term, which the leader may overwrite.
  */
 final class IncarnationCheck {
   private final PeerState state;

@@ -46,8 +46,9 @@ import org.apache.pekko.pattern.StatusReply;
 import org.slf4j.event.Level;
 
 /**
- * Appends commands to its log, replicates them to its followers while it writes them to its own disk, and
- * commits entries that a majority has stored (§5.3, §5.4.2; writing in parallel: thesis §10.2.1).
+ * Appends commands to its log, replicates them to its followers while it writes them to its own
+ * disk, and commits entries that a majority has stored (§5.3, §5.4.2; writing in parallel: thesis
+ * §10.2.1).
  */
 final class Leader extends Role {
   private final Term term;
@@ -120,7 +121,7 @@ final class Leader extends Role {
   /** Includes peers that are being added, and removed peers that have not been notified yet. */
   @Override
   boolean isMember(PeerId other) {
-    return super.isMember(other) || replicator.follows(other);
+    return super.isMember(other) || replicator.replicatesTo(other);
   }
 
   @Override
@@ -129,7 +130,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Also checks followers whose incarnation is not in the log yet: each of their replies must have the same incarnation as their first reply to this leader.
+   * Also checks followers whose incarnation is not in the log yet: each of their replies must have
+   * the same incarnation as their first reply to this leader.
    */
   @Override
   boolean checkIncarnation(Reply reply) {
@@ -237,7 +239,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Transfers leadership, because another peer may be able to apply the entry. Each failed attempt picks the next voter, because the leader does not know which peers can apply the entry.
+   * Transfers leadership, because another peer may be able to apply the entry. Each failed attempt
+   * picks the next voter, because the leader does not know which peers can apply the entry.
    */
   @Override
   void onApplyFailed() {
@@ -380,14 +383,15 @@ final class Leader extends Role {
   }
 
   Role onQuiesceAck(QuiesceAck reply) {
-    if (replicator.follows(reply.from()) && !replicator.isLate(reply.from(), reply.round())) {
+    if (replicator.replicatesTo(reply.from()) && !replicator.isLate(reply.from(), reply.round())) {
       quiescence.answered(reply);
     }
     return this;
   }
 
   /**
-   * Wakes the group when a follower is down. The follower may restart with an empty disk, and may then know no other peer until the leader sends it a message.
+   * Wakes the group when a follower is down. The follower may restart with an empty disk, and may
+   * then know no other peer until the leader sends it a message.
    */
   @Override
   Role onPeerDown(PeerDown gone) {

@@ -99,7 +99,9 @@ final class LeaderCommands {
             + stopped.reason());
   }
 
-  /** Fails all pending commands, because their clients would wait for as long as the entry fails. */
+  /**
+   * Fails all pending commands, because their clients would wait for as long as the entry fails.
+   */
   void applyFailed() {
     var stopped = peer.applyRetry().failure().orElseThrow();
     pending.abandon(
@@ -129,7 +131,8 @@ final class LeaderCommands {
   }
 
   /**
-   * Checks that this leader cannot apply the entry at {@code index}. An entry that the leader has applied must not be skipped, because a client may already have received its result.
+   * Checks that this leader cannot apply the entry at {@code index}. An entry that the leader has
+   * applied must not be skipped, because a client may already have received its result.
    */
   private void requireStoppedAt(LogIndex index) {
     var failure = peer.applyRetry().failure();
@@ -169,7 +172,9 @@ final class LeaderCommands {
   }
 
   /**
-   * Limits the size of the entries that wait for the leader's disk. The limit on pending commands does not bound them: a majority of followers can commit entries that the leader has not written yet, so a slow disk does not slow down the clients.
+   * Limits the size of the entries that wait for the leader's disk. The limit on pending commands
+   * does not bound them: a majority of followers can commit entries that the leader has not written
+   * yet, so a slow disk does not slow down the clients.
    */
   private void requireDiskToKeepUp() {
     var staged = peer.store().stagedBytes();

@@ -59,7 +59,9 @@ final class LeaderContact {
   }
 
   /**
-   * Records a message of a deposed leader. Its silence counts as a delay if the election timeout can be extended to cover it. A longer silence suggests that the leader was disconnected, not slow.
+   * Records a message of a deposed leader. Its silence counts as a delay if the election timeout
+   * can be extended to cover it. A longer silence suggests that the leader was disconnected, not
+   * slow.
    */
   void heardDeposed(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -71,7 +73,9 @@ final class LeaderContact {
   }
 
   /**
-   * Records that a follower answers again after {@code silence}. The silence counts as a delay if the election timeout covers it or can be extended to cover it. A longer silence suggests that the follower was disconnected, not slow.
+   * Records that a follower answers again after {@code silence}. The silence counts as a delay if
+   * the election timeout covers it or can be extended to cover it. A longer silence suggests that
+   * the follower was disconnected, not slow.
    */
   void followerAnswered(Duration silence) {
     if (settings.electionTimeout().canExtendFor(silence)
@@ -87,7 +91,10 @@ final class LeaderContact {
     sender = null;
   }
 
-  /** Whether this peer has heard from a leader within the minimum election timeout. An election would then probably disrupt a working leader (thesis §4.2.3). */
+  /**
+   * Whether this peer has heard from a leader within the minimum election timeout. An election
+   * would then probably disrupt a working leader (thesis §4.2.3).
+   */
   boolean isRecent() {
     return clock.now() - heardAt < electionTimeout().min().toNanos();
   }
@@ -97,8 +104,8 @@ final class LeaderContact {
   }
 
   /**
-   * Whether this peer has voted within the minimum election timeout. Another election would then probably only depose the winner, whose first heartbeat may not
-   * have arrived yet.
+   * Whether this peer has voted within the minimum election timeout. Another election would then
+   * probably only depose the winner, whose first heartbeat may not have arrived yet.
    */
   boolean hasJustVoted() {
     return votedAt

@@ -51,7 +51,10 @@ final class LeaderMembership {
 
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
-  /** The heartbeat round that new voters must have answered. It began after the request for the change. */
+  /**
+   * The heartbeat round that new voters must have answered. It began after the request for the
+   * change.
+   */
   private long requiredRound;
 
   /** The removed peers that have not acknowledged their removal yet. */
@@ -133,12 +136,13 @@ final class LeaderMembership {
   private void restartReplication(PeerId other) {
     if (!state.configuration().contains(other)) {
       forget(other);
-      replicator.followAnew(other);
+      replicator.restartReplication(other);
     }
   }
 
   /**
-   * Refuses a change if the peers that currently answer would not be a majority of the new configuration.
+   * Refuses a change if the peers that currently answer would not be a majority of the new
+   * configuration.
    *
    * @param newVoters the peers being added, which count as answering, because the change only takes
    *     place once they have caught up
@@ -205,8 +209,8 @@ final class LeaderMembership {
   }
 
   /**
-   * Appends the configuration that begins the change. Other voters may have failed while the new ones caught up, so the
-   * majority is checked again.
+   * Appends the configuration that begins the change. Other voters may have failed while the new
+   * ones caught up, so the majority is checked again.
    */
   private void begin() {
     try {
@@ -219,7 +223,8 @@ final class LeaderMembership {
   }
 
   /**
-   * Checks one new voter. A learner may have lost its disk since its last reply, so its progress only counts once the learner has answered a round that began after the request.
+   * Checks one new voter. A learner may have lost its disk since its last reply, so its progress
+   * only counts once the learner has answered a round that began after the request.
    */
   private Verdict verdict(PeerId newVoter, CatchUpMonitor monitor) {
     var hasAnswered = replicator.rounds().answeredBy(newVoter) >= requiredRound;
@@ -314,7 +319,9 @@ final class LeaderMembership {
   }
 
   /**
-   * Whether {@code reply} may determine the recorded incarnation of a follower. Only a reply to an {@code AppendEntries} that was sent since replication to the follower last started may do so. Other replies, such as those to snapshot chunks, may be late ones of an earlier incarnation.
+   * Whether {@code reply} may determine the recorded incarnation of a follower. Only a reply to an
+   * {@code AppendEntries} that was sent since replication to the follower last started may do so.
+   * Other replies, such as those to snapshot chunks, may be late ones of an earlier incarnation.
    */
   private boolean mayBeFirst(Reply reply) {
     return reply instanceof AppendAccepted accepted
@@ -339,16 +346,19 @@ final class LeaderMembership {
       giveUp(
           new ChangeRefused(
               ChangeRefused.Reason.FAILED,
-              from + " was restarted with a new journal while it was catching up. The members are unchanged. Try again."));
+              from
+                  + " was restarted with a new journal while it was catching up. The members are"
+                  + " unchanged. Try again."));
     }
     if (!catchingUp.containsKey(from) && !state.configuration().isLearner(from)) {
       return false;
     }
-    // The peer's log is empty, so any progress that the leader has recorded belongs to an earlier incarnation. That incarnation is not in answeredAs if it had only installed a snapshot.
+    // The peer's log is empty, so any progress that the leader has recorded belongs to an earlier
+    // incarnation. That incarnation is not in answeredAs if it had only installed a snapshot.
     if (!hasSameIncarnation
         || !answeredAs.containsKey(from) && replicator.match(from).isAfter(LogIndex.ZERO)) {
       answeredAs.remove(from);
-      replicator.followAnew(from);
+      replicator.restartReplication(from);
     }
     return true;
   }
@@ -363,8 +373,8 @@ final class LeaderMembership {
   // Removed peers.
 
   private void notifyRemovedPeer(PeerId removed) {
-    if (!replicator.follows(removed)) {
-      replicator.followAnew(removed);
+    if (!replicator.replicatesTo(removed)) {
+      replicator.restartReplication(removed);
     }
     removedPeers.put(
         removed,

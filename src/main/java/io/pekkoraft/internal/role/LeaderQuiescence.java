@@ -89,7 +89,10 @@ final class LeaderQuiescence {
     return state == State.AWAKE;
   }
 
-  /** When the group last woke up or this peer became leader, in nanoseconds. A follower's silence before that time does not count. */
+  /**
+   * When the group last woke up or this peer became leader, in nanoseconds. A follower's silence
+   * before that time does not count.
+   */
   long awakeSince() {
     return awakeSince;
   }
@@ -194,7 +197,10 @@ final class LeaderQuiescence {
     }
   }
 
-  /** Whether the leader cannot tell yet which followers are available: the group is quiescent, or it woke up within the last election timeout and a follower has not answered since. */
+  /**
+   * Whether the leader cannot tell yet which followers are available: the group is quiescent, or it
+   * woke up within the last election timeout and a follower has not answered since.
+   */
   boolean isSettling() {
     return isQuiescent()
         || replicator.isAnySilentSince(awakeSince)

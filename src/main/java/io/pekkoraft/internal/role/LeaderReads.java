@@ -14,13 +14,16 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * The reads of a leader's clients and of its followers (thesis §6.4). Reads that the leader can't
- * answer at once wait until a quorum has answered a heartbeat round that began after the reads had arrived. This proves that no newer leader had been elected when the reads arrived.
+ * answer at once wait until a quorum has answered a heartbeat round that began after the reads had
+ * arrived. This proves that no newer leader had been elected when the reads arrived.
  */
 final class LeaderReads {
   private static final int MAX_ROUNDS = 4;
 
   /**
-   * A round for at least this many reads may be sent to only as many followers as a majority needs, which saves CPU time. A round for fewer reads is sent to all followers, because latency then matters more, and the fastest replies confirm the round.
+   * A round for at least this many reads may be sent to only as many followers as a majority needs,
+   * which saves CPU time. A round for fewer reads is sent to all followers, because latency then
+   * matters more, and the fastest replies confirm the round.
    */
   private static final int MIN_READS_FOR_MAJORITY = 16;
 
@@ -103,7 +106,8 @@ final class LeaderReads {
    */
   void beginRound(Consumer<ReadRequest<?>> answerClient) {
     if (reads.needsRound()) {
-      // A follower that waits for a read index also needs the commit index, which the round's messages carry. The round is then sent to all followers.
+      // A follower that waits for a read index also needs the commit index, which the round's
+      // messages carry. The round is then sent to all followers.
       if (reads.waiting() >= MIN_READS_FOR_MAJORITY && !isFollowerWaiting) {
         replicator.beginRoundOfMajority();
       } else {
@@ -146,7 +150,9 @@ final class LeaderReads {
     refuse(new NotLeader(Optional.empty()));
   }
 
-  /** Refuses all pending reads of clients with {@code reason}, and drops the requests of followers. */
+  /**
+   * Refuses all pending reads of clients with {@code reason}, and drops the requests of followers.
+   */
   void refuse(RaftException reason) {
     reads.abandon(
         waiting -> {

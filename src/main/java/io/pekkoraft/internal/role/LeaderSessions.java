@@ -35,7 +35,8 @@ final class LeaderSessions {
   }
 
   /**
-   * Starts the clock for session timestamps once all entries of earlier leaders are applied, because the clock continues from the latest timestamp in those entries.
+   * Starts the clock for session timestamps once all entries of earlier leaders are applied,
+   * because the clock continues from the latest timestamp in those entries.
    */
   void applied(LogIndex index) {
     if (clock.isEmpty() && index.isAtLeast(replicator.firstOwnIndex())) {

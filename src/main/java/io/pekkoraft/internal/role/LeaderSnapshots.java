@@ -105,7 +105,8 @@ final class LeaderSnapshots {
       peer.peerEventLog()
           .log(
               Level.ERROR,
-              "can't read its snapshot {}. It takes a new one and sends that to {}. Check this peer's disk. The cause is: {}",
+              "can't read its snapshot {}. It takes a new one and sends that to {}. Check this"
+                  + " peer's disk. The cause is: {}",
               meta,
               follower,
               reason);
@@ -161,7 +162,8 @@ final class LeaderSnapshots {
     again.forEach(this::begin);
     sending.forEach(
         (follower, sender) -> {
-          // Repeat no chunk while others are still being read from disk, because it would delay them.
+          // Repeat no chunk while others are still being read from disk, because it would delay
+          // them.
           if (reading.getOrDefault(sender.transfer(), 0) == 0) {
             sender.tick();
           }

@@ -27,7 +27,10 @@ final class LeadershipTransfer {
   private final Replicator replicator;
   private Optional<PendingTransfer> underWay = Optional.empty();
 
-  /** Whether this leader has sent {@code TimeoutNow} in any transfer. The receiver may still win an election, even if the transfer has timed out. */
+  /**
+   * Whether this leader has sent {@code TimeoutNow} in any transfer. The receiver may still win an
+   * election, even if the transfer has timed out.
+   */
   private boolean timeoutNowSent;
 
   LeadershipTransfer(Peer peer, Replicator replicator) {
@@ -84,7 +87,10 @@ final class LeadershipTransfer {
     }
   }
 
-  /** Sends an error at once, but holds back the reply of success until the successor has won the election. */
+  /**
+   * Sends an error at once, but holds back the reply of success until the successor has won the
+   * election.
+   */
   private void reply(TransferLeadership request, StatusReply<PeerId> ended) {
     if (ended.isSuccess()) {
       peer.transferReply().awaitElection(ended.getValue(), request.replyTo());
@@ -138,7 +144,8 @@ final class LeadershipTransfer {
 
   /**
    * Asks the successor to take over once it has the whole log. Before that, this peer applies all
-   * entries, so that all waiting clients receive their results. If this peer cannot apply an entry, it does not wait, because these clients have already received an error.
+   * entries, so that all waiting clients receive their results. If this peer cannot apply an entry,
+   * it does not wait, because these clients have already received an error.
    */
   void transferIfReady() {
     underWay
@@ -186,7 +193,8 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Records that no quorum answers. The successor may not have received {@code TimeoutNow}, so the transfer is not reported as completed when this leader steps down.
+   * Records that no quorum answers. The successor may not have received {@code TimeoutNow}, so the
+   * transfer is not reported as completed when this leader steps down.
    */
   void quorumLost() {
     underWay.ifPresent(PendingTransfer::quorumLost);

@@ -7,8 +7,9 @@ import java.util.function.LongSupplier;
  * The time during which this peer neither votes for another peer nor becomes a candidate, so that
  * its leader can answer reads from a lease (thesis §6.4.1).
  *
- * <p>The leader sends the lease duration in its requests, because this peer's settings may differ. After each such request, the promise lasts at least that duration from the request's arrival. A request
- * never shortens the promise.
+ * <p>The leader sends the lease duration in its requests, because this peer's settings may differ.
+ * After each such request, the promise lasts at least that duration from the request's arrival. A
+ * request never shortens the promise.
  *
  * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
  * not survive a restart. The journal therefore stores the duration of the longest promise that may

@@ -187,7 +187,10 @@ final class MessageTable {
         receiver.isInstance(role) ? handler.apply(receiver.cast(role), message) : role;
   }
 
-  /** Handles a message that only a leader sends. The receiver first becomes a follower of the sender, if it is not one already (§5.2). */
+  /**
+   * Handles a message that only a leader sends. The receiver first becomes a follower of the
+   * sender, if it is not one already (§5.2).
+   */
   private static <M extends PeerMessage> BiFunction<Role, M, Role> asFollower(
       BiFunction<Follower, M, Role> handler) {
     return (role, message) -> handler.apply(role.follow(message.from()), message);

@@ -23,7 +23,8 @@ final class Outbox {
   private record Held(long staged, PeerId to, PeerMessage message) {
     /**
      * Whether {@code later} makes this message superfluous: both accept or both reject entries of
-     * the same leader, and {@code later} has at least the same round and, if it accepts, at least the same match index.
+     * the same leader, and {@code later} has at least the same round and, if it accepts, at least
+     * the same match index.
      */
     boolean isSupersededBy(Held later) {
       if (!to.equals(later.to) || !message.term().equals(later.message.term())) {

@@ -11,7 +11,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** Reports a peer's state at one moment: its status, its details, and the facts from which {@code Diagnosis} derives an explanation. */
+/**
+ * Reports a peer's state at one moment: its status, its details, and the facts from which {@code
+ * Diagnosis} derives an explanation.
+ */
 record PeerInspector(Peer peer, PeerState state, RoleTransitions become, Role role) {
   RaftStatus status() {
     var log = state.log();

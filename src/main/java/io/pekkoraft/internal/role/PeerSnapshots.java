@@ -40,15 +40,24 @@ final class PeerSnapshots {
   /** The client that has requested the snapshot that is being taken; empty if no client has. */
   private Optional<ActorRef<StatusReply<LogPosition>>> requester = Optional.empty();
 
-  /** The size in bytes of the applied entries that are in no snapshot, including the one that is being taken. */
+  /**
+   * The size in bytes of the applied entries that are in no snapshot, including the one that is
+   * being taken.
+   */
   private long bytes;
 
-  /** The value of {@code bytes} when the last snapshot began. It is added back if that snapshot fails. */
+  /**
+   * The value of {@code bytes} when the last snapshot began. It is added back if that snapshot
+   * fails.
+   */
   private long bytesTaken;
 
   private boolean taking;
 
-  /** After a failed snapshot, the next attempt waits until this index is applied or the retry delay has passed. */
+  /**
+   * After a failed snapshot, the next attempt waits until this index is applied or the retry delay
+   * has passed.
+   */
   private LogIndex notBefore = LogIndex.ZERO;
 
   private Optional<Long> failedAt = Optional.empty();
@@ -118,7 +127,8 @@ final class PeerSnapshots {
     try {
       capturedState = peer.applyLoop().captureState();
     } catch (RuntimeException e) {
-      // The peer continues without a snapshot. If the exception stopped the peer, it might stop all other peers too, and again after each restart.
+      // The peer continues without a snapshot. If the exception stopped the peer, it might stop all
+      // other peers too, and again after each restart.
       done(new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
       return;
     }
@@ -207,7 +217,8 @@ final class PeerSnapshots {
                       new ChangeRefused(
                           ChangeRefused.Reason.FAILED,
                           state.id()
-                              + " could not take a snapshot. Remove the cause and try again. The cause is: "
+                              + " could not take a snapshot. Remove the cause and try again. The"
+                              + " cause is: "
                               + failed.reason()))));
     }
     requester = Optional.empty();
@@ -215,8 +226,8 @@ final class PeerSnapshots {
   }
 
   /**
-   * Rejects a snapshot that includes a command which a later entry of the log skips. Without the snapshot, this peer
-   * can still restore its state from the log once the skip is committed.
+   * Rejects a snapshot that includes a command which a later entry of the log skips. Without the
+   * snapshot, this peer can still restore its state from the log once the skip is committed.
    */
   private Taking unlessSkipped(Taking result) {
     return result instanceof Taken taken
@@ -266,7 +277,10 @@ final class PeerSnapshots {
   }
 
   /**
-   * Whether a follower must reject entries, because it is short of memory and cannot free any: its snapshot is slow or has failed, or it cannot apply an entry. A follower's log may grow to twice {@code max-log-size}, the limit of a leader. Without this reserve, a group in which no peer can apply a command could not replicate the entry that skips the command.
+   * Whether a follower must reject entries, because it is short of memory and cannot free any: its
+   * snapshot is slow or has failed, or it cannot apply an entry. A follower's log may grow to twice
+   * {@code max-log-size}, the limit of a leader. Without this reserve, a group in which no peer can
+   * apply a command could not replicate the entry that skips the command.
    */
   boolean mustNotGrow() {
     var isStuck = peer.applyRetry().failure().isPresent();

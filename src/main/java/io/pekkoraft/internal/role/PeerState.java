@@ -191,7 +191,10 @@ final class PeerState {
     return promisedLease;
   }
 
-  /** Changes the duration of the longest lease promise. A longer duration must be durable before the next reply to the leader, whose lease relies on it. */
+  /**
+   * Changes the duration of the longest lease promise. A longer duration must be durable before the
+   * next reply to the leader, whose lease relies on it.
+   */
   void promiseLease(long nanos) {
     var isLonger = nanos > promisedLease;
     promisedLease = nanos;
@@ -238,7 +241,10 @@ final class PeerState {
     countMemory();
   }
 
-  /** Appends an entry as the leader, in memory only. The caller later {@linkplain #write writes} it as part of a batch. */
+  /**
+   * Appends an entry as the leader, in memory only. The caller later {@linkplain #write writes} it
+   * as part of a batch.
+   */
   LogIndex append(LogEntry entry) {
     var index = log.append(entry);
     if (entry.kind() == LogEntry.Kind.CONFIGURATION) {
@@ -297,7 +303,8 @@ final class PeerState {
       membership.compactedThrough(position.index());
     } else {
       if (log.lastIndex().isAfter(position.index())) {
-        // Truncate only the entries after the snapshot, which certainly conflict with the leader's log. This peer may have acknowledged earlier ones.
+        // Truncate only the entries after the snapshot, which certainly conflict with the leader's
+        // log. This peer may have acknowledged earlier ones.
         stage(new LogTruncated(position.index().next()));
       }
       membership.installSnapshot(configurationIn(snapshot));

@@ -24,7 +24,8 @@ final class PreferredLeaderPolicy {
   /**
    * Returns the peer to transfer leadership to, if it is time to do so.
    *
-   * @param upToDateSuccessor the preferred peer; empty if there is none or it lags behind the leader
+   * @param upToDateSuccessor the preferred peer; empty if there is none or it lags behind the
+   *     leader
    * @param firstWait the waiting time before the first transfer to a peer
    * @param now the current time in nanoseconds
    */

@@ -154,7 +154,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
                 new ChangeRefused(
                     ChangeRefused.Reason.NOT_READY,
                     setup.id()
-                        + " can't take a snapshot before it has read its journal and belongs to a group. Try again later.")));
+                        + " can't take a snapshot before it has read its journal and belongs to a"
+                        + " group. Try again later.")));
     return this;
   }
 

@@ -6,8 +6,8 @@ import java.util.OptionalLong;
 
 /**
  * Decides how long a leader replicates the log to a removed peer: until the peer knows that it was
- * removed, so that it does not become a candidate. The leader gives up after a fixed number of heartbeats, because
- * the peer may never answer.
+ * removed, so that it does not become a candidate. The leader gives up after a fixed number of
+ * heartbeats, because the peer may never answer.
  */
 final class RemovedPeerNotifier {
   private final LogIndex version;

@@ -46,10 +46,16 @@ final class Replicator {
   /** The duration of the leader's lease, in nanoseconds. */
   private final long lease;
 
-  /** The followers that needed a snapshot, and whose match index has not reached the leader's newest snapshot yet. */
+  /**
+   * The followers that needed a snapshot, and whose match index has not reached the leader's newest
+   * snapshot yet.
+   */
   private final SortedSet<PeerId> catchingUp = new TreeSet<>();
 
-  /** The heartbeat round in which replication to a follower was started anew. The follower's replies to earlier rounds do not count. */
+  /**
+   * The heartbeat round in which replication to a follower was started anew. The follower's replies
+   * to earlier rounds do not count.
+   */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
   private final LeaderSnapshots snapshots;
@@ -79,7 +85,7 @@ final class Replicator {
     this.lastHeartbeat = peer.nanoTime();
     this.lease = peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
     this.rounds = new HeartbeatRounds(state.id(), lastHeartbeat);
-    state.configuration().without(state.id()).forEach(this::follow);
+    state.configuration().without(state.id()).forEach(this::startReplication);
   }
 
   /**
@@ -90,7 +96,7 @@ final class Replicator {
     return firstOwnIndex;
   }
 
-  private void follow(PeerId follower) {
+  private void startReplication(PeerId follower) {
     heard.put(follower, peer.clock().now());
     followers.put(follower, new Progress(batched.next(), peer.settings().replication()));
   }
@@ -99,13 +105,13 @@ final class Replicator {
    * Starts replication to a peer from scratch. Earlier replies do not count, because the peer may
    * have had another disk.
    */
-  void followAnew(PeerId follower) {
+  void restartReplication(PeerId follower) {
     forget(follower);
-    follow(follower);
+    startReplication(follower);
     startedInRound.put(follower, rounds.begin(peer.nanoTime()));
   }
 
-  boolean follows(PeerId id) {
+  boolean replicatesTo(PeerId id) {
     return followers.containsKey(id);
   }
 
@@ -120,11 +126,15 @@ final class Replicator {
 
   // Sending.
 
-  /** Appends an entry to the log. It is sent with the next batch, which leaves at once if it is full. */
+  /**
+   * Appends an entry to the log. It is sent with the next batch, which leaves at once if it is
+   * full.
+   */
   LogIndex append(LogEntry entry) {
     var index = state.append(entry);
     peer.requestFlush();
-    // A full batch is sent at once: under load, the Flush waits behind many messages in the mailbox.
+    // A full batch is sent at once: under load, the Flush waits behind many messages in the
+    // mailbox.
     unbatchedBytes += entry.payload().size();
     if (unbatchedBytes >= peer.settings().replication().maxBatchBytes()) {
       endBatch();
@@ -226,7 +236,9 @@ final class Replicator {
   }
 
   /**
-   * How long it has been since a quorum answered, not counting time in which this peer did not read its mailbox. The replies need not belong to the same round, because a slow follower still follows this leader.
+   * How long it has been since a quorum answered, not counting time in which this peer did not read
+   * its mailbox. The replies need not belong to the same round, because a slow follower still
+   * follows this leader.
    *
    * @param since the time before which silence does not count, in nanoseconds
    */
@@ -483,7 +495,7 @@ final class Replicator {
 
   /** The index through which a follower's log is known to equal the leader's. */
   LogIndex match(PeerId follower) {
-    return follows(follower) ? followers.get(follower).match() : LogIndex.ZERO;
+    return replicatesTo(follower) ? followers.get(follower).match() : LogIndex.ZERO;
   }
 
   SortedMap<PeerId, FollowerStatus> status() {

@@ -78,8 +78,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Stops the peer, because a child actor has failed. The peer releases its resources here, because its
-   * {@code PostStop} signal only arrives after all other children have stopped.
+   * Stops the peer, because a child actor has failed. The peer releases its resources here, because
+   * its {@code PostStop} signal only arrives after all other children have stopped.
    */
   Behavior<RaftMessage> onFailed(String child, Throwable cause) {
     onEnd();
@@ -112,7 +112,10 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Messages of other peers.
 
-  /** Handles the report of an incarnation mismatch. Unlike most messages, it does not change this peer's term. */
+  /**
+   * Handles the report of an incarnation mismatch. Unlike most messages, it does not change this
+   * peer's term.
+   */
   Role onIncarnationMismatch(IncarnationMismatch message) {
     var byLeader =
         message.term().equals(state.term()) && leader().equals(Optional.of(message.from()));
@@ -156,7 +159,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
    */
   Role onRequestVote(RequestVote request) {
     onLeaderlessPeer(request.from());
-    // A vote in the current term can't depose the leader of that term. But if this peer knows no leader, a leader of an earlier term may still rely on this peer's lease promise.
+    // A vote in the current term can't depose the leader of that term. But if this peer knows no
+    // leader, a leader of an earlier term may still rely on this peer's lease promise.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
     var isDisruptive = mayDepose && hearsLeader() && !request.transfer();
     return isDisruptive ? this : termCheck.handle(this, request, Role::voteOn, Role::refuseStale);
@@ -213,7 +217,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   abstract Follower follow(PeerId leader);
 
   /**
-   * Creates the error for a second leader in the current term, which violates Election Safety (§5.2).
+   * Creates the error for a second leader in the current term, which violates Election Safety
+   * (§5.2).
    */
   protected final SafetyViolation twoLeaders(PeerId other) {
     return new SafetyViolation(
@@ -374,7 +379,10 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return peer.disk().check() ? onDiskStalled() : this;
   }
 
-  /** Handles a stalled disk. Only a leader has to act; in other roles, {@code Peer.mayCampaign} keeps the peer from becoming a candidate. */
+  /**
+   * Handles a stalled disk. Only a leader has to act; in other roles, {@code Peer.mayCampaign}
+   * keeps the peer from becoming a candidate.
+   */
   Role onDiskStalled() {
     return this;
   }

@@ -34,7 +34,9 @@ final class RoleTransitions {
   }
 
   /**
-   * Every peer starts as a follower (§5.2). If it has promised a lease, it waits for an election timeout even if it is the only voter, because a removed leader may still rely on the promise (thesis §6.4.1).
+   * Every peer starts as a follower (§5.2). If it has promised a lease, it waits for an election
+   * timeout even if it is the only voter, because a removed leader may still rely on the promise
+   * (thesis §6.4.1).
    */
   Role start() {
     var voters = state.configuration().voters();
@@ -53,9 +55,9 @@ final class RoleTransitions {
   }
 
   /**
-   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election timer
-   * continues: if a newer term restarted it, a peer that cannot win could delay the elections of
-   * all others forever.
+   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election
+   * timer continues: if a newer term restarted it, a peer that cannot win could delay the elections
+   * of all others forever.
    */
   Role toFollower(Term newer) {
     state.startTerm(newer);

@@ -31,7 +31,10 @@ final class SnapshotInstaller {
     this.receiver = new SnapshotReceiver(peer::nextNumber);
   }
 
-  /** The position of the snapshot that is being received; empty if there is none, or if this peer has already committed all entries that the snapshot includes. */
+  /**
+   * The position of the snapshot that is being received; empty if there is none, or if this peer
+   * has already committed all entries that the snapshot includes.
+   */
   Optional<LogPosition> receiving() {
     return receiver
         .receiving()
@@ -39,13 +42,13 @@ final class SnapshotInstaller {
         .filter(position -> position.index().isAfter(state.log().committed()));
   }
 
-  void heard(InstallSnapshot request) {
+  void onInstallSnapshot(InstallSnapshot request) {
     var chunk = request.chunk();
     if (state.log().committed().isAtLeast(chunk.meta().position().index())) {
       peer.outbox().whenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
-    var step = receiver.heard(chunk);
+    var step = receiver.onChunk(chunk);
     if (step instanceof Step.Open open) {
       tellWriter(new SnapshotWriter.Open(open.attempt(), open.meta()));
     } else if (step instanceof Step.Write write) {

@@ -29,7 +29,7 @@ record SnapshotWorkers(
     var writer =
         context.spawn(
             SnapshotWriter.create(store, format, cancellationFlag, self.narrow()),
-            "snapshots",
+            "snapshot-writer",
             blocking);
     var reader =
         context.spawn(SnapshotReader.create(store, self.narrow()), "snapshot-reader", blocking);

@@ -48,7 +48,8 @@ final class TermCheck {
   }
 
   /**
-   * Rejects messages of peers that are not members, and replies whose incarnation differs from the one that the group knows.
+   * Rejects messages of peers that are not members, and replies whose incarnation differs from the
+   * one that the group knows.
    *
    * @return whether the message was rejected
    */

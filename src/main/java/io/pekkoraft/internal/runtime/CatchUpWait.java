@@ -49,7 +49,8 @@ public final class CatchUpWait {
   }
 
   /**
-   * @param known the index that the peer has to apply: the first commit index that a leader has reported; empty until then
+   * @param known the index that the peer has to apply: the first commit index that a leader has
+   *     reported; empty until then
    */
   private void poll(Optional<LogIndex> known) {
     statuses

@@ -29,7 +29,8 @@ public final class ExplanationCollector {
   private final Duration timeout;
 
   /**
-   * @param guardian the parent actor of the peers, which knows why a peer failed; empty if this actor system has spawned no peers of the group
+   * @param guardian the parent actor of the peers, which knows why a peer failed; empty if this
+   *     actor system has spawned no peers of the group
    * @param timeout how long to wait for each peer
    */
   public ExplanationCollector(

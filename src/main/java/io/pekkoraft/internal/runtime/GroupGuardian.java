@@ -248,7 +248,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   /**
-   * The backoff doubles with each failure, up to the maximum. It is reset once the peer has run without a failure for as long as the maximum backoff.
+   * The backoff doubles with each failure, up to the maximum. It is reset once the peer has run
+   * without a failure for as long as the maximum backoff.
    */
   private Duration backoff(PeerId peer) {
     var bounds = settings.restartBackoff();

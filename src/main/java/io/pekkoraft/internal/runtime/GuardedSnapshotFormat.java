@@ -17,7 +17,8 @@ import org.apache.pekko.serialization.SerializationExtension;
 /** Calls an application's snapshot format through {@link ApplicationCode}. */
 record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
   /**
-   * Returns the snapshot format of a state machine. The format is tested now with the empty state, because otherwise a fault would show only at the first snapshot, which may be much later.
+   * Returns the snapshot format of a state machine. The format is tested now with the empty state,
+   * because otherwise a fault would show only at the first snapshot, which may be much later.
    *
    * @throws IllegalArgumentException if the empty state cannot be written
    */
@@ -73,7 +74,10 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
     return failure instanceof ApplicationFailure ? failure.getMessage() : failure.toString();
   }
 
-  /** Calls the application's format. Exceptions that the streams throw when the disk fails are rethrown unwrapped, so that they do not count as failures of the application. */
+  /**
+   * Calls the application's format. Exceptions that the streams throw when the disk fails are
+   * rethrown unwrapped, so that they do not count as failures of the application.
+   */
   private static <T> T call(ApplicationCode.Call<T> code) throws IOException {
     try {
       return ApplicationCode.call(code);

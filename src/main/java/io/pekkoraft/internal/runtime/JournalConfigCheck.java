@@ -50,7 +50,9 @@ final class JournalConfigCheck implements Extension {
   }
 
   /**
-   * When two writers have written with the same persistence id, Pekko's default mode drops events of the older writer and only logs a warning. The dropped events may include a vote, so the peer could vote twice in one term.
+   * When two writers have written with the same persistence id, Pekko's default mode drops events
+   * of the older writer and only logs a warning. The dropped events may include a vote, so the peer
+   * could vote twice in one term.
    */
   private static void requireFailingReplayFilter(String pluginId, Config plugin) {
     var mode = plugin.getString("replay-filter.mode");

@@ -32,9 +32,12 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Routes requests to the leader of a group. If the leader is known, a request is sent to it directly. If the leader is unknown, or the direct attempt fails, {@link RequestRetrier} takes over the request.
+ * Routes requests to the leader of a group. If the leader is known, a request is sent to it
+ * directly. If the leader is unknown, or the direct attempt fails, {@link RequestRetrier} takes
+ * over the request.
  *
- * <p>A lock protects {@code RequestRetrier}. Messages are sent and futures completed after the lock is released, because serialization takes time and callbacks may block.
+ * <p>A lock protects {@code RequestRetrier}. Messages are sent and futures completed after the lock
+ * is released, because serialization takes time and callbacks may block.
  */
 public final class LeaderRouter {
   private final GroupPeers peers;
@@ -163,7 +166,8 @@ public final class LeaderRouter {
   }
 
   /**
-   * Like {@link #ask(Retry, Function)}, but passes the result to a callback without switching threads.
+   * Like {@link #ask(Retry, Function)}, but passes the result to a callback without switching
+   * threads.
    *
    * @param callback called once, with the result or the failure. It must not block, because it may
    *     run on the leader's thread

@@ -47,8 +47,8 @@ public final class PeerFactory {
   private static final String EMBEDDED_JOURNAL = "pekko-raft.journal";
 
   /**
-   * Creates the seeds for the peers' random number generators. The seeds differ even between machines that start at
-   * the same moment, so that the ids of groups and incarnations are unique.
+   * Creates the seeds for the peers' random number generators. The seeds differ even between
+   * machines that start at the same moment, so that the ids of groups and incarnations are unique.
    */
   private static final SecureRandom SEEDS = new SecureRandom();
 

@@ -85,7 +85,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * The tasks that run when the actor system has terminated. They fail the requests that wait for a timer, because timers no longer fire after termination.
+   * The tasks that run when the actor system has terminated. They fail the requests that wait for a
+   * timer, because timers no longer fire after termination.
    */
   Set<Runnable> atTermination() {
     return atTermination;
@@ -241,7 +242,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Tells the peers {@code stopping} that they are about to be stopped. Completes when each of them no longer leads, has given up transferring leadership, or has not replied within {@code timeout}.
+   * Tells the peers {@code stopping} that they are about to be stopped. Completes when each of them
+   * no longer leads, has given up transferring leadership, or has not replied within {@code
+   * timeout}.
    */
   public CompletionStage<Done> prepareToStop(
       String group, SortedSet<PeerId> stopping, Duration timeout) {

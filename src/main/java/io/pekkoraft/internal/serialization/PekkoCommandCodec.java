@@ -41,7 +41,8 @@ public final class PekkoCommandCodec implements CommandCodec {
   /**
    * {@inheritDoc}
    *
-   * <p>The library's own types are not read back, because tests already check that each of them can be deserialized.
+   * <p>The library's own types are not read back, because tests already check that each of them can
+   * be deserialized.
    */
   @Override
   public Bytes encodeReadable(Object value) {
@@ -97,7 +98,8 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   /**
-   * Caches the most recently decoded manifest strings, because the many commands, events and states of a group have only a few types.
+   * Caches the most recently decoded manifest strings, because the many commands, events and states
+   * of a group have only a few types.
    */
   private static final class Manifests {
     private static final int MAX_CACHED = 8;

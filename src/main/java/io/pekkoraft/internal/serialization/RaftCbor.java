@@ -85,7 +85,10 @@ public final class RaftCbor {
     abstract Bytes packed();
   }
 
-  /** Writes {@code Bytes} and configurations as CBOR byte strings. Configurations have the same binary format as in log entries. */
+  /**
+   * Writes {@code Bytes} and configurations as CBOR byte strings. Configurations have the same
+   * binary format as in log entries.
+   */
   static final class BinaryValues extends SimpleModule {
     private static final long serialVersionUID = 1L;
 

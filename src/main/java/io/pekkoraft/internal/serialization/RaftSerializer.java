@@ -20,7 +20,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  * disk and sent between nodes, so they must never change. A changed record gets a new manifest, and
  * the old one must remain readable (see {@link RaftCbor}).
  *
- * <p>{@link EntriesAppended}, by far the most frequent and largest event, has its own binary format, from which the entries can be read without copying them. All numbers are big endian:
+ * <p>{@link EntriesAppended}, by far the most frequent and largest event, has its own binary
+ * format, from which the entries can be read without copying them. All numbers are big endian:
  *
  * <pre>
  *   index of the first entry (8 bytes)   number of entries (4)   entries ({@link EntryBatch})

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.session;
 import io.pekkoraft.Bytes;
 
 /**
- * The cached replies of one session. They begin at the lowest sequence number whose reply the client may
- * not have received yet. The ring buffer has gaps, because after a change of leader the commands in
- * flight may be applied in any order.
+ * The cached replies of one session. They begin at the lowest sequence number whose reply the
+ * client may not have received yet. The ring buffer has gaps, because after a change of leader the
+ * commands in flight may be applied in any order.
  *
  * <pre>
  *   sequence    5   6   7   8   9
@@ -14,7 +14,8 @@ import io.pekkoraft.Bytes;
  */
 final class CachedReplies {
   /**
-   * The approximate size in memory of a cached reply, without its content. It affects when sessions expire, so all peers have to use the same value and it must never change.
+   * The approximate size in memory of a cached reply, without its content. It affects when sessions
+   * expire, so all peers have to use the same value and it must never change.
    */
   static final int OVERHEAD_BYTES = 64;
 
@@ -53,7 +54,10 @@ final class CachedReplies {
     return sequence < lowest || sequence > highest ? null : ring[slot(sequence)];
   }
 
-  /** Stores the reply to a command that has no reply yet and whose sequence number is at least {@link #lowest()}. */
+  /**
+   * Stores the reply to a command that has no reply yet and whose sequence number is at least
+   * {@link #lowest()}.
+   */
   void remember(long sequence, Bytes reply) {
     if (sequence - lowest >= ring.length) {
       grow(sequence);

@@ -10,7 +10,8 @@ final class SessionLimitsFormat {
   private SessionLimitsFormat() {}
 
   /**
-   * @param malformed creates the exception from a description of the problem that has no subject, such as "has invalid limits"
+   * @param malformed creates the exception from a description of the problem that has no subject,
+   *     such as "has invalid limits"
    */
   static SessionLimits read(ByteBuffer in, Function<String, IllegalArgumentException> malformed) {
     var expireAfterMillis = in.getLong();

@@ -18,7 +18,8 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Routes commands between the nodes of a cluster, as requests to a service that each node registers
- * for an entity type. The response tells the sending {@link EntityRegion} only whether the command was handled; the entity's reply goes directly to the command's {@code replyTo}.
+ * for an entity type. The response tells the sending {@link EntityRegion} only whether the command
+ * was handled; the entity's reply goes directly to the command's {@code replyTo}.
  */
 public final class ClusterCommandRouter implements CommandRouter, NodeService {
   private static final String SERVICE_PREFIX = "raft-region/";

@@ -57,7 +57,9 @@ final class CommandBuffer {
   enum Next {
     /** The command leaves the buffer. */
     REMOVE,
-    /** The command waits for earlier commands to its entity; commands to other entities may be sent. */
+    /**
+     * The command waits for earlier commands to its entity; commands to other entities may be sent.
+     */
     WAIT_FOR_EARLIER,
     /** All commands of the group wait until a leader is known. */
     WAIT_FOR_LEADER,
@@ -70,7 +72,8 @@ final class CommandBuffer {
   }
 
   /**
-   * Calls {@code decide} for each waiting command of a group, in order of arrival. Stops at the first decision that makes all commands of the group wait.
+   * Calls {@code decide} for each waiting command of a group, in order of arrival. Stops at the
+   * first decision that makes all commands of the group wait.
    *
    * @return the last decision; {@code WAIT_FOR_EARLIER} if no command waits
    */
@@ -79,7 +82,8 @@ final class CommandBuffer {
   }
 
   /**
-   * Calls {@code decide} for each waiting command to one entity of the group, in order of arrival. Stops at the first command that has to wait.
+   * Calls {@code decide} for each waiting command to one entity of the group, in order of arrival.
+   * Stops at the first command that has to wait.
    *
    * @return the last decision; {@code WAIT_FOR_EARLIER} if no command waits
    */

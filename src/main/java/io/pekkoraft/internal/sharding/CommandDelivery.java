@@ -15,7 +15,8 @@ import java.util.function.LongSupplier;
  * @param deadline when the sender stops waiting, in nanoseconds of that clock
  * @param arrivalNumber the number of the command among those that arrived at this node; 0 for a
  *     command from another node
- * @param retries how often the command handler had to run again because another writer had changed the entity
+ * @param retries how often the command handler had to run again because another writer had changed
+ *     the entity
  * @param state the progress of the command; shared by all copies of the delivery
  */
 public record CommandDelivery(
@@ -38,7 +39,9 @@ public record CommandDelivery(
     STARTED,
     /** The command timed out while no leader was known, and must not be handled any more. */
     CANCELLED_WITHOUT_LEADER,
-    /** The command timed out while it waited for earlier commands, and must not be handled any more. */
+    /**
+     * The command timed out while it waited for earlier commands, and must not be handled any more.
+     */
     CANCELLED_BEHIND_EARLIER;
 
     private boolean isCancelled() {

@@ -3,7 +3,10 @@ package io.pekkoraft.internal.sharding;
 import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Receives the outcome of a delivery. The entity's reply goes directly to the command's {@code replyTo}, not through this listener. */
+/**
+ * Receives the outcome of a delivery. The entity's reply goes directly to the command's {@code
+ * replyTo}, not through this listener.
+ */
 public interface DeliveryListener {
   /** Ignores the outcome; for commands that were sent with {@code tell}. */
   DeliveryListener NONE = failure -> {};

@@ -29,7 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Decides the commands of one entity: runs the command handler and proposes the resulting events to the group. Each command sees the events of all earlier commands, even if these are not committed yet.
+ * Decides the commands of one entity: runs the command handler and proposes the resulting events to
+ * the group. Each command sees the events of all earlier commands, even if these are not committed
+ * yet.
  *
  * <pre>
  *            deliver                loaded                 mismatch or failure
@@ -40,7 +42,9 @@ import java.util.function.Supplier;
  *
  * <p>If the entity can't be loaded, the phase is EMPTY again.
  *
- * <p>In DRAINING, the processor decides no commands and waits for the group's results of the pending ones. Commands that certainly had no effect may then be decided again, after the entity has been reloaded.
+ * <p>In DRAINING, the processor decides no commands and waits for the group's results of the
+ * pending ones. Commands that certainly had no effect may then be decided again, after the entity
+ * has been reloaded.
  */
 final class EntityProcessor<Command, Event, State> {
   private final String id;
@@ -63,8 +67,9 @@ final class EntityProcessor<Command, Event, State> {
   private long lastRequestBeforeMove;
 
   /**
-   * The latest version that is known to be committed. It has to advance with each committed write. Otherwise a processor that has created the entity would not notice when another node deletes it: the
-   * version of a deleted entity is {@code NONE}, as before its creation.
+   * The latest version that is known to be committed. It has to advance with each committed write.
+   * Otherwise a processor that has created the entity would not notice when another node deletes
+   * it: the version of a deleted entity is {@code NONE}, as before its creation.
    */
   private EntityVersion base = EntityVersion.NONE;
 
@@ -147,7 +152,10 @@ final class EntityProcessor<Command, Event, State> {
     return unused;
   }
 
-  /** Whether this node has lost the leadership ({@link #moveTo}) and the processor has no command left. */
+  /**
+   * Whether this node has lost the leadership ({@link #moveTo}) and the processor has no command
+   * left.
+   */
   boolean isMoved() {
     return forwardTo.isPresent() && isIdle();
   }
@@ -215,7 +223,10 @@ final class EntityProcessor<Command, Event, State> {
     proceed();
   }
 
-  /** Converts {@code OutcomeUnknown} to {@code NotLeader}, which may be retried: a failed read has certainly changed nothing. */
+  /**
+   * Converts {@code OutcomeUnknown} to {@code NotLeader}, which may be retried: a failed read has
+   * certainly changed nothing.
+   */
   private Throwable asReadFailure(Throwable failure) {
     return failure instanceof OutcomeUnknown
         ? new NotLeader(
@@ -227,8 +238,8 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Names the entity and its events if a write is too large, because the group's error message mentions
-   * only the Raft command that contains them.
+   * Names the entity and its events if a write is too large, because the group's error message
+   * mentions only the Raft command that contains them.
    */
   private Throwable asWriteFailure(Throwable failure) {
     return failure instanceof CommandRefused refused
@@ -318,7 +329,10 @@ final class EntityProcessor<Command, Event, State> {
     return reason instanceof NotLeader && !delivery.isExpired();
   }
 
-  /** Restores the entity's state. If this fails in a way that would recur on every node, the entity is set aside until a later attempt succeeds. */
+  /**
+   * Restores the entity's state. If this fails in a way that would recur on every node, the entity
+   * is set aside until a later attempt succeeds.
+   */
   private State load(EntityLoaded entityLoaded) {
     try {
       var loadedState = handlers.load(entityLoaded.state(), entityLoaded.events(), payloadCodec);
@@ -379,7 +393,8 @@ final class EntityProcessor<Command, Event, State> {
       confirmRead(delivery, () -> delivery.fail(refused));
       return;
     } catch (ApplicationFailure e) {
-      // Uncommitted events may have caused the failure, so it is reported only when they are committed.
+      // Uncommitted events may have caused the failure, so it is reported only when they are
+      // committed.
       var failure =
           new CommandFailed(
               "Nothing was changed: the command handler or event handler of entity "
@@ -437,7 +452,10 @@ final class EntityProcessor<Command, Event, State> {
     group.read(this, lastRequest, new GroupCommand.Check(id));
   }
 
-  /** Serializes the effect. Refuses the command if an event or the state can't be deserialized again, so that unreadable data is not committed. */
+  /**
+   * Serializes the effect. Refuses the command if an event or the state can't be deserialized
+   * again, so that unreadable data is not committed.
+   */
   private Write toWrite(ReplyEffect<Event, State> effect, State after) {
     try {
       return writer.write(tip, writerEpoch, effect.events(), state, after);
@@ -466,7 +484,8 @@ final class EntityProcessor<Command, Event, State> {
     }
     var again = new ArrayDeque<CommandDelivery>();
     // Another writer has changed the entity only if the first command without effect reports a
-    // mismatch. If that command has failed instead, the later commands had no effect only because they were decided
+    // mismatch. If that command has failed instead, the later commands had no effect only because
+    // they were decided
     // on a state that included its events.
     var isConflict =
         all.stream()
@@ -495,7 +514,8 @@ final class EntityProcessor<Command, Event, State> {
   /**
    * Returns the command if it has to be decided again; empty if it has failed for good.
    *
-   * @param isConflict whether another writer has changed the entity; only then does the retry count towards {@code max-retries}
+   * @param isConflict whether another writer has changed the entity; only then does the retry count
+   *     towards {@code max-retries}
    */
   private Optional<CommandDelivery> retryOrFail(Pending command, boolean isConflict) {
     var delivery = command.delivery;

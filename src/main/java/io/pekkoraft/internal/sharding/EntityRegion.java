@@ -35,7 +35,8 @@ import org.apache.pekko.pattern.StatusReply;
  * entity's group.
  *
  * <p>Commands wait until the number of groups is confirmed, and while their group has no leader. If
- * the configured number differs from the stored one, all commands fail, because entities would be hashed to the wrong groups and appear to be empty.
+ * the configured number differs from the stored one, all commands fail, because entities would be
+ * hashed to the wrong groups and appear to be empty.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /** The number of commands to entities of one type that may wait on this node. */
@@ -45,7 +46,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private static final long LOCAL_STREAM = 0;
 
   /**
-   * How long the command that opens a {@link CommandStream} may be unanswered. After this time another command opens a new stream, because the first command may be lost or slow.
+   * How long the command that opens a {@link CommandStream} may be unanswered. After this time
+   * another command opens a new stream, because the first command may be lost or slow.
    */
   private static final Duration OPENING_TIMEOUT = Duration.ofMillis(500);
 
@@ -86,7 +88,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   record Arrived(CommandDelivery delivery, CommandStream stream) implements Message {}
 
   /**
-   * This node has lost the leadership of a group, and the group's processor has returned its waiting commands to the regions that sent them.
+   * This node has lost the leadership of a group, and the group's processor has returned its
+   * waiting commands to the regions that sent them.
    *
    * @param busy entities whose commands were handled here and are not answered yet; later commands
    *     must not overtake them
@@ -246,7 +249,9 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   // Routing.
 
   /**
-   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is known and the send queue has room, the command may bypass the buffer: the buffered commands then wait only for earlier commands to their own entities.
+   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is
+   * known and the send queue has room, the command may bypass the buffer: the buffered commands
+   * then wait only for earlier commands to their own entities.
    */
   private void forward(CommandDelivery delivery) {
     var group = groupOf(delivery);
@@ -439,8 +444,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   /**
-   * Sends the waiting commands of one entity. The commands of other entities are not checked, because
-   * there may be thousands.
+   * Sends the waiting commands of one entity. The commands of other entities are not checked,
+   * because there may be thousands.
    */
   private void sendWaiting(GroupRoute group, String entityId) {
     var last =

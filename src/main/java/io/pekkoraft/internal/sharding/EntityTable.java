@@ -11,7 +11,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * The entities of a group in serialized form. Immutable, so that a snapshot can be written while
  * commands are applied.
  *
- * @param groups the number of groups of the entity type. Only the first group stores it; the value is 0 in the other groups, and until the number is stored
+ * @param groups the number of groups of the entity type. Only the first group stores it; the value
+ *     is 0 in the other groups, and until the number is stored
  * @param setAside entities that can't be loaded, with the reason
  */
 record EntityTable(

@@ -69,7 +69,10 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
     return table;
   }
 
-  /** A digest of the ids and versions of all entities. It also covers their states and events if these have at most {@code maxSize} bytes in total. */
+  /**
+   * A digest of the ids and versions of all entities. It also covers their states and events if
+   * these have at most {@code maxSize} bytes in total.
+   */
   @Override
   public OptionalLong digest(EntityTable table, long maxSize) {
     var size = 0L;

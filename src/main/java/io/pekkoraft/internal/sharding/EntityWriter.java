@@ -12,17 +12,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Serializes the writes of an entity. For each entity, the group stores a state and the events after that state. A write either appends events, or replaces the stored state and events by the new state. It replaces them only if the new state is small, or not larger than the stored events. This limits the size of the log and the time to load an
- * entity.
+ * Serializes the writes of an entity. For each entity, the group stores a state and the events
+ * after that state. A write either appends events, or replaces the stored state and events by the
+ * new state. It replaces them only if the new state is small, or not larger than the stored events.
+ * This limits the size of the log and the time to load an entity.
  *
- * <p>Events and states are read back (deserialized) as a check before they are written, because the serialized form may become the only copy. To limit the cost, a large state is not serialized and checked after every command; the commands in between only append events.
+ * <p>Events and states are read back (deserialized) as a check before they are written, because the
+ * serialized form may become the only copy. To limit the cost, a large state is not serialized and
+ * checked after every command; the commands in between only append events.
  *
  * <p>A state has to fit into one command of the group, because otherwise it could not replace its
- * events. Once the state is found to be too large, a command is accepted only if it makes the state smaller.
+ * events. Once the state is found to be too large, a command is accepted only if it makes the state
+ * smaller.
  */
 final class EntityWriter {
   /**
-   * A state of up to this size, in bytes, replaces the events even if they are smaller. Such a state is not much larger than a single serialized event, which includes its class name.
+   * A state of up to this size, in bytes, replaces the events even if they are smaller. Such a
+   * state is not much larger than a single serialized event, which includes its class name.
    */
   static final int SMALL_STATE = 512;
 
@@ -42,7 +48,10 @@ final class EntityWriter {
   /** The size of the events after the stored state. */
   private long eventBytes;
 
-  /** The size in bytes of the largest state that may be serialized and read back now. Grows by {@link #BYTES_PER_COMMAND} with each write, and is reset when a state is read back. */
+  /**
+   * The size in bytes of the largest state that may be serialized and read back now. Grows by
+   * {@link #BYTES_PER_COMMAND} with each write, and is reset when a state is read back.
+   */
   private long budget;
 
   /**

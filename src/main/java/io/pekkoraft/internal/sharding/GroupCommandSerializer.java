@@ -35,7 +35,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serializes the commands and results of groups of entities. The format is compact, because the Raft logs hold every write of an entity in it, in memory and on disk. A manifest's format never
+ * Serializes the commands and results of groups of entities. The format is compact, because the
+ * Raft logs hold every write of an entity in it, in memory and on disk. A manifest's format never
  * changes: a record that changes gets a new manifest, and the old one stays readable. Below, {@code
  * epoch:8} is a field of 8 bytes, and {@code event*} is any number of events.
  *

@@ -13,8 +13,8 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Checks the number of groups of an entity type whose peers all run in one actor system. The first group
- * stores the number. The check is retried until the group answers.
+ * Checks the number of groups of an entity type whose peers all run in one actor system. The first
+ * group stores the number. The check is retried until the group answers.
  */
 public final class GroupCount {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);

@@ -76,7 +76,10 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   private record RemoveUnused() implements Message {}
 
-  /** Proposes the current batch. The actor sends this message to itself when a batch begins, so the batch collects the writes of all messages that were in the mailbox by then. */
+  /**
+   * Proposes the current batch. The actor sends this message to itself when a batch begins, so the
+   * batch collects the writes of all messages that were in the mailbox by then.
+   */
   private record Flush(WriteBatcher<Request> batcher) implements Message {}
 
   /** A request of an entity processor to the group. */
@@ -289,7 +292,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   /**
-   * Returns a command to the node that has sent it. That node resends the command itself, so that the commands from that node stay in order.
+   * Returns a command to the node that has sent it. That node resends the command itself, so that
+   * the commands from that node stay in order.
    */
   private static void returnToSender(
       CommandDelivery delivery, ActorRef<EntityRegion.Message> region) {
@@ -301,7 +305,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   /**
-   * Before a restart, tells the region that no entity is busy any more. The restarted actor forgets the pending commands, so the region would otherwise wait for them forever.
+   * Before a restart, tells the region that no entity is busy any more. The restarted actor forgets
+   * the pending commands, so the region would otherwise wait for them forever.
    */
   private Behavior<Message> releaseAll() {
     lastLoss.ifPresent(

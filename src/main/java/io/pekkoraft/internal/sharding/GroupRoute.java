@@ -34,7 +34,10 @@ final class GroupRoute {
 
   private boolean isWaitingForRoom;
 
-  /** The number of {@code LeadershipLost} messages that the processor has not answered with {@code CommandsPassedOn} yet. */
+  /**
+   * The number of {@code LeadershipLost} messages that the processor has not answered with {@code
+   * CommandsPassedOn} yet.
+   */
   private int unfinishedLeaderChanges;
 
   /** The entities whose commands from before the leader change are not all answered. */
@@ -152,7 +155,10 @@ final class GroupRoute {
     busyEntities.addAll(busy);
   }
 
-  /** Whether this node has lost the leadership, and the processor has not returned its waiting commands yet. */
+  /**
+   * Whether this node has lost the leadership, and the processor has not returned its waiting
+   * commands yet.
+   */
   boolean isChangingLeader() {
     return unfinishedLeaderChanges > 0;
   }

@@ -4,14 +4,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks for each entity the commands that are in flight to another node. A later command that would use a different {@link CommandStream} could overtake these commands, so it has to wait until they are answered. Not thread-safe.
+ * Tracks for each entity the commands that are in flight to another node. A later command that
+ * would use a different {@link CommandStream} could overtake these commands, so it has to wait
+ * until they are answered. Not thread-safe.
  */
 final class RemoteCommands {
   private final Map<String, Sent> entities = new HashMap<>();
 
   private record Sent(long stream, int commands) {}
 
-  /** Whether a command to the entity can be sent on this stream without overtaking an earlier one. */
+  /**
+   * Whether a command to the entity can be sent on this stream without overtaking an earlier one.
+   */
   boolean allows(String entityId, long stream) {
     var sent = entities.get(entityId);
     return sent == null || sent.stream() == stream;

@@ -16,7 +16,10 @@ record StoredEntity(EntityVersion version, byte[] state, @Nullable Event lastEve
   /** An entity without any event. */
   static final StoredEntity NONE = new StoredEntity(EntityVersion.NONE, new byte[0], null);
 
-  /** A node in a linked list of serialized events, newest first. Consecutive versions of an entity share the nodes, so appending copies nothing. */
+  /**
+   * A node in a linked list of serialized events, newest first. Consecutive versions of an entity
+   * share the nodes, so appending copies nothing.
+   */
   private record Event(byte[] bytes, @Nullable Event previous) {}
 
   static StoredEntity of(EntityVersion version, byte[] state, List<byte[]> events) {

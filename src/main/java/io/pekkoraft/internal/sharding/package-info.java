@@ -1,7 +1,7 @@
 /**
  * Replicated entities. {@code EntityRegion} sends a command to the node that leads the entity's
- * group, {@code EntityProcessor} decides it there (runs the command handler), and {@code EntityStateMachine} stores the result
- * on every peer.
+ * group, {@code EntityProcessor} decides it there (runs the command handler), and {@code
+ * EntityStateMachine} stores the result on every peer.
  *
  * <p>Each write names the version of the entity that it was decided on. Peers refuse a write whose
  * version is not the current one, so that a former leader can't overwrite newer events.

@@ -5,7 +5,8 @@ package io.pekkoraft.internal.snapshot;
  *
  * @param round the round of the chunk that is answered
  * @param accepted the offset of the next expected byte
- * @param written the number of bytes in the follower's file; the snapshot's whole length for {@link Decision#INSTALLED}
+ * @param written the number of bytes in the follower's file; the snapshot's whole length for {@link
+ *     Decision#INSTALLED}
  * @param decision how the follower has handled the chunk
  */
 public record SnapshotAck(

@@ -7,7 +7,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The follower's side of snapshot transfers: decides which chunks to accept and what to reply (§7).
- * It accesses no files. The caller executes the returned steps in order, and reports each result together with the step's {@link Attempt}.
+ * It accesses no files. The caller executes the returned steps in order, and reports each result
+ * together with the step's {@link Attempt}.
  */
 public final class SnapshotReceiver {
   private final LongSupplier attemptNumbers;
@@ -32,7 +33,9 @@ public final class SnapshotReceiver {
     /** Do nothing. */
     record Ignore() implements Step {}
 
-    /** Open a file for {@code meta}, and then call {@link #opened}. This ends the previous attempt. */
+    /**
+     * Open a file for {@code meta}, and then call {@link #opened}. This ends the previous attempt.
+     */
     record Open(Attempt attempt, SnapshotMeta meta) implements Step {}
 
     /** Write the content, and then call {@link #written}. */
@@ -70,10 +73,11 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Handles a chunk from the leader of the current term. If the peer already has all entries that the chunk's snapshot includes, the caller must answer with {@link #replyInstalled} instead. Otherwise a late chunk would
-   * restart a transfer that has ended.
+   * Handles a chunk from the leader of the current term. If the peer already has all entries that
+   * the chunk's snapshot includes, the caller must answer with {@link #replyInstalled} instead.
+   * Otherwise a late chunk would restart a transfer that has ended.
    */
-  public Step heard(SnapshotChunk chunk) {
+  public Step onChunk(SnapshotChunk chunk) {
     var outdated = latestChunk != null && latestChunk.transfer().isNewerThan(chunk.transfer());
     // After a failure, chunks that are still in flight must not start the next attempt at once.
     var late = latestChunk != null && state == State.IDLE && !chunk.isProbe();

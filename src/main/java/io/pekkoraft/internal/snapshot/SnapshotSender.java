@@ -95,7 +95,8 @@ public final class SnapshotSender {
   }
 
   /**
-   * Handles a reply of the follower. A reply of an earlier round is ignored, unless a probe is unanswered or the reply reports INSTALLED.
+   * Handles a reply of the follower. A reply of an earlier round is ignored, unless a probe is
+   * unanswered or the reply reports INSTALLED.
    */
   public void answered(SnapshotAck ack) {
     if (!ack.transfer().equals(transfer) || isInstalled()) {
@@ -104,7 +105,8 @@ public final class SnapshotSender {
     if (ack.decision() == Decision.INSTALLED) {
       state = State.INSTALLED;
     } else if (isValid(ack) && state == State.PROBED) {
-      // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive after the timeout.
+      // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive
+      // after the timeout.
       replyReceived();
       continueFrom(ack);
       state = State.STREAM;

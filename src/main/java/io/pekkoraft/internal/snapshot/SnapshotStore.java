@@ -15,7 +15,10 @@ import java.util.Collection;
  * <p>The methods throw a {@link SnapshotException} if they fail.
  */
 public interface SnapshotStore extends AutoCloseable {
-  /** Starts a snapshot of this peer's own state. An incomplete snapshot of this kind is never resumed. */
+  /**
+   * Starts a snapshot of this peer's own state. An incomplete snapshot of this kind is never
+   * resumed.
+   */
   Writing write(LogPosition position, Bytes configuration);
 
   /**
@@ -28,8 +31,9 @@ public interface SnapshotStore extends AutoCloseable {
   Reading read(SnapshotId id);
 
   /**
-   * Deletes all committed snapshots except {@code ids}, and any partly received snapshot that is not newer than the newest of {@code ids}. A
-   * deleted snapshot that is being read remains readable until it is closed.
+   * Deletes all committed snapshots except {@code ids}, and any partly received snapshot that is
+   * not newer than the newest of {@code ids}. A deleted snapshot that is being read remains
+   * readable until it is closed.
    */
   void retain(Collection<SnapshotId> ids);
 

@@ -24,7 +24,9 @@ final class EventRetention {
   private long lastCompaction = 1;
 
   /**
-   * The oldest event whose entries were all truncated since the last compaction. It is still needed, because a replay checks later events against the end of the log that this event produced.
+   * The oldest event whose entries were all truncated since the last compaction. It is still
+   * needed, because a replay checks later events against the end of the log that this event
+   * produced.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 

@@ -24,7 +24,10 @@ public record JournalEraser(RaftStore store) {
     return Props.create(PersistentEraser.class, () -> new PersistentEraser(ended));
   }
 
-  /** An inner class, because the constructor of the superclass calls {@link #journalPluginId} before the fields of this class are set. */
+  /**
+   * An inner class, because the constructor of the superclass calls {@link #journalPluginId} before
+   * the fields of this class are set.
+   */
   private final class PersistentEraser extends AbstractPersistentActor {
     private final Consumer<Optional<Throwable>> ended;
 

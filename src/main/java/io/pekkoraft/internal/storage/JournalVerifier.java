@@ -13,7 +13,8 @@ import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
 import java.util.Optional;
 
 /**
- * Checks the events of a journal with the same rules as a peer's recovery. The payloads of the entries are neither checked nor kept in memory.
+ * Checks the events of a journal with the same rules as a peer's recovery. The payloads of the
+ * entries are neither checked nor kept in memory.
  */
 public final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();

@@ -30,6 +30,7 @@ public final class MemoryBudget implements Extension {
 
   /** An account ignores smaller changes, so that most updates take no lock. */
   private static final long MIN_CHANGE_BYTES = 64 * 1024;
+
   private static final ExtensionKey<MemoryBudget> ID =
       new ExtensionKey<>(
           system -> of(system.settings().config(), Runtime.getRuntime().maxMemory()));
@@ -87,15 +88,18 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * Whether three quarters of the budget are used. A follower that cannot apply an entry then accepts no more entries. The rest of the
-   * budget is reserved for other peers: if this peer used all of it, the leaders of all groups
-   * would refuse commands.
+   * Whether three quarters of the budget are used. A follower that cannot apply an entry then
+   * accepts no more entries. The rest of the budget is reserved for other peers: if this peer used
+   * all of it, the leaders of all groups would refuse commands.
    */
   public boolean isScarce() {
     return used >= max / 4 * 3;
   }
 
-  /** Whether the budget is exceeded by half. Followers that are taking a snapshot, or whose last snapshot failed, then accept no more entries. */
+  /**
+   * Whether the budget is exceeded by half. Followers that are taking a snapshot, or whose last
+   * snapshot failed, then accept no more entries.
+   */
   public boolean isOverdrawn() {
     return used - max >= max / 2;
   }
@@ -157,10 +161,10 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * The largest account that was not asked in the current turn. If all were asked, returns null and starts a new turn.
-   * Accounts below half of the average are skipped, because their snapshots would free very little.
-   * Memory that cannot be freed does not count in the average, so that one large account does not
-   * exclude all small ones.
+   * The largest account that was not asked in the current turn. If all were asked, returns null and
+   * starts a new turn. Accounts below half of the average are skipped, because their snapshots
+   * would free very little. Memory that cannot be freed does not count in the average, so that one
+   * large account does not exclude all small ones.
    */
   private Account largest() {
     var minBytes = (used - unfreeable) / accounts.size() / 2;
@@ -183,7 +187,8 @@ public final class MemoryBudget implements Extension {
     if (bytes < account.unfreeable) {
       setUnfreeable(account, bytes);
     }
-    // The goal is the memory that cannot be freed plus half of the rest of the budget. With a lower goal, each write would trigger a snapshot.
+    // The goal is the memory that cannot be freed plus half of the rest of the budget. With a lower
+    // goal, each write would trigger a snapshot.
     var goal = max / 2 + unfreeable / 2;
     if (grows && used > goal) {
       askForRoom(goal);
@@ -201,7 +206,10 @@ public final class MemoryBudget implements Extension {
     private long bytes;
     private volatile boolean asked;
 
-    /** Whether the peer was asked to free memory in the current turn. A turn ends when all eligible peers have been asked. */
+    /**
+     * Whether the peer was asked to free memory in the current turn. A turn ends when all eligible
+     * peers have been asked.
+     */
     private boolean askedThisTurn;
 
     /** The size in bytes that remained when the peer had freed as much as it could. */

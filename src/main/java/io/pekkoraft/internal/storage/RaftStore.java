@@ -19,7 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the term, the vote and the log of a peer, in a child actor. The peer does not persist them itself, because a persistent actor handles no messages while it persists, and the peer must keep receiving heartbeats.
+ * Persists the term, the vote and the log of a peer, in a child actor. The peer does not persist
+ * them itself, because a persistent actor handles no messages while it persists, and the peer must
+ * keep receiving heartbeats.
  *
  * <p>It is a classic actor, because a typed one deletes only events that a snapshot in Pekko's
  * snapshot store includes.
@@ -124,7 +126,10 @@ public record RaftStore(String persistenceId, String journalPluginId) {
           .build();
     }
 
-    /** Persists the events. If one of them contradicts the state, none is written and the store fails. */
+    /**
+     * Persists the events. If one of them contradicts the state, none is written and the store
+     * fails.
+     */
     private void onWrite(Write write) {
       try {
         write.events().forEach(state::apply);

@@ -28,7 +28,8 @@ import java.util.Optional;
  * taken them over.
  *
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
- * entries may then have any index, and a later {@link Compacted} event contains the position before the log's first entry.
+ * entries may then have any index, and a later {@link Compacted} event contains the position before
+ * the log's first entry.
  */
 final class RecoveredState {
   private Optional<PeerIdentity> identity = Optional.empty();
@@ -82,7 +83,10 @@ final class RecoveredState {
     }
   }
 
-  /** Applies a {@code GroupForced} event: replaces the configuration in the snapshot, and turns the configuration entries of the log into no-ops. */
+  /**
+   * Applies a {@code GroupForced} event: replaces the configuration in the snapshot, and turns the
+   * configuration entries of the log into no-ops.
+   */
   private void force(PeerIdentity forced) {
     identity = Optional.of(forced);
     snapshot =
@@ -114,7 +118,10 @@ final class RecoveredState {
     }
   }
 
-  /** Whether the index of the log's first entry is still unknown. True only during a replay, because the oldest events may have been deleted. */
+  /**
+   * Whether the index of the log's first entry is still unknown. True only during a replay, because
+   * the oldest events may have been deleted.
+   */
   private boolean isBeginningUnknown() {
     return recovering != null && snapshot.isEmpty() && recovering.isEmpty();
   }

@@ -61,7 +61,8 @@ final class SnapshotContent {
     }
     var size = data.readInt();
     if (size < 0) {
-      throw new IOException("The snapshot is damaged: its session table has a size of " + size + " bytes.");
+      throw new IOException(
+          "The snapshot is damaged: its session table has a size of " + size + " bytes.");
     }
     var sessions = data.readNBytes(size);
     if (sessions.length < size) {

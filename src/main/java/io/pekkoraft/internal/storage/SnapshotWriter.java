@@ -173,7 +173,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  /** Releases a frozen state. An exception from the application's code is only logged: it might occur on all peers, and must not stop them. */
+  /**
+   * Releases a frozen state. An exception from the application's code is only logged: it might
+   * occur on all peers, and must not stop them.
+   */
   private void release(Object frozen) {
     try {
       format.release(frozen);
@@ -189,7 +192,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Reads a new snapshot back. This happens before the peer is notified, because the peer then discards the entries that the snapshot includes.
+   * Reads a new snapshot back. This happens before the peer is notified, because the peer then
+   * discards the entries that the snapshot includes.
    */
   private void verify(SnapshotId id) {
     try (var reading = store().read(id)) {
@@ -272,7 +276,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer retains a later one: the peer may have sent this request before it learned of the new snapshot, and its journal may refer to that snapshot by now.
+   * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer
+   * retains a later one: the peer may have sent this request before it learned of the new snapshot,
+   * and its journal may refer to that snapshot by now.
    */
   private Behavior<Command> onRetain(Retain retain) {
     retained = retain.ids();

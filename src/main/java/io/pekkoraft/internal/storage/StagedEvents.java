@@ -13,7 +13,8 @@ import java.util.List;
 
 /**
  * The events that wait for the next write, numbered 1, 2, 3, ... They are merged before they are
- * written: consecutive entries become one event, and a {@code VoteCast} replaces a directly preceding {@code TermStarted} of the same term.
+ * written: consecutive entries become one event, and a {@code VoteCast} replaces a directly
+ * preceding {@code TermStarted} of the same term.
  */
 final class StagedEvents {
   private final Deque<Staged> waiting = new ArrayDeque<>();
@@ -47,7 +48,8 @@ final class StagedEvents {
   }
 
   /**
-   * The last index of a log that ends at {@code last}, after the waiting truncations have been applied to it.
+   * The last index of a log that ends at {@code last}, after the waiting truncations have been
+   * applied to it.
    */
   LogIndex lastRemaining(LogIndex last) {
     var kept = last;
@@ -72,7 +74,10 @@ final class StagedEvents {
     return bytes;
   }
 
-  /** Removes and returns the oldest events, with at most {@code maxBytes} of entries. The first event is taken even if it is larger. */
+  /**
+   * Removes and returns the oldest events, with at most {@code maxBytes} of entries. The first
+   * event is taken even if it is larger.
+   */
   Taken take(long maxBytes) {
     var events = new ArrayList<StoreEvent>();
     var run = new ArrayList<EntriesAppended>();

@@ -43,7 +43,10 @@ public sealed interface StoreEvent {
   /** The peer has voted in this term (§5.2). */
   record VoteCast(Term term, PeerId candidate) implements StoreEvent {}
 
-  /** The peer has promised leaders not to vote for the duration of a lease, each time for at most {@code nanos} nanoseconds (thesis §6.4.1). */
+  /**
+   * The peer has promised leaders not to vote for the duration of a lease, each time for at most
+   * {@code nanos} nanoseconds (thesis §6.4.1).
+   */
   record LeasePromised(long nanos) implements StoreEvent {}
 
   /**

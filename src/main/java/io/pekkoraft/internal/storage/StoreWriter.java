@@ -9,8 +9,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Collects the events of a peer and sends them to its store, with one write in progress at a time.
- * Events are numbered. A message that relies on persistent state, such as a vote or an acknowledgement, must wait until the corresponding event is
- * durable.
+ * Events are numbered. A message that relies on persistent state, such as a vote or an
+ * acknowledgement, must wait until the corresponding event is durable.
  */
 public final class StoreWriter {
   private final ActorRef<RaftStore.Write> store;
@@ -83,7 +83,9 @@ public final class StoreWriter {
 
   /**
    * The approximate memory in bytes of all events that are not on disk yet. Events that are being
-   * written are in memory three times: as a batch, serialized, and as the journal's record. Staged events usually share their batches with the in-memory log. They count nevertheless, because compaction may remove a batch from the log before it is written.
+   * written are in memory three times: as a batch, serialized, and as the journal's record. Staged
+   * events usually share their batches with the in-memory log. They count nevertheless, because
+   * compaction may remove a batch from the log before it is written.
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;

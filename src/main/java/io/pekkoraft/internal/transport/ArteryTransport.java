@@ -20,7 +20,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * address.
  *
  * <p>Large messages go to a second endpoint, whose path is listed in {@code
- * pekko.remote.artery.large-message-destinations}. That endpoint has a separate stream with larger frames, so that heartbeats do not wait behind large messages.
+ * pekko.remote.artery.large-message-destinations}. That endpoint has a separate stream with larger
+ * frames, so that heartbeats do not wait behind large messages.
  */
 final class ArteryTransport implements NodeTransport {
   static final String ENDPOINT = "raft-transport";
@@ -47,13 +48,13 @@ final class ArteryTransport implements NodeTransport {
   }
 
   /**
-   * Checks that Artery's compression of actor references, which replaces actor paths with numbers, is off. If Artery assigns a
-   * number to an endpoint that has not started yet, messages with this number are lost until the
-   * node is restarted.
+   * Checks that Artery's compression of actor references, which replaces actor paths with numbers,
+   * is off. If Artery assigns a number to an endpoint that has not started yet, messages with this
+   * number are lost until the node is restarted.
    *
    * @throws IllegalArgumentException when {@code config} enables the compression
    */
-  static void requireWholePaths(Config config) {
+  static void requireNoCompression(Config config) {
     var max = config.getString(COMPRESSED_PATHS);
     if (!max.equals("off") && !max.equals("false")) {
       throw new IllegalArgumentException(
@@ -104,7 +105,7 @@ final class ArteryTransport implements NodeTransport {
 
   @Override
   public void start(Listener listener) {
-    requireWholePaths(system.settings().config());
+    requireNoCompression(system.settings().config());
     var typed = Adapter.toTyped(system);
     spawnEndpoint(typed, ENDPOINT, listener);
     spawnEndpoint(typed, LARGE_ENDPOINT, listener);
@@ -124,7 +125,10 @@ final class ArteryTransport implements NodeTransport {
         RaftDispatchers.PEERS);
   }
 
-  /** Reports the messages that Artery drops because a send queue is full. Artery publishes them on the event stream. */
+  /**
+   * Reports the messages that Artery drops because a send queue is full. Artery publishes them on
+   * the event stream.
+   */
   private static void watchSendQueues(ActorSystem<?> system, Listener listener) {
     var watch =
         Behaviors.<Dropped>receiveMessage(

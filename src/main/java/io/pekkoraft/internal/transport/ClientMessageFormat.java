@@ -282,7 +282,10 @@ final class ClientMessageFormat {
       return mapper;
     }
 
-    /** The subtypes of a sealed type by their simple class names. The names are part of the wire format, so the classes must not be renamed. */
+    /**
+     * The subtypes of a sealed type by their simple class names. The names are part of the wire
+     * format, so the classes must not be renamed.
+     */
     private static Map<String, Class<?>> byName(Class<?> sealed) {
       var types = new LinkedHashMap<String, Class<?>>();
       for (var type : sealed.getPermittedSubclasses()) {

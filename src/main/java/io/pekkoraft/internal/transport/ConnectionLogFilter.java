@@ -15,7 +15,8 @@ import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
  */
 public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   /**
-   * The log source of a stream's {@code log} stage begins with this prefix. Artery logs failed connections with such a stage.
+   * The log source of a stream's {@code log} stage begins with this prefix. Artery logs failed
+   * connections with such a stage.
    */
   private static final String STREAM = "org.apache.pekko.stream.Log(";
 

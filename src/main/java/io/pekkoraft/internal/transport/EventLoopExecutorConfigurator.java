@@ -53,7 +53,8 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     private final AtomicBoolean isShutdown = new AtomicBoolean();
 
     /**
-     * The time of the last warning. Initially the time of the start, which suppresses warnings in the first minute, when actors are slow because the JVM loads their classes.
+     * The time of the last warning. Initially the time of the start, which suppresses warnings in
+     * the first minute, when actors are slow because the JVM loads their classes.
      */
     private final AtomicLong warnedAt = new AtomicLong(System.nanoTime());
 
@@ -69,7 +70,8 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     }
 
     /**
-     * Runs a task, and passes a fatal error, such as an {@code OutOfMemoryError}, to Pekko. The event loop itself would only log the error and continue.
+     * Runs a task, and passes a fatal error, such as an {@code OutOfMemoryError}, to Pekko. The
+     * event loop itself would only log the error and continue.
      */
     private void run(Runnable task) {
       var began = System.nanoTime();
@@ -98,7 +100,8 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     }
 
     /**
-     * The key that selects an actor's event loop: the uid of its topmost ancestor on the same dispatcher, so that all descendants of that ancestor share one loop.
+     * The key that selects an actor's event loop: the uid of its topmost ancestor on the same
+     * dispatcher, so that all descendants of that ancestor share one loop.
      */
     private static int key(Mailbox mailbox) {
       var top = mailbox.actor();

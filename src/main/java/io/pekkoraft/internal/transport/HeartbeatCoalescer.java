@@ -19,7 +19,10 @@ import org.apache.pekko.actor.Address;
  * Thread-safe.
  */
 final class HeartbeatCoalescer {
-  /** The maximum size of a serialized heartbeat or reply in bytes, not counting the names of its group and peers. */
+  /**
+   * The maximum size of a serialized heartbeat or reply in bytes, not counting the names of its
+   * group and peers.
+   */
   private static final int MAX_HEARTBEAT_BYTES = 224;
 
   private final Sender sender;
@@ -102,7 +105,8 @@ final class HeartbeatCoalescer {
   }
 
   /**
-   * The maximum size of a serialized heartbeat or reply, in bytes. The names of the group and the peers are ASCII, one byte per character. The sender's name occurs twice.
+   * The maximum size of a serialized heartbeat or reply, in bytes. The names of the group and the
+   * peers are ASCII, one byte per character. The sender's name occurs twice.
    */
   static int bytes(PeerDelivery delivery) {
     return MAX_HEARTBEAT_BYTES
@@ -132,7 +136,7 @@ final class HeartbeatCoalescer {
         heartbeats.put(
             new PeerKey(delivery.group(), delivery.to()),
             new Heartbeat(
-                delivery.sender(), heartbeat.term(), heartbeat.round(), heartbeat.proves()));
+                delivery.sender(), heartbeat.term(), heartbeat.round(), heartbeat.lastIndex()));
         if (heartbeats.size() > CAPACITY) {
           heartbeats.remove(heartbeats.keySet().iterator().next());
         }

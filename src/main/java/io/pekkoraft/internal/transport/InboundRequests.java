@@ -41,10 +41,15 @@ import org.apache.pekko.pattern.StatusReply;
 final class InboundRequests {
   private static final Duration RESEND_DELAY = Duration.ofMillis(50);
 
-  /** The maximum total size of the replies that wait to be sent again. A single reply may exceed it if no other reply is waiting. */
+  /**
+   * The maximum total size of the replies that wait to be sent again. A single reply may exceed it
+   * if no other reply is waiting.
+   */
   static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 
-  /** The maximum number of nodes whose requests are deduplicated. Each takes up to 16 KiB of memory. */
+  /**
+   * The maximum number of nodes whose requests are deduplicated. Each takes up to 16 KiB of memory.
+   */
   static final int MAX_NODES = 1000;
 
   private final Scheduler scheduler;
@@ -169,7 +174,10 @@ final class InboundRequests {
         .map(reply -> inTime(reply, serviceRequest));
   }
 
-  /** Adds the request's timeout to a reply, so that a service that never replies does not keep the request in flight forever. */
+  /**
+   * Adds the request's timeout to a reply, so that a service that never replies does not keep the
+   * request in flight forever.
+   */
   private CompletionStage<Object> inTime(CompletionStage<?> reply, ServiceRequest request) {
     var bounded = new CompletableFuture<Object>();
     reply.whenComplete(Ask.completing(bounded));
@@ -236,7 +244,8 @@ final class InboundRequests {
   }
 
   /**
-   * Retries a reply that could not be sent, because the requester may still be waiting for it. The reply is dropped if the waiting replies would exceed {@link #MAX_UNSENT_BYTES}.
+   * Retries a reply that could not be sent, because the requester may still be waiting for it. The
+   * reply is dropped if the waiting replies would exceed {@link #MAX_UNSENT_BYTES}.
    */
   void notSent(Address to, Reply reply) {
     var bytes = reply.content().length;
@@ -261,12 +270,16 @@ final class InboundRequests {
   /**
    * Recognizes duplicates of one node's requests. Each process of the node has a uid and numbers
    * its requests. Uids have no order, and a request of an old process may arrive after those of the
-   * restarted one, so a sliding window of request numbers is kept for each of the last two uids. Requests with one of the uids before those count as duplicates, because the processes that sent them have ended.
+   * restarted one, so a sliding window of request numbers is kept for each of the last two uids.
+   * Requests with one of the uids before those count as duplicates, because the processes that sent
+   * them have ended.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
 
-    /** The maximum number of earlier uids that are remembered after their windows were discarded. */
+    /**
+     * The maximum number of earlier uids that are remembered after their windows were discarded.
+     */
     static final int MAX_FORMER = 16;
 
     private static final int MAX_WINDOWS = 2;

@@ -39,7 +39,8 @@ final class NodeFailureDetector {
   private final List<Consumer<NodeEvent>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * The announcements of this node's peers, in the order in which they are sent. They are repeated in rotation, because a node that has restarted no longer knows the peers.
+   * The announcements of this node's peers, in the order in which they are sent. They are repeated
+   * in rotation, because a node that has restarted no longer knows the peers.
    */
   private final Deque<PeerAnnouncement> announcements = new ArrayDeque<>();
 
@@ -69,11 +70,11 @@ final class NodeFailureDetector {
 
   /** Announces a peer of this node to nodes whose {@code PeerLocator} may not list it. */
   synchronized void announce(String group, PeerId peer) {
-    announceNoMore(group, peer);
+    stopAnnouncing(group, peer);
     announcements.addFirst(new PeerAnnouncement(nodeTransport.self(), group, peer));
   }
 
-  synchronized void announceNoMore(String group, PeerId peer) {
+  synchronized void stopAnnouncing(String group, PeerId peer) {
     announcements.remove(new PeerAnnouncement(nodeTransport.self(), group, peer));
   }
 
@@ -134,7 +135,10 @@ final class NodeFailureDetector {
     liveness.pinged(from, clock.now());
   }
 
-  /** Whether the node has sent a ping recently. If so, it is running and may still be waiting for replies to its requests. */
+  /**
+   * Whether the node has sent a ping recently. If so, it is running and may still be waiting for
+   * replies to its requests.
+   */
   synchronized boolean hasPinged(Address node) {
     return liveness.hasPinged(node);
   }

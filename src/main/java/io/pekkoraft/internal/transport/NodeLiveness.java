@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Keeps track of which nodes answer. The age of a pong is measured from the time at which its ping was sent, so
- * that a late pong does not make a node count as reachable. Not thread-safe.
+ * Keeps track of which nodes answer. The age of a pong is measured from the time at which its ping
+ * was sent, so that a late pong does not make a node count as reachable. Not thread-safe.
  */
 final class NodeLiveness {
   private final long unreachableAfter;
@@ -39,7 +39,8 @@ final class NodeLiveness {
   /**
    * @param unreachableAfter the time without a reply after which a node counts as unreachable, in
    *     nanoseconds, while response times are short
-   * @param maxUnreachableAfter the upper limit for that time, in nanoseconds. While nodes respond slowly, the time is extended to twice the longest recent response time
+   * @param maxUnreachableAfter the upper limit for that time, in nanoseconds. While nodes respond
+   *     slowly, the time is extended to twice the longest recent response time
    */
   NodeLiveness(long unreachableAfter, long maxUnreachableAfter) {
     this.unreachableAfter = unreachableAfter;
@@ -115,7 +116,9 @@ final class NodeLiveness {
     pings.put(node, now);
   }
 
-  /** Whether the node has sent a ping recently. This includes nodes that this node does not ping. */
+  /**
+   * Whether the node has sent a ping recently. This includes nodes that this node does not ping.
+   */
   boolean hasPinged(Address node) {
     return pings.containsKey(node);
   }

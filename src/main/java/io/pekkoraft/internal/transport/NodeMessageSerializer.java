@@ -57,7 +57,9 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           NodeLeaving.class, NODE_LEAVING,
           PeerAnnouncement.class, PEER_ANNOUNCEMENT);
 
-  /** Frames identify a manifest by its position in this list, so add new manifests only at the end. */
+  /**
+   * Frames identify a manifest by its position in this list, so add new manifests only at the end.
+   */
   static final List<String> TYPES =
       List.of(
           PEER_DELIVERY,

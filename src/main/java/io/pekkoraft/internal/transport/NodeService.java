@@ -13,7 +13,9 @@ public interface NodeService {
    *
    * @param content the request, in the format of the service
    * @param timeout the timeout of the requester
-   * @return the peer that served the request, or a {@link io.pekkoraft.RaftException} that describes the failure; empty if the service does not know the request, in which case the request has certainly had no effect
+   * @return the peer that served the request, or a {@link io.pekkoraft.RaftException} that
+   *     describes the failure; empty if the service does not know the request, in which case the
+   *     request has certainly had no effect
    */
   Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout);
 }

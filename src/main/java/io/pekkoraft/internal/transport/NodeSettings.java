@@ -11,7 +11,8 @@ import java.util.Optional;
  *
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
- * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while nodes respond slowly; never less than {@code unreachableAfter}
+ * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
+ *     nodes respond slowly; never less than {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
  * @param maxPending the maximum number of requests in flight to other nodes, and of those from
  *     other nodes
@@ -57,9 +58,10 @@ public record NodeSettings(
   }
 
   /**
-   * @throws IllegalArgumentException when {@code heartbeatWait} exceeds half of a group's heartbeat interval
+   * @throws IllegalArgumentException when {@code heartbeatWait} exceeds half of a group's heartbeat
+   *     interval
    */
-  void requireShortWait(Duration heartbeatInterval) {
+  void requireValidHeartbeatWait(Duration heartbeatInterval) {
     if (heartbeatWait.isPresent()
         && heartbeatWait.get().multipliedBy(2).compareTo(heartbeatInterval) > 0) {
       throw illegal(

@@ -51,7 +51,8 @@ interface NodeTransport {
   /**
    * Sends a message without waiting for a reply.
    *
-   * @param bytes the approximate size of the content; 0 for small messages such as heartbeats and votes, which may exceed the normal limit of the send buffer
+   * @param bytes the approximate size of the content; 0 for small messages such as heartbeats and
+   *     votes, which may exceed the normal limit of the send buffer
    */
   void send(Address node, NodeMessage message, int bytes);
 
@@ -66,7 +67,10 @@ interface NodeTransport {
   /** Called when a node does not answer, so that its connection can be replaced. */
   void reconnect(Address node);
 
-  /** Closes all connections of this library immediately and permanently, as if the process was killed. */
+  /**
+   * Closes all connections of this library immediately and permanently, as if the process was
+   * killed.
+   */
   default void disconnect() {}
 
   /** Whether content of this size is sent over the stream for large messages. */
@@ -76,7 +80,8 @@ interface NodeTransport {
 
   /**
    * The approximate size of a message's content in bytes, for {@link #send}. A snapshot chunk
-   * always counts as large, so that Artery sends it over the stream for large messages, where it does not delay heartbeats.
+   * always counts as large, so that Artery sends it over the stream for large messages, where it
+   * does not delay heartbeats.
    */
   default int sizeOf(PeerMessage message) {
     if (message instanceof AppendEntries append) {

@@ -92,7 +92,8 @@ final class OutboundRequests {
   }
 
   /**
-   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives in time
+   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
+   *     in time
    */
   CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -113,7 +114,8 @@ final class OutboundRequests {
   }
 
   /**
-   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives in time
+   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
+   *     in time
    */
   CompletableFuture<Object> call(Address node, String service, byte[] content, Duration timeout) {
     return ask(

@@ -23,7 +23,9 @@ final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> groups = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerKey, Address> announced = new ConcurrentHashMap<>();
 
-  /** The peers in {@link #announced} that were announced since the last {@link #forgetSilentPeers}. */
+  /**
+   * The peers in {@link #announced} that were announced since the last {@link #forgetSilentPeers}.
+   */
   private final Set<PeerKey> recentlyAnnounced = ConcurrentHashMap.newKeySet();
 
   /** The locators of all groups, without duplicates: thousands of groups may share one. */
@@ -62,7 +64,8 @@ final class PeerAddresses {
   }
 
   /**
-   * Records the node of an announced peer that the locator does not list. A node that is already recorded for the peer is replaced only if it is unreachable.
+   * Records the node of an announced peer that the locator does not list. A node that is already
+   * recorded for the peer is replaced only if it is unreachable.
    *
    * @return whether the node of the peer has changed
    */
@@ -125,8 +128,9 @@ final class PeerAddresses {
   }
 
   /**
-   * Updates the cached nodes from the locators. They are cached because asking the locators for each message would take too long. Synchronized, so that
-   * the result of an earlier call does not replace that of a later one.
+   * Updates the cached nodes from the locators. They are cached because asking the locators for
+   * each message would take too long. Synchronized, so that the result of an earlier call does not
+   * replace that of a later one.
    */
   synchronized void refresh() {
     var possible = byText(locators.stream().flatMap(locator -> locator.clients().stream()));

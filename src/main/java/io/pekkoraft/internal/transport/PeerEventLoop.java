@@ -18,20 +18,27 @@ import scala.concurrent.BlockContext;
 import scala.concurrent.CanAwait;
 
 /**
- * An event loop whose tasks may block, for example until a file is synced, if they wrap the call in Scala's {@code blocking}. The loop normally runs on its first thread, and simply waits for a short blocking call. During a long call, a second thread takes over the loop, so that a stalled disk delays neither heartbeats nor other groups.
+ * An event loop whose tasks may block, for example until a file is synced, if they wrap the call in
+ * Scala's {@code blocking}. The loop normally runs on its first thread, and simply waits for a
+ * short blocking call. During a long call, a second thread takes over the loop, so that a stalled
+ * disk delays neither heartbeats nor other groups.
  */
 final class PeerEventLoop extends SingleThreadIoEventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(PeerEventLoop.class);
 
   /**
-   * How long the loop runs tasks before it reads from the network again. Without this limit, busy actors would starve the network I/O.
+   * How long the loop runs tasks before it reads from the network again. Without this limit, busy
+   * actors would starve the network I/O.
    */
   private static final long MAX_TASK_MILLIS = 1;
 
   /** When a blocking call has taken this long, the second thread takes over the loop. */
   private static final long LONG_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** The value of {@link #runner} while the first thread is in a blocking call and the second has not taken over. This thread is never started. */
+  /**
+   * The value of {@link #runner} while the first thread is in a blocking call and the second has
+   * not taken over. This thread is never started.
+   */
   private static final Thread NO_RUNNER = new Thread("no-runner");
 
   /** The thread that runs the loop; null stands for the first thread. */
@@ -44,7 +51,8 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private boolean isReading;
 
   /**
-   * @param first starts the first thread. Tasks may block only if that thread comes from the factory {@link #threads}
+   * @param first starts the first thread. Tasks may block only if that thread comes from the
+   *     factory {@link #threads}
    */
   PeerEventLoop(IoEventLoopGroup parent, Executor first, IoHandlerFactory io) {
     super(
@@ -117,7 +125,10 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     }
   }
 
-  /** Runs the loop during long blocking calls. While blocking calls occur, it wakes about every 10 ms to check whether the current one has become long. */
+  /**
+   * Runs the loop during long blocking calls. While blocking calls occur, it wakes about every 10
+   * ms to check whether the current one has become long.
+   */
   private final class SecondThread extends FastThreadLocalThread implements BlockContext {
     private final Semaphore hasStopped = new Semaphore(0);
 

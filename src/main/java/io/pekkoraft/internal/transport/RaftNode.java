@@ -42,7 +42,10 @@ public final class RaftNode implements Extension {
    */
   private static final Duration LINGER = Duration.ofMillis(50);
 
-  /** The interval of the cleanup that forgets peers which were not announced again since its last run. */
+  /**
+   * The interval of the cleanup that forgets peers which were not announced again since its last
+   * run.
+   */
   private static final Duration MAX_SILENCE_OF_PEERS = Duration.ofMinutes(10);
 
   private final Scheduler scheduler;
@@ -248,8 +251,8 @@ public final class RaftNode implements Extension {
   }
 
   /** Ends the announcements of a peer, so that the other nodes forget it. */
-  public void announceNoMore(String group, PeerId peer) {
-    nodeFailureDetector.announceNoMore(group, peer);
+  public void stopAnnouncing(String group, PeerId peer) {
+    nodeFailureDetector.stopAnnouncing(group, peer);
   }
 
   /** Whether the peer is being added to its group or removed from it. */
@@ -296,9 +299,10 @@ public final class RaftNode implements Extension {
    *
    * @param request its {@code replyTo} is ignored; the future gets the reply
    * @param timeout the timeout, at most one day
-   * @return the peer's reply. Fails with a {@link
-   *     java.util.concurrent.TimeoutException} after {@code timeout}. If the node can't be reached
-   *     or restarts meanwhile, a {@code ClientMessage.Request} is answered with an error {@code StatusReply}; for any other message, the future fails at once. Callbacks must not block
+   * @return the peer's reply. Fails with a {@link java.util.concurrent.TimeoutException} after
+   *     {@code timeout}. If the node can't be reached or restarts meanwhile, a {@code
+   *     ClientMessage.Request} is answered with an error {@code StatusReply}; for any other
+   *     message, the future fails at once. Callbacks must not block
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -313,7 +317,8 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>A request may be overtaken by later ones if Artery sends it as a large message, or if it has failed with an unknown outcome.
+   * <p>A request may be overtaken by later ones if Artery sends it as a large message, or if it has
+   * failed with an unknown outcome.
    *
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the peer that served the request,
    *     or with the failure; fails like {@link #ask}
@@ -355,7 +360,7 @@ public final class RaftNode implements Extension {
    *     large to be sent between nodes, or its heartbeats would be delayed too much
    */
   public void requireSupported(RaftSettings group) {
-    settings.requireShortWait(group.heartbeatInterval());
+    settings.requireValidHeartbeatWait(group.heartbeatInterval());
     var frameLimits = nodeTransport.frameLimits();
     frameLimits.requireRoomFor(
         "pekko-raft.proposals.max-command-size", group.proposals().maxCommandBytes());

@@ -18,7 +18,8 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The content of the most frequent frames: {@link AppendEntries} and {@link AppendAccepted}. The format of a frame type never changes; a new format gets a new frame type.
+ * The content of the most frequent frames: {@link AppendEntries} and {@link AppendAccepted}. The
+ * format of a frame type never changes; a new format gets a new frame type.
  */
 final class ReplicationFrames {
   static final int APPEND_ENTRIES = 101;

@@ -39,7 +39,10 @@ record SerializedRaftException(
     }
   }
 
-  /** Converts an exception. An exception that is not a {@link RaftException} gets the type {@code OUTCOME_UNKNOWN}. */
+  /**
+   * Converts an exception. An exception that is not a {@link RaftException} gets the type {@code
+   * OUTCOME_UNKNOWN}.
+   */
   static SerializedRaftException of(Throwable failure) {
     var type =
         Arrays.stream(Type.values()).filter(one -> one.exception.isInstance(failure)).findFirst();
@@ -59,7 +62,10 @@ record SerializedRaftException(
         : Optional.empty();
   }
 
-  /** Recreates the exception. A refusal whose reason this version does not know becomes an {@link OutcomeUnknown}. */
+  /**
+   * Recreates the exception. A refusal whose reason this version does not know becomes an {@link
+   * OutcomeUnknown}.
+   */
   RaftException asException() {
     return switch (type) {
       case NOT_LEADER -> new NotLeader(message, leader);

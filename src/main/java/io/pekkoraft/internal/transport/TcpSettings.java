@@ -14,7 +14,8 @@ import org.apache.pekko.actor.Address;
  * The settings {@code pekko-raft.node.tcp}, see {@code reference.conf}. Public for {@link
  * SettingsReader}.
  *
- * @param portOffset the number that is added to a node's Artery port to get its port for these connections
+ * @param portOffset the number that is added to a node's Artery port to get its port for these
+ *     connections
  * @param maxFrameBytes the maximum size of a message, in bytes
  * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node
  */

@@ -44,7 +44,10 @@ final class TcpTransport implements NodeTransport {
   private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
   private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
-  /** An inbound connection is closed after this time without data. Nodes ping each other, so such a connection is dead. */
+  /**
+   * An inbound connection is closed after this time without data. Nodes ping each other, so such a
+   * connection is dead.
+   */
   private static final int MAX_SILENCE_SECONDS = 30;
 
   private static final int UNACKNOWLEDGED_MILLIS = 5000;
@@ -60,12 +63,17 @@ final class TcpTransport implements NodeTransport {
   private final Sockets sockets = Sockets.best();
   private final EventLoops loops;
 
-  /** Binds the port and accepts connections. It has its own thread, because {@link #start} blocks until the port is bound and may itself run on a thread of {@link #loops}. */
+  /**
+   * Binds the port and accepts connections. It has its own thread, because {@link #start} blocks
+   * until the port is bound and may itself run on a thread of {@link #loops}.
+   */
   private final EventLoopGroup acceptLoop;
 
   private final ConcurrentMap<Address, OutboundConnection> outbound = new ConcurrentHashMap<>();
 
-  /** All open channels. Once this group is closed, it also closes each channel that is added later. */
+  /**
+   * All open channels. Once this group is closed, it also closes each channel that is added later.
+   */
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -206,7 +214,8 @@ final class TcpTransport implements NodeTransport {
   }
 
   /**
-   * Resolves the host name again for each attempt, because a restarted node may have a different IP address.
+   * Resolves the host name again for each attempt, because a restarted node may have a different IP
+   * address.
    */
   private void connect(Address node, OutboundConnection connection) {
     CompletableFuture.supplyAsync(

@@ -37,7 +37,8 @@ public final class ApplicationCode {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The number of characters after which messages are cut off. Exception messages are logged, sent and replicated, and an application may put its whole state into one.
+     * The number of characters after which messages are cut off. Exception messages are logged,
+     * sent and replicated, and an application may put its whole state into one.
      */
     static final int MAX_MESSAGE = 2000;
 

@@ -120,9 +120,11 @@ public final class Ask implements Extension {
   }
 
   /**
-   * Applies a timeout to a reply that does not come from a local actor, such as one from another node.
+   * Applies a timeout to a reply that does not come from a local actor, such as one from another
+   * node.
    *
-   * @param callback called once, with the reply, with a {@link TimeoutException}, or with the failure that is passed to the returned function
+   * @param callback called once, with the reply, with a {@link TimeoutException}, or with the
+   *     failure that is passed to the returned function
    * @return the function to which the caller must pass the reply or a failure
    */
   public <R> BiConsumer<@Nullable R, @Nullable Throwable> expect(

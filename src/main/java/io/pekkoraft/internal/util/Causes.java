@@ -7,7 +7,9 @@ import java.util.stream.Stream;
 
 /** Finds the causes of an exception. */
 public final class Causes {
-  /** The maximum length of a chain of causes. It is needed because the chain may contain a cycle. */
+  /**
+   * The maximum length of a chain of causes. It is needed because the chain may contain a cycle.
+   */
   private static final int MAX = 100;
 
   private Causes() {}
@@ -18,8 +20,8 @@ public final class Causes {
   }
 
   /**
-   * The original failure of a {@code CompletionStage}, which dependent stages wrap in a {@link CompletionException}. Null if
-   * {@code failure} is null.
+   * The original failure of a {@code CompletionStage}, which dependent stages wrap in a {@link
+   * CompletionException}. Null if {@code failure} is null.
    */
   public static Throwable unwrapped(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null

@@ -2,7 +2,10 @@ package io.pekkoraft.internal.util;
 
 import java.util.List;
 
-/** The dependencies that only some features need. An application that uses such a feature has to add the dependency itself. */
+/**
+ * The dependencies that only some features need. An application that uses such a feature has to add
+ * the dependency itself.
+ */
 public enum OptionalDependency {
   CLUSTER_SHARDING(
       "org.apache.pekko:pekko-cluster-sharding-typed_2.13",

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.util;
 
 /**
- * Escapes untrusted text for log lines and terminals. An id, a header or an exception message
- * may contain control characters, which could forge log lines or control a terminal.
+ * Escapes untrusted text for log lines and terminals. An id, a header or an exception message may
+ * contain control characters, which could forge log lines or control a terminal.
  */
 public final class PrintableText {
   private PrintableText() {}

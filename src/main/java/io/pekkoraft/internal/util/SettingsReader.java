@@ -22,9 +22,9 @@ public final class SettingsReader {
   private SettingsReader() {}
 
   /**
-   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is {@code max-pending},
-   * and {@code maxPendingBytes} is {@code max-pending-size}. A component that is a record has a
-   * section of its own.
+   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is
+   * {@code max-pending}, and {@code maxPendingBytes} is {@code max-pending-size}. A component that
+   * is a record has a section of its own.
    *
    * @param raft the section {@code pekko-raft}
    * @param section the path of the record's section, relative to {@code raft}

@@ -44,7 +44,10 @@ final class SlotSet<T extends SlotSet.Element> {
         : slots.compareAndSet(removed.slot, removed, null);
   }
 
-  /** Calls {@code action} for each object that was added before this call and is not removed during it. */
+  /**
+   * Calls {@code action} for each object that was added before this call and is not removed during
+   * it.
+   */
   void forEach(Consumer<T> action) {
     for (var slot = 0; slot < SLOTS; slot++) {
       var element = slots.get(slot);

@@ -29,12 +29,15 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
 
   /**
    * A reference to the same entity, for callers whose callbacks never block, such as {@code
-   * ActorContext.pipeToSelf}. The future of {@link #ask} is completed directly on the thread that delivers the reply, which saves a thread switch to {@code pekko-raft.client-dispatcher}. That thread may also run peers, so a callback that blocks could stall them.
+   * ActorContext.pipeToSelf}. The future of {@link #ask} is completed directly on the thread that
+   * delivers the reply, which saves a thread switch to {@code pekko-raft.client-dispatcher}. That
+   * thread may also run peers, so a callback that blocks could stall them.
    */
   EntityRef<Command> withDirectCallbacks();
 
   /**
-   * Sends a command without waiting for a reply. Errors are not reported, so {@code ActorContext.ask}, which uses this method, reports every error as a timeout.
+   * Sends a command without waiting for a reply. Errors are not reported, so {@code
+   * ActorContext.ask}, which uses this method, reports every error as a timeout.
    */
   @Override
   void tell(Command command);

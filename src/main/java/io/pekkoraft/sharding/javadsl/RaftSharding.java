@@ -64,7 +64,10 @@ import org.apache.pekko.serialization.SerializationExtension;
 public class RaftSharding implements Extension {
   public static final ExtensionId<RaftSharding> ID = new Id();
 
-  /** The maximum length of an entity id. It is limited because each write to an entity stores the id, and the peers of its group keep the id in memory. */
+  /**
+   * The maximum length of an entity id. It is limited because each write to an entity stores the
+   * id, and the peers of its group keep the id in memory.
+   */
   private static final int MAX_ID_LENGTH = 1000;
 
   private final ActorSystem<?> system;

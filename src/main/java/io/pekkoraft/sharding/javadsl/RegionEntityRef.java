@@ -49,7 +49,9 @@ record RegionEntityRef<Command>(
   @Override
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
-    // The entity replies directly, possibly from another node, so replyTo is a PromiseActorRef, which can be sent to other nodes. Pekko's ask pattern is not used, because its timer for each request would cost more.
+    // The entity replies directly, possibly from another node, so replyTo is a PromiseActorRef,
+    // which can be sent to other nodes. Pekko's ask pattern is not used, because its timer for each
+    // request would cost more.
     Promise<Object> reply = Promise$.MODULE$.apply();
     var replyRef =
         new PromiseActorRef(provider(), reply, "", ((InternalRecipientRef<?>) region).refPrefix());
@@ -86,7 +88,9 @@ record RegionEntityRef<Command>(
   }
 
   /**
-   * Replaces a timeout by a more precise error. A command that was not started is cancelled, and the error tells why it waited. A command that was started cannot be cancelled, so its outcome is unknown.
+   * Replaces a timeout by a more precise error. A command that was not started is cancelled, and
+   * the error tells why it waited. A command that was started cannot be cancelled, so its outcome
+   * is unknown.
    */
   private static Throwable explained(
       Throwable failure, CommandDelivery delivery, Duration timeout) {

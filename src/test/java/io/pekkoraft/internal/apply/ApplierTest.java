@@ -114,7 +114,8 @@ class ApplierTest {
   }
 
   @Test
-  @DisplayName("a state machine that returns null for its unavailable parts is treated as having none")
+  @DisplayName(
+      "a state machine that returns null for its unavailable parts is treated as having none")
   void unavailableParts() {
     assertThat(applier.unavailableParts()).isEmpty();
   }
@@ -192,8 +193,7 @@ class ApplierTest {
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.ZERO);
 
     // Replaces the uncommitted skip entry.
-    log.append(
-        LogPosition.of(1, 1), EntryBatch.of(LogEntry.noOp(Term.of(2))));
+    log.append(LogPosition.of(1, 1), EntryBatch.of(LogEntry.noOp(Term.of(2))));
     apply(log, 10);
     assertThat(applied).containsExactly("1:was deep");
   }

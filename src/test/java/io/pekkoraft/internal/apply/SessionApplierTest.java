@@ -203,8 +203,7 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName(
-      "a skipped command of a session fails with CommandFailed, also when it is repeated")
+  @DisplayName("a skipped command of a session fails with CommandFailed, also when it is repeated")
   void skipped() {
     peer.apply(open(0));
     var overflow = command(1, 1, 0, "overflow");

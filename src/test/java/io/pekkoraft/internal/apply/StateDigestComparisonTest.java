@@ -58,7 +58,8 @@ class StateDigestComparisonTest {
 
   @Test
   @DisplayName(
-      "a follower whose state equals the leader's again is no longer reported, even if an older digest arrives later")
+      "a follower whose state equals the leader's again is no longer reported, even if an older"
+          + " digest arrives later")
   void equalAgain() {
     states.add(P1, at(5), 7);
     states.add(P1, at(6), 8);

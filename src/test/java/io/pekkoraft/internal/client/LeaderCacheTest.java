@@ -26,7 +26,8 @@ class LeaderCacheTest {
 
   @Test
   @DisplayName(
-      "one request at a time searches for the leader; once the leader is found, all requests are sent to it")
+      "one request at a time searches for the leader; once the leader is found, all requests are"
+          + " sent to it")
   void oneProbe() {
     asks(0, P1);
     asksNone(1);

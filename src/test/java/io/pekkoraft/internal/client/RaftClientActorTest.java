@@ -57,7 +57,8 @@ class RaftClientActorTest {
   class SerialNumbersAndLimits {
     @Test
     @DisplayName(
-        "the first command opens a session; each command carries its sequence number and the lowest unanswered one")
+        "the first command opens a session; each command carries its sequence number and the lowest"
+            + " unanswered one")
     void numbers() {
       var client = new ClientUnderTest();
       client.proposes("a");
@@ -127,7 +128,8 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "after a leader hint, one waiting command is sent to the leader, and the others follow when the leader has replied")
+        "after a leader hint, one waiting command is sent to the leader, and the others follow when"
+            + " the leader has replied")
     void leaderHint() {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
@@ -221,7 +223,8 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "a command that times out without a reply has an unknown outcome, and no longer counts as unanswered")
+        "a command that times out without a reply has an unknown outcome, and no longer counts as"
+            + " unanswered")
     void unknown() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
@@ -362,7 +365,8 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "a read with session consistency sees at least what the client has seen, and such reads alternate between the peers")
+        "a read with session consistency sees at least what the client has seen, and such reads"
+            + " alternate between the peers")
     void sessionReads() {
       var client = ClientUnderTest.withSession("");
       client.reads(ReadConsistency.session());

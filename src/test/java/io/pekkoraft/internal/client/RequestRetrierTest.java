@@ -203,7 +203,8 @@ class RequestRetrierTest {
   }
 
   @Test
-  @DisplayName("a read that a follower can't serve is sent at once to the leader that the follower names")
+  @DisplayName(
+      "a read that a follower can't serve is sent at once to the leader that the follower names")
   void followerRead() {
     ask(Retry.IDEMPOTENT, Target.ANY_PEER);
     var follower = sent.element().to();

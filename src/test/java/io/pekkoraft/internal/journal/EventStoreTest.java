@@ -219,7 +219,8 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("events of an idle actor are moved, so that the files of a busy actor can be deleted")
+  @DisplayName(
+      "events of an idle actor are moved, so that the files of a busy actor can be deleted")
   void movesEvents() throws IOException {
     try (EventStore store = open(directory, SMALL_SEGMENT)) {
       append(store, "idle", 1, 5);

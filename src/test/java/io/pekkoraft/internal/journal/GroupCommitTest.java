@@ -163,7 +163,9 @@ class GroupCommitTest {
   }
 
   @Test
-  @DisplayName("syncs run on the writer executor while the disk is fast and that executor may block, and on slowWriter otherwise")
+  @DisplayName(
+      "syncs run on the writer executor while the disk is fast and that executor may block, and on"
+          + " slowWriter otherwise")
   void choosesExecutor() {
     var used = new CopyOnWriteArrayList<String>();
     var pool = ForkJoinPool.commonPool();
@@ -259,7 +261,9 @@ class GroupCommitTest {
 
     private static void await(CountDownLatch latch) {
       try {
-        assertThat(latch.await(60, TimeUnit.SECONDS)).as("the latch is released within 60 s").isTrue();
+        assertThat(latch.await(60, TimeUnit.SECONDS))
+            .as("the latch is released within 60 s")
+            .isTrue();
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }

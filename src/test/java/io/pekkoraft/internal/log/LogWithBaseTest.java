@@ -85,7 +85,8 @@ class LogWithBaseTest {
 
   @ParameterizedTest(name = "{0}@{1}: {2}@{3}")
   @DisplayName(
-      "§5.3 the conflict hint is the last position that could match; every position before the base could match")
+      "§5.3 the conflict hint is the last position that could match; every position before the base"
+          + " could match")
   @CsvSource({
     "9, 3, 7, 3",
     "9, 2, 5, 2",

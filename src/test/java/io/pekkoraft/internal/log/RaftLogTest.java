@@ -109,7 +109,8 @@ class RaftLogTest {
 
   @ParameterizedTest(name = "log [{0}], position {1}@{2}: {3}@{4}")
   @DisplayName(
-      "§5.3 the conflict hint is the last position that a log with the given position could also have")
+      "§5.3 the conflict hint is the last position that a log with the given position could also"
+          + " have")
   @CsvSource({
     "'',            5, 3, 0, 0",
     "'1 1',         5, 3, 2, 1",

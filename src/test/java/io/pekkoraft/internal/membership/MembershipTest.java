@@ -204,7 +204,8 @@ class MembershipTest {
 
   @Test
   @DisplayName(
-      "thesis figure 4.6 a peer may become a candidate if no other peer has the entry that removes it")
+      "thesis figure 4.6 a peer may become a candidate if no other peer has the entry that removes"
+          + " it")
   void onlyPeerWithRemoval() {
     membership.appended(index(12), AB_TO_B);
     membership.appended(index(13), ONLY_B);

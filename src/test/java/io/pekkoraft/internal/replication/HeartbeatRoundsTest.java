@@ -32,7 +32,9 @@ class HeartbeatRoundsTest {
   }
 
   @Test
-  @DisplayName("the fastest majority consists of the first peers to answer a round that was sent to all followers")
+  @DisplayName(
+      "the fastest majority consists of the first peers to answer a round that was sent to all"
+          + " followers")
   void fastestMajority() {
     var configuration = Configuration.of(PEERS);
     rounds.begin(200);
@@ -84,7 +86,8 @@ class HeartbeatRoundsTest {
 
   @Test
   @DisplayName(
-      "the number of stored rounds is limited, and a discarded round is assumed to have begun earlier than it did")
+      "the number of stored rounds is limited, and a discarded round is assumed to have begun"
+          + " earlier than it did")
   void bounded() {
     for (var i = 1; i <= 1000; i++) {
       rounds.begin(100 + i);

@@ -81,7 +81,8 @@ class ElectionTimerTest {
 
   @Test
   @DisplayName(
-      "after a process pause, a follower waits for delayed messages before its election timer expires")
+      "after a process pause, a follower waits for delayed messages before its election timer"
+          + " expires")
   void waitsAfterAPause() {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(0, 0)));

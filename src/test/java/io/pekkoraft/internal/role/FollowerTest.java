@@ -194,7 +194,8 @@ class FollowerTest {
 
     @Test
     @DisplayName(
-        "a follower has caught up when it reaches the first commit index that it received from its leader")
+        "a follower has caught up when it reaches the first commit index that it received from its"
+            + " leader")
     void catchesUp() {
       var follower = given().inTerm(2).withEntriesOfTerms(1).follower();
       assertThat(follower.status().hasCaughtUp()).as("it knows no leader").isFalse();
@@ -204,7 +205,9 @@ class FollowerTest {
       follower.receives(append(2, P2, at(1, 1), 5, entry(1, "b"), entry(2, "c")));
       assertThat(follower.status().hasCaughtUp()).isFalse();
       follower.receives(append(2, P2, at(2, 3), 5, entry(2, "d")));
-      assertThat(follower.status().hasCaughtUp()).as("caught up, although it lacks one newer entry").isTrue();
+      assertThat(follower.status().hasCaughtUp())
+          .as("caught up, although it lacks one newer entry")
+          .isTrue();
     }
   }
 

@@ -110,7 +110,9 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a silent founder that is being replaced need not report an empty disk, but a majority of the founders must")
+  @DisplayName(
+      "a silent founder that is being replaced need not report an empty disk, but a majority of the"
+          + " founders must")
   void lostFounder() {
     var p0 = PeerId.of("p0");
     var founders = Configuration.of(List.of(p0, P1, P2));
@@ -141,7 +143,8 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a founder's report that is addressed to an earlier incarnation of this peer does not count")
+  @DisplayName(
+      "a founder's report that is addressed to an earlier incarnation of this peer does not count")
   void reportToEarlierIncarnation() {
     var peer = newPeer(THREE);
     peer.receives(reportsEmptyDisk(P2, THREE, OWN), reportsEmptyDisk(P3, THREE, EARLIER));
@@ -153,7 +156,8 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("founders with different lists of founders do not form a group, and report both lists")
+  @DisplayName(
+      "founders with different lists of founders do not form a group, and report both lists")
   void differentLists() {
     var peer = newPeer(THREE);
     peer.receives(
@@ -295,7 +299,8 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a peer is not admitted by a message from a founder that has lost its disk since sending it")
+  @DisplayName(
+      "a peer is not admitted by a message from a founder that has lost its disk since sending it")
   void founderLostItsDiskMeanwhile() {
     var founded = THREE.withIncarnations(Map.of(P1, OWN, P2, EARLIER, P3, incarnationOf(P3)));
     var peer = newPeer(THREE);
@@ -378,7 +383,8 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a peer that was first started as the only founder reports a problem when other peers want to found a group with it")
+      "a peer that was first started as the only founder reports a problem when other peers want to"
+          + " found a group with it")
   void startedAlone() {
     var alone = Configuration.of(List.of(P1));
     var peer = given().in(alone).follower();

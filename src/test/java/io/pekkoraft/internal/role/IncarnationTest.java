@@ -68,7 +68,8 @@ class IncarnationTest {
 
   @Test
   @DisplayName(
-      "a leader accepts only the first incarnation of a peer that answers, even before that incarnation is in the log")
+      "a leader accepts only the first incarnation of a peer that answers, even before that"
+          + " incarnation is in the log")
   void firstIncarnationCounts() {
     var leader = given().withoutIncarnations().leader();
     leader.receives(accepted(P2, 0));
@@ -105,7 +106,9 @@ class IncarnationTest {
   }
 
   @Test
-  @DisplayName("a mismatch report is ignored if it concerns another incarnation or is not based on a newer configuration")
+  @DisplayName(
+      "a mismatch report is ignored if it concerns another incarnation or is not based on a newer"
+          + " configuration")
   void otherReports() {
     var follower = given().inTerm(1).follower();
     follower.receives(

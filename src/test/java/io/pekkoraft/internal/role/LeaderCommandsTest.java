@@ -58,7 +58,8 @@ class LeaderCommandsTest {
 
   @Test
   @DisplayName(
-      "the size of the entries that wait for the leader's slow disk is limited, even if the followers' acknowledgements commit them")
+      "the size of the entries that wait for the leader's slow disk is limited, even if the"
+          + " followers' acknowledgements commit them")
   void slowDisk() {
     var leader =
         given().with("proposals { max-pending-size = 100, max-command-size = 100 }").leader();

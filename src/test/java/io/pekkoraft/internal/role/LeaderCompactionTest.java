@@ -190,7 +190,8 @@ class LeaderCompactionTest {
 
     @Test
     @DisplayName(
-        "a log that fills up before the snapshot is written is compacted, although a follower needs its entries")
+        "a log that fills up before the snapshot is written is compacted, although a follower needs"
+            + " its entries")
     void fullBeforeTheSnapshot() {
       var leader =
           leaderWithEmptyFollower(SETTINGS + ", snapshots { max-size = 10, max-log-size = 10 }");

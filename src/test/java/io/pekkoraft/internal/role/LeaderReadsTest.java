@@ -71,7 +71,8 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "with many reads, a round goes only to the fastest majority; if that does not reply, the next heartbeat goes to all followers")
+      "with many reads, a round goes only to the fastest majority; if that does not reply, the next"
+          + " heartbeat goes to all followers")
   void asksTheFastestMajority() {
     var leader = leader("");
     leader.receivesRead("?");
@@ -173,7 +174,8 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("a follower's request for a read index is answered after a new heartbeat round is confirmed")
+  @DisplayName(
+      "a follower's request for a read index is answered after a new heartbeat round is confirmed")
   void followersRead() {
     var leader = leader("");
     leader.receives(new ReadIndexRequest(P3, Term.of(1), 7));

@@ -196,7 +196,9 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a reply changes nothing if it belongs to another transfer or comes from a follower without a transfer")
+    @DisplayName(
+        "a reply changes nothing if it belongs to another transfer or comes from a follower without"
+            + " a transfer")
     void otherTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(
@@ -235,7 +237,9 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a follower that returns keeps receiving the old snapshot if the log still has the entries after it")
+    @DisplayName(
+        "a follower that returns keeps receiving the old snapshot if the log still has the entries"
+            + " after it")
     void continuesAfterASilence() {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
@@ -246,7 +250,8 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a follower that returns is sent the newest snapshot if the log no longer has the entries after the old one")
+        "a follower that returns is sent the newest snapshot if the log no longer has the entries"
+            + " after the old one")
     void newestAfterASilence() {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
@@ -362,7 +367,8 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a reply with a newer term makes the leader step down and ends all snapshot transfers")
+    @DisplayName(
+        "a reply with a newer term makes the leader step down and ends all snapshot transfers")
     void newerTerm() {
       var leader = leaderWithEmptyFollower();
       leader.receives(

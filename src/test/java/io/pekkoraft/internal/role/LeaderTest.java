@@ -122,7 +122,8 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("§5.4.2, Figure 8: an entry of an older term is not committed by counting replicas")
+    @DisplayName(
+        "§5.4.2, Figure 8: an entry of an older term is not committed by counting replicas")
     void figure8() {
       var leader = given().inTerm(3).withEntriesOfTerms(2, 2).leader();
       leader.receives(accepted(P2, Term.of(4), 2), accepted(P3, Term.of(4), 2));
@@ -237,7 +238,8 @@ class LeaderTest {
         "a leader does not step down if the only follower that answers does so after more than an"
             + " election timeout")
     void staysWithASlowFollower() {
-      // Given: p3 answers each round 8 rounds (400 ms) later. Until p3's first reply, p2 answers at once.
+      // Given: p3 answers each round 8 rounds (400 ms) later. Until p3's first reply, p2 answers at
+      // once.
       var delay = 8;
       var leader = given().leader();
       for (var round = 1; round <= delay; round++) {
@@ -259,7 +261,8 @@ class LeaderTest {
 
     @Test
     @DisplayName(
-        "after a process pause, a leader does not step down, because the replies are in its mailbox")
+        "after a process pause, a leader does not step down, because the replies are in its"
+            + " mailbox")
     void staysAfterAPause() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));

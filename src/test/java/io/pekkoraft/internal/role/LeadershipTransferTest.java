@@ -185,7 +185,9 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a peer that is asked to take over starts an election and marks its vote requests as part of a transfer")
+  @DisplayName(
+      "a peer that is asked to take over starts an election and marks its vote requests as part of"
+          + " a transfer")
   void takesOver() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(0, 0)));

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 /** A follower's promise not to help another peer to become leader (thesis §6.4.1). */
 class LeasePromiseTest {
   @Test
-  @DisplayName("a promise lasts for the lease duration that the leader sends, not for the one in the follower's settings")
+  @DisplayName(
+      "a promise lasts for the lease duration that the leader sends, not for the one in the"
+          + " follower's settings")
   void promisesTheLeadersLease() {
     var voter = given().inTerm(3).follower();
     voter.receives(withLease(Duration.ofSeconds(1), append(3, P3, at(0, 0))));

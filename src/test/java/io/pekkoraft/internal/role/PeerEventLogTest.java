@@ -59,8 +59,7 @@ class PeerEventLogTest {
   }
 
   @Test
-  @DisplayName(
-      "QuorumLost names the silent peers, and QuorumRegained names the new leader")
+  @DisplayName("QuorumLost names the silent peers, and QuorumRegained names the new leader")
   void quorum() {
     var leader = given().replicatingLeader();
     leader.heartbeatsFor(Duration.ofMillis(350));

@@ -227,7 +227,9 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    @DisplayName("the confirmation of an earlier journal write does not make the new snapshot count as durable")
+    @DisplayName(
+        "the confirmation of an earlier journal write does not make the new snapshot count as"
+            + " durable")
     void anEarlierWrite() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);

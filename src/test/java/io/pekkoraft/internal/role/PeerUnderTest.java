@@ -160,7 +160,7 @@ final class PeerUnderTest {
 
   /** The commands to the snapshot writer since the last call. */
   List<SnapshotWriter.Command> snapshotWrites() {
-    return kit.<SnapshotWriter.Command>childInbox("snapshots").getAllReceived();
+    return kit.<SnapshotWriter.Command>childInbox("snapshot-writer").getAllReceived();
   }
 
   <W extends SnapshotWriter.Command> List<W> snapshotWrites(Class<W> type) {

@@ -132,7 +132,8 @@ class SharedMemoryTest {
 
   @Test
   @DisplayName(
-      "a follower that rejects entries for lack of memory replies only when its lease promise is durable")
+      "a follower that rejects entries for lack of memory replies only when its lease promise is"
+          + " durable")
   void promisesFirst() {
     var peer = given().inTerm(1).sharing(budget).follower();
     fillsMemory(peer);

@@ -203,7 +203,9 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("a follower can quiesce during a snapshot transfer if the snapshot's entries have arrived through the log")
+    @DisplayName(
+        "a follower can quiesce during a snapshot transfer if the snapshot's entries have arrived"
+            + " through the log")
     void entriesArriveThroughTheLog() {
       var follower = given().inTerm(2).with("quiescence.after = 1s").follower();
       var all = entries(2, 2, 2, 2, 2).toArray(LogEntry[]::new);

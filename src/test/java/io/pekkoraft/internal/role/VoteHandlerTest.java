@@ -153,7 +153,8 @@ class VoteHandlerTest {
 
     @Test
     @DisplayName(
-        "after a process pause, a voter refuses pre-votes, because a leader's messages may be in its mailbox")
+        "after a process pause, a voter refuses pre-votes, because a leader's messages may be in"
+            + " its mailbox")
     void refusesAfterAPause() {
       var voter = given().inTerm(3).follower();
       voter.receivesNothingFor(Duration.ofMillis(140));

@@ -49,7 +49,8 @@ class PekkoCommandCodecTest {
   }
 
   @Test
-  @DisplayName("Done is encoded without a serializer, because Pekko's serializer for it is part of remoting")
+  @DisplayName(
+      "Done is encoded without a serializer, because Pekko's serializer for it is part of remoting")
   void done() {
     assertThat(codec.encode(Done.done())).isEqualTo(Bytes.EMPTY);
     assertThat(codec.decode(Bytes.EMPTY)).isEqualTo(Done.done());

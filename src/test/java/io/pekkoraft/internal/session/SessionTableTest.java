@@ -200,7 +200,9 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("no other call is allowed between the decision to apply a command and the recording of its reply")
+  @DisplayName(
+      "no other call is allowed between the decision to apply a command and the recording of its"
+          + " reply")
   void due() {
     var a = open(1, 0);
     var number = new SerialNumber(a, 1, 1);

@@ -238,7 +238,8 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "a command with an unknown outcome is not decided again, but later commands that had no effect are")
+      "a command with an unknown outcome is not decided again, but later commands that had no"
+          + " effect are")
   void unknownOutcome() {
     deposit(processor, 1);
     deposit(processor, 2);
@@ -394,7 +395,8 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName("a command that conflicts with another writer at each attempt is refused after max-retries")
+  @DisplayName(
+      "a command that conflicts with another writer at each attempt is refused after max-retries")
   void maxRetries() {
     deposit(processor, 1);
     for (var i = 0; i < 100 && !group.requests().isEmpty(); i++) {

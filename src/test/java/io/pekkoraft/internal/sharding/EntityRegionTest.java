@@ -365,7 +365,9 @@ class EntityRegionTest {
   }
 
   @Test
-  @DisplayName("a command stream that began before a loss of leadership is refused when this node leads again")
+  @DisplayName(
+      "a command stream that began before a loss of leadership is refused when this node leads"
+          + " again")
   void refusesEarlierStreams() throws Exception {
     becomeLeader(1);
     arriveFromOtherNode("c1", FIRST);
@@ -454,7 +456,8 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "a command from another node is decided if this node leads, and refused with a leader hint otherwise")
+      "a command from another node is decided if this node leads, and refused with a leader hint"
+          + " otherwise")
   void commandsFromOtherNodes() throws Exception {
     becomeLeader(1);
     arriveFromOtherNode("x", FIRST);

@@ -72,7 +72,8 @@ class EntityWriterTest {
   }
 
   @Test
-  @DisplayName("a large state is written once the events since the last written state add up to its size")
+  @DisplayName(
+      "a large state is written once the events since the last written state add up to its size")
   void largeState() {
     var state = Text.ofSize(2_000);
     var eventBytes = 0;
@@ -101,7 +102,9 @@ class EntityWriterTest {
     var state = Text.ofSize(10 * EntityWriter.BYTES_PER_COMMAND);
     write(EVENT, state);
     for (var i = 0; i < 10; i++) {
-      assertThat(write(EVENT, new Strange())).as("the state is not serialized").isInstanceOf(Persist.class);
+      assertThat(write(EVENT, new Strange()))
+          .as("the state is not serialized")
+          .isInstanceOf(Persist.class);
     }
     assertThatThrownBy(() -> write(EVENT, new Strange())).isInstanceOf(ApplicationFailure.class);
   }
@@ -122,7 +125,8 @@ class EntityWriterTest {
   }
 
   @Test
-  @DisplayName("if a state exceeds max-command-size, only commands that make it smaller are accepted")
+  @DisplayName(
+      "if a state exceeds max-command-size, only commands that make it smaller are accepted")
   void tooLargeState() {
     var state = Text.ofSize(MAX_COMMAND_BYTES);
     for (var larger : List.of(0, 1)) {

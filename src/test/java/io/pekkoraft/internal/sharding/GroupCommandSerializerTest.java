@@ -105,7 +105,9 @@ class GroupCommandSerializerTest {
   }
 
   @Test
-  @DisplayName("a batch is stored as the number of its writes, followed by the kind and the bytes of each write")
+  @DisplayName(
+      "a batch is stored as the number of its writes, followed by the kind and the bytes of each"
+          + " write")
   void batchStaysAsItIs() throws Exception {
     var serializer = serializer(PERSIST);
     var batch = new WriteBatch(List.of(PERSIST, REPLACE));

@@ -21,7 +21,9 @@ class GroupRouteTest {
   }
 
   @Test
-  @DisplayName("a leader change lasts until the processor has passed its commands on once for each loss of leadership")
+  @DisplayName(
+      "a leader change lasts until the processor has passed its commands on once for each loss of"
+          + " leadership")
   void lostTwice() {
     route.leadershipLost();
     route.leadershipLost();

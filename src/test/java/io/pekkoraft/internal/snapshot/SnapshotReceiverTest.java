@@ -27,8 +27,8 @@ class SnapshotReceiverTest {
   @Test
   @DisplayName("the first chunk opens a file, and the reply has the offset at which to continue")
   void opens() {
-    assertThat(receiver.heard(probe(TRANSFER, 0))).isEqualTo(new Step.Open(FIRST, META));
-    assertThat(receiver.heard(probe(TRANSFER, 1))).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(probe(TRANSFER, 0))).isEqualTo(new Step.Open(FIRST, META));
+    assertThat(receiver.onChunk(probe(TRANSFER, 1))).isInstanceOf(Step.Ignore.class);
     assertThat(receiver.opened(FIRST, 20)).contains(reply(1, 20, 20, Decision.TAKEN));
     assertThat(receiver.progress()).isEqualTo(0.5);
   }
@@ -38,9 +38,9 @@ class SnapshotReceiverTest {
   void inOrder() {
     openedAt(0);
 
-    assertThat(receiver.heard(chunk(0, 0, 10)))
+    assertThat(receiver.onChunk(chunk(0, 0, 10)))
         .isEqualTo(new Step.Write(FIRST, 0, piece(CONTENT, 0, 10)));
-    assertThat(receiver.heard(chunk(0, 10, 10))).isInstanceOf(Step.Write.class);
+    assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Write.class);
     assertThat(receiver.written(FIRST, 10)).contains(reply(0, 20, 10, Decision.TAKEN));
   }
 
@@ -49,11 +49,11 @@ class SnapshotReceiverTest {
       "the reply to a chunk after a gap has the expected offset, and duplicates are not written")
   void gapsAndDuplicates() {
     openedAt(0);
-    receiver.heard(chunk(0, 0, 10));
+    receiver.onChunk(chunk(0, 0, 10));
 
-    assertThat(receiver.heard(chunk(0, 20, 10)))
+    assertThat(receiver.onChunk(chunk(0, 20, 10)))
         .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.GAP)));
-    assertThat(receiver.heard(chunk(0, 0, 10)))
+    assertThat(receiver.onChunk(chunk(0, 0, 10)))
         .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.TAKEN)));
   }
 
@@ -61,18 +61,18 @@ class SnapshotReceiverTest {
   @DisplayName("chunks of an earlier transfer or round, and damaged ones, change nothing")
   void ignores() {
     openedAt(0);
-    receiver.heard(chunk(2, 0, 10));
-    assertThat(receiver.heard(chunk(1, 10, 10))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.heard(probe(transfer(4, 0), 9))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.heard(probe(transfer(3, 7), 9))).isInstanceOf(Step.Ignore.class);
+    receiver.onChunk(chunk(2, 0, 10));
+    assertThat(receiver.onChunk(chunk(1, 10, 10))).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(probe(transfer(4, 0), 9))).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(probe(transfer(3, 7), 9))).isInstanceOf(Step.Ignore.class);
 
     var damaged =
         new SnapshotChunk(TRANSFER, META, 2, 10, piece(CONTENT, 10, 10), Checksum.of(Bytes.EMPTY));
-    assertThat(receiver.heard(damaged)).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(damaged)).isInstanceOf(Step.Ignore.class);
 
     var tooLong = content(50);
     assertThat(
-            receiver.heard(
+            receiver.onChunk(
                 new SnapshotChunk(
                     TRANSFER, META, 2, 10, Bytes.wrap(tooLong), Checksum.of(Bytes.wrap(tooLong)))))
         .isInstanceOf(Step.Ignore.class);
@@ -83,7 +83,7 @@ class SnapshotReceiverTest {
   void sameSnapshotOfANewLeader() {
     openedAt(20);
     var newer = transfer(5, 1);
-    assertThat(receiver.heard(probe(newer, 0)))
+    assertThat(receiver.onChunk(probe(newer, 0)))
         .isEqualTo(new Step.Reply(new SnapshotAck(newer, 0, 20, 20, Decision.TAKEN)));
   }
 
@@ -94,7 +94,7 @@ class SnapshotReceiverTest {
     openedAt(20);
     var other = meta(11, content(60));
     var first = SnapshotChunk.of(other, slice(transfer(4, 2), 0, 0, 0), Bytes.EMPTY);
-    assertThat(receiver.heard(first)).isEqualTo(new Step.Open(SECOND, other));
+    assertThat(receiver.onChunk(first)).isEqualTo(new Step.Open(SECOND, other));
     assertThat(receiver.written(FIRST, 30)).isEmpty();
     assertThat(receiver.opened(FIRST, 20)).isEmpty();
 
@@ -110,12 +110,12 @@ class SnapshotReceiverTest {
       "a snapshot is complete when all of it is written, and acknowledged when it is installed")
   void completes() {
     openedAt(30);
-    receiver.heard(chunk(0, 30, 10));
+    receiver.onChunk(chunk(0, 30, 10));
 
     assertThat(receiver.isComplete()).isFalse();
     assertThat(receiver.written(FIRST, 40)).contains(reply(0, 40, 40, Decision.TAKEN));
     assertThat(receiver.isComplete()).isTrue();
-    assertThat(receiver.heard(probe(TRANSFER, 1)))
+    assertThat(receiver.onChunk(probe(TRANSFER, 1)))
         .isEqualTo(new Step.Reply(reply(1, 40, 40, Decision.TAKEN)));
     assertThat(receiver.installed(FIRST)).contains(reply(1, 40, 40, Decision.INSTALLED));
     assertThat(receiver.receiving()).isEmpty();
@@ -125,7 +125,7 @@ class SnapshotReceiverTest {
   @DisplayName("an empty snapshot is complete as soon as its file is open")
   void empty() {
     var empty = meta(1, new byte[0]);
-    receiver.heard(SnapshotChunk.of(empty, slice(TRANSFER, 0, 0, 0), Bytes.EMPTY));
+    receiver.onChunk(SnapshotChunk.of(empty, slice(TRANSFER, 0, 0, 0), Bytes.EMPTY));
     receiver.opened(FIRST, 0);
 
     assertThat(receiver.isComplete()).isTrue();
@@ -135,12 +135,12 @@ class SnapshotReceiverTest {
   @DisplayName("after a failure, the next probe opens a new file, and chunks in flight are ignored")
   void failure() {
     openedAt(0);
-    receiver.heard(chunk(0, 0, 10));
+    receiver.onChunk(chunk(0, 0, 10));
     receiver.failed(FIRST);
 
     assertThat(receiver.written(FIRST, 10)).isEmpty();
-    assertThat(receiver.heard(chunk(0, 10, 10))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.heard(probe(TRANSFER, 1))).isEqualTo(new Step.Open(SECOND, META));
+    assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(probe(TRANSFER, 1))).isEqualTo(new Step.Open(SECOND, META));
     assertThat(receiver.opened(SECOND, 0)).contains(reply(1, 0, 0, Decision.TAKEN));
   }
 
@@ -152,7 +152,7 @@ class SnapshotReceiverTest {
     for (var next = sender.next(); next.isPresent() && sent < 100; next = sender.next()) {
       sent++;
       var slice = next.get();
-      var step = receiver.heard(chunk(slice.round(), slice.offset(), slice.size()));
+      var step = receiver.onChunk(chunk(slice.round(), slice.offset(), slice.size()));
       if (step instanceof Step.Open open) {
         receiver.opened(open.attempt(), 0).ifPresent(sender::answered);
       } else if (step instanceof Step.Write write) {
@@ -171,7 +171,7 @@ class SnapshotReceiverTest {
   }
 
   private void openedAt(long offset) {
-    receiver.heard(probe(TRANSFER, 0));
+    receiver.onChunk(probe(TRANSFER, 0));
     receiver.opened(FIRST, offset);
   }
 

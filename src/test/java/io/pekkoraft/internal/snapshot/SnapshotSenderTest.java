@@ -60,7 +60,8 @@ class SnapshotSenderTest {
 
   @Test
   @DisplayName(
-      "after a timeout the follower is probed again, and chunks that were read before the timeout are dropped")
+      "after a timeout the follower is probed again, and chunks that were read before the timeout"
+          + " are dropped")
   void silentFollower() {
     startAt(0);
     var read = slices();

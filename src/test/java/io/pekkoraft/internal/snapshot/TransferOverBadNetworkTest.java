@@ -161,7 +161,7 @@ class TransferOverBadNetworkTest {
         send(SnapshotReceiver.replyInstalled(chunk));
         return;
       }
-      var step = receiver.heard(chunk);
+      var step = receiver.onChunk(chunk);
       if (step instanceof Step.Reply reply) {
         send(reply.ack());
       } else if (!(step instanceof Step.Ignore)) {

@@ -121,7 +121,9 @@ class MemoryBudgetTest {
   }
 
   @Test
-  @DisplayName("if a large log can't be compacted, small logs are compacted so that commands are still accepted")
+  @DisplayName(
+      "if a large log can't be compacted, small logs are compacted so that commands are still"
+          + " accepted")
   void smallLogsToo() {
     var stuck = open("stuck");
     var small = IntStream.range(0, 8).mapToObj(i -> open("small")).toList();

@@ -75,7 +75,7 @@ class NodeFailureDetectorTest {
     nodeFailureDetector.announce("kv", P9);
     assertThat(nodeFailureDetector.nextAnnouncements()).hasSize(1);
     assertThat(nodeFailureDetector.nextAnnouncements()).hasSize(1);
-    nodeFailureDetector.announceNoMore("kv", P9);
+    nodeFailureDetector.stopAnnouncing("kv", P9);
     assertThat(nodeFailureDetector.nextAnnouncements()).isEmpty();
   }
 

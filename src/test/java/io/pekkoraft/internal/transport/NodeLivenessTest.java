@@ -17,7 +17,8 @@ class NodeLivenessTest {
 
   @Test
   @DisplayName(
-      "a node is reachable from its first pong until the configured time after the answered ping was sent")
+      "a node is reachable from its first pong until the configured time after the answered ping"
+          + " was sent")
   void reachable() {
     assertThat(liveness.uidOf(NODE, 0)).isEmpty();
     assertThat(liveness.answered(NODE, pong(7, 100), 150))

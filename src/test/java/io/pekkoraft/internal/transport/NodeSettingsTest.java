@@ -29,17 +29,18 @@ class NodeSettingsTest {
   @Test
   @DisplayName("a group whose heartbeats would be delayed too much is rejected")
   void tooLong() {
-    assertThatCode(() -> with("").requireShortWait(Duration.ofMillis(50)))
+    assertThatCode(() -> with("").requireValidHeartbeatWait(Duration.ofMillis(50)))
         .doesNotThrowAnyException();
     var settings = with("pekko-raft.node.heartbeat-wait = 20ms");
-    assertThatCode(() -> settings.requireShortWait(Duration.ofMillis(40)))
+    assertThatCode(() -> settings.requireValidHeartbeatWait(Duration.ofMillis(40)))
         .doesNotThrowAnyException();
-    assertThatThrownBy(() -> settings.requireShortWait(Duration.ofMillis(39)))
+    assertThatThrownBy(() -> settings.requireValidHeartbeatWait(Duration.ofMillis(39)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("half of pekko-raft.heartbeat-interval");
     assertThatCode(
             () ->
-                with("pekko-raft.node.heartbeat-wait = off").requireShortWait(Duration.ofMillis(1)))
+                with("pekko-raft.node.heartbeat-wait = off")
+                    .requireValidHeartbeatWait(Duration.ofMillis(1)))
         .doesNotThrowAnyException();
   }
 }

@@ -195,7 +195,8 @@ class OutboundRequestsTest {
   }
 
   @Test
-  @DisplayName("an unreadable reply causes OutcomeUnknown, or ResultLost if the reply contains a result")
+  @DisplayName(
+      "an unreadable reply causes OutcomeUnknown, or ResultLost if the reply contains a result")
   void unreadable() throws Exception {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var contents =

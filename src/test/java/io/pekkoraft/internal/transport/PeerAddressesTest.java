@@ -50,7 +50,9 @@ class PeerAddressesTest {
   }
 
   @Test
-  @DisplayName("an announced peer is added once, if its group is known and the group's locator has no node for it")
+  @DisplayName(
+      "an announced peer is added once, if its group is known and the group's locator has no node"
+          + " for it")
   void announcedPeer() {
     var p1 = PeerId.of("p1");
     var p9 = PeerId.of("p9");

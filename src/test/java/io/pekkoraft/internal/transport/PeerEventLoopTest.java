@@ -44,7 +44,9 @@ class PeerEventLoopTest {
   }
 
   @Test
-  @DisplayName("while a task blocks, another thread runs the next tasks; afterwards the original thread takes over again")
+  @DisplayName(
+      "while a task blocks, another thread runs the next tasks; afterwards the original thread"
+          + " takes over again")
   void tasks() throws Exception {
     var first = loop.submit(Thread::currentThread).get();
     for (var i = 0; i < 3; i++) {

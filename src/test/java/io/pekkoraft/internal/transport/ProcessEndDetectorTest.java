@@ -17,7 +17,8 @@ class ProcessEndDetectorTest {
 
   @Test
   @DisplayName(
-      "a process has ended when its node refuses connections and has closed all connections that it opened")
+      "a process has ended when its node refuses connections and has closed all connections that it"
+          + " opened")
   void bothSigns() {
     detector.opened(NAME);
     detector.opened(NAME);

@@ -76,7 +76,8 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("request numbers below the window count as duplicates, and numbers far above it do not")
+  @DisplayName(
+      "request numbers below the window count as duplicates, and numbers far above it do not")
   void window() {
     assertThat(recordIfNew(1, 5)).isTrue();
     assertThat(recordIfNew(1, 5L + RequestDeduplicator.WINDOW)).isTrue();
@@ -87,7 +88,8 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("within the window, each request number counts as new exactly once, in any order of arrival")
+  @DisplayName(
+      "within the window, each request number counts as new exactly once, in any order of arrival")
   void anyOrder() {
     var random = new Random(42);
     var seen = new HashSet<Long>();

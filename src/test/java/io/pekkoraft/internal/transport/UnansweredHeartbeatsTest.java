@@ -59,7 +59,8 @@ class UnansweredHeartbeatsTest {
   }
 
   @Test
-  @DisplayName("other replies are not delayed for coalescing, because reads and commands depend on them")
+  @DisplayName(
+      "other replies are not delayed for coalescing, because reads and commands depend on them")
   void somethingElse() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 6, LAST.index())))
@@ -105,7 +106,9 @@ class UnansweredHeartbeatsTest {
   }
 
   @Test
-  @DisplayName("only the latest heartbeats are remembered, and replies to older ones are not delayed for coalescing")
+  @DisplayName(
+      "only the latest heartbeats are remembered, and replies to older ones are not delayed for"
+          + " coalescing")
   void bounded() {
     for (var i = 0; i <= UnansweredHeartbeats.CAPACITY; i++) {
       unanswered.add(heartbeat("group-" + i, 5));

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class RaftDispatchersTest {
   @Test
-  @DisplayName("other blocking tasks do not wait for snapshots, however many snapshots are being written")
+  @DisplayName(
+      "other blocking tasks do not wait for snapshots, however many snapshots are being written")
   void snapshots() throws InterruptedException {
     var kit = ActorTestKit.create();
     var written = new CompletableFuture<Void>();

@@ -11,7 +11,8 @@ class SlotSetTest {
   private static final class Item extends SlotSet.Element {}
 
   @Test
-  @DisplayName("the set contains each object until it is removed, even if there are more objects than slots")
+  @DisplayName(
+      "the set contains each object until it is removed, even if there are more objects than slots")
   void more() {
     var set = new SlotSet<Item>();
     var items = IntStream.range(0, 10_000).mapToObj(i -> new Item()).toList();

@@ -32,7 +32,10 @@ record ExhaustiveSearch(List<Operation> left, PMap<String, Integer> state, long 
     return next != null && new ExhaustiveSearch(others, next, until).isPossible();
   }
 
-  /** The state after the operation, or null if the operation gives another result in {@code state} than the recorded one. */
+  /**
+   * The state after the operation, or null if the operation gives another result in {@code state}
+   * than the recorded one.
+   */
   static PMap<String, Integer> after(PMap<String, Integer> state, Operation operation) {
     var effect = new Registers().handle(state, (OnKey) operation.request());
     return operation.result().filter(result -> !result.equals(effect.result())).isPresent()

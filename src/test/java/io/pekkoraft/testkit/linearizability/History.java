@@ -8,8 +8,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The calls of clients and their results. A history records only the order of calls and returns, not their times. Record a call
- * before the command is sent, and its return after the reply has arrived. Thread-safe.
+ * The calls of clients and their results. A history records only the order of calls and returns,
+ * not their times. Record a call before the command is sent, and its return after the reply has
+ * arrived. Thread-safe.
  *
  * <pre>{@code
  * var add = history.called("client 1", new Add(1));
@@ -35,7 +36,8 @@ public final class History {
   }
 
   /**
-   * All operations that may have taken effect, in the order of their calls. A call that has not ended counts as an operation with an unknown outcome.
+   * All operations that may have taken effect, in the order of their calls. A call that has not
+   * ended counts as an operation with an unknown outcome.
    */
   public synchronized List<Operation> operations() {
     return calls.stream().filter(call -> !call.refused).map(call -> call.operation).toList();
@@ -66,7 +68,10 @@ public final class History {
       }
     }
 
-    /** Records that the outcome is unknown: the request may take effect at any time after its call, or never. */
+    /**
+     * Records that the outcome is unknown: the request may take effect at any time after its call,
+     * or never.
+     */
     public void unknown() {
       synchronized (History.this) {
         end();

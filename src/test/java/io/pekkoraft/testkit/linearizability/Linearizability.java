@@ -19,8 +19,9 @@ import java.util.function.Function;
  * Linearizability.of(new Counter()).requireLinearizable(history);
  * }</pre>
  *
- * <p>The search is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the memoization of Lowe (Testing for Linearizability, 2017). It is bounded by steps and not by time, so that
- * the same history gets the same verdict on any machine.
+ * <p>The search is that of Wing and Gong (Testing and Verifying Concurrent Objects, 1993) with the
+ * memoization of Lowe (Testing for Linearizability, 2017). It is bounded by steps and not by time,
+ * so that the same history gets the same verdict on any machine.
  *
  * <p>Results, states and commands are compared by {@code equals}. A history does not contain log
  * positions, so the context of a handler has index 0 and term 0. Use a state machine whose results
@@ -46,8 +47,8 @@ public final class Linearizability {
 
   /**
    * Checks the operations of each key separately, which can take far fewer steps. A history is
-   * linearizable if the history of each key is linearizable (Herlihy and Wing 1990), provided that no operation reads
-   * or changes another key.
+   * linearizable if the history of each key is linearizable (Herlihy and Wing 1990), provided that
+   * no operation reads or changes another key.
    *
    * @param type the common type of all commands and queries
    * @param keyOf returns the key of a command or query
@@ -75,7 +76,8 @@ public final class Linearizability {
   }
 
   /**
-   * Checks a history. The verdict is "not linearizable" if the operations of any key are not linearizable. Otherwise it is "undecided" if the search for any key reached its limit of steps.
+   * Checks a history. The verdict is "not linearizable" if the operations of any key are not
+   * linearizable. Otherwise it is "undecided" if the search for any key reached its limit of steps.
    */
   public Verdict check(History history) {
     return check(new Model<>(machine), history);

@@ -41,7 +41,10 @@ final class Model<S> {
     }
   }
 
-  /** The state after the operation; empty if the operation fails in {@code state}, or gives another result than the recorded one. */
+  /**
+   * The state after the operation; empty if the operation fails in {@code state}, or gives another
+   * result than the recorded one.
+   */
   Optional<S> after(S state, Operation operation) {
     return effect(state, operation.request())
         .filter(effect -> operation.result().map(effect.result()::equals).orElse(true))

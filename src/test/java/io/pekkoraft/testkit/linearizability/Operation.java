@@ -4,7 +4,8 @@ import io.pekkoraft.Query;
 import java.util.Optional;
 
 /**
- * One command or query of a {@link History}, from its call to its return. Call and return are positions in the history's order of events, not times.
+ * One command or query of a {@link History}, from its call to its return. Call and return are
+ * positions in the history's order of events, not times.
  *
  * @param client the caller, as it is named in a report
  * @param request a {@link io.pekkoraft.Command} or a {@link Query}

@@ -37,7 +37,8 @@ record Prefix<S>(
   }
 
   /**
-   * The key for memoization. Two prefixes at the same position can be extended by the same operations, except that they may have used up different operations with an unknown outcome.
+   * The key for memoization. Two prefixes at the same position can be extended by the same
+   * operations, except that they may have used up different operations with an unknown outcome.
    */
   record Position<S>(NavigableSet<Operation> pending, S state) {}
 

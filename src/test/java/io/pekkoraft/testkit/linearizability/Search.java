@@ -10,12 +10,19 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Searches for a linearization, best first: it prefers long prefixes, and those that assume the effects of few operations with an unknown outcome ("unknown operations").
+ * Searches for a linearization, best first: it prefers long prefixes, and those that assume the
+ * effects of few operations with an unknown outcome ("unknown operations").
  *
- * <p>Two prefixes with the same remaining operations and the same state are at the same position, and the search needs to extend only one of them (Lowe's memoization). They may have used up different unknown operations, however. So a prefix is dropped only if it has used all the unknown operations of an earlier prefix at the same position.
+ * <p>Two prefixes with the same remaining operations and the same state are at the same position,
+ * and the search needs to extend only one of them (Lowe's memoization). They may have used up
+ * different unknown operations, however. So a prefix is dropped only if it has used all the unknown
+ * operations of an earlier prefix at the same position.
  */
 final class Search<S> {
-  /** Each unknown operation in a prefix lowers its score by this amount; each other operation raises it by one. */
+  /**
+   * Each unknown operation in a prefix lowers its score by this amount; each other operation raises
+   * it by one.
+   */
   private static final int UNKNOWN_PENALTY = 8;
 
   private static final Comparator<Operation> BY_RETURN =
@@ -39,7 +46,8 @@ final class Search<S> {
   /**
    * A prefix to be extended, by an operation that has returned or by an unknown one.
    *
-   * @param number counts the tasks; of equally good ones, the newest is first, so that the search is depth-first
+   * @param number counts the tasks; of equally good ones, the newest is first, so that the search
+   *     is depth-first
    */
   private record Task<S>(Prefix<S> prefix, boolean byUnknown, long number)
       implements Comparable<Task<S>> {
@@ -108,8 +116,8 @@ final class Search<S> {
   }
 
   /**
-   * Extends the prefix by a read whose recorded result matches the state. No other order needs to be tried, because a read does
-   * not change the state.
+   * Extends the prefix by a read whose recorded result matches the state. No other order needs to
+   * be tried, because a read does not change the state.
    */
   private boolean extendByRead(Prefix<S> prefix) {
     return prefix.pending().stream().anyMatch(next -> next.isRead() && extendBy(next, prefix));

@@ -2,7 +2,9 @@ package io.pekkoraft.testkit.linearizability;
 
 /** Whether a {@link History} is linearizable. */
 public sealed interface Verdict {
-  /** The number of steps that the search took, which does not depend on the speed of the machine. */
+  /**
+   * The number of steps that the search took, which does not depend on the speed of the machine.
+   */
   long steps();
 
   /** An order of the operations explains all results. */
@@ -11,7 +13,9 @@ public sealed interface Verdict {
   /**
    * No order explains the results.
    *
-   * @param culprit the first operation, in the order of returns, that can't be explained: some order explains the results of all operations that returned earlier, but none explains this result as well
+   * @param culprit the first operation, in the order of returns, that can't be explained: some
+   *     order explains the results of all operations that returned earlier, but none explains this
+   *     result as well
    */
   record NotLinearizable(Object key, Operation culprit, String explanation, long steps)
       implements Verdict {
@@ -24,7 +28,8 @@ public sealed interface Verdict {
   /**
    * The search reached its limit of steps.
    *
-   * @param culprit the first operation, in the order of returns, that the search had not explained when it stopped
+   * @param culprit the first operation, in the order of returns, that the search had not explained
+   *     when it stopped
    */
   record Undecided(Object key, Operation culprit, String explanation, long steps)
       implements Verdict {

@@ -32,7 +32,10 @@ import scala.concurrent.duration.FiniteDuration;
 
 /**
  * A downing provider that downs unreachable members only while another node is waiting to join, or
- * this node's peers can't start without the shard coordinator. It runs if {@code pekko.cluster.downing-provider-class} is empty or names this class. The library leaves that setting empty, because by default Pekko lets a node join only if it has the same value as the cluster.
+ * this node's peers can't start without the shard coordinator. It runs if {@code
+ * pekko.cluster.downing-provider-class} is empty or names this class. The library leaves that
+ * setting empty, because by default Pekko lets a node join only if it has the same value as the
+ * cluster.
  *
  * <p>This is sufficient for Raft peers, because no other node takes over the peers of a downed one.
  * Where the cluster has to take over work from a lost node, as with singletons and plain sharded

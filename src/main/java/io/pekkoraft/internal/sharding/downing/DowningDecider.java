@@ -20,7 +20,8 @@ import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * Decides when unreachable members are downed: only after they have blocked a waiting node for the
- * configured time. A waiting node is one that waits to join the cluster, or that waits for the shard coordinator, which may have run on an unreachable member.
+ * configured time. A waiting node is one that waits to join the cluster, or that waits for the
+ * shard coordinator, which may have run on an unreachable member.
  *
  * <p>Of the nodes with a store that are up and reachable, the one with the lowest address decides.
  * A node that waits for the shard coordinator decides as well, because the others do not know that
@@ -43,7 +44,9 @@ final class DowningDecider {
 
   /**
    * Members that this node has downed. Other members with status Down have usually been restarted
-   * and are waiting to join. A member that another node has downed can't be told from a restarted one, so it counts as reachable until it is removed. If further nodes become unreachable meanwhile, this node may down them without a real majority; they then have to be restarted.
+   * and are waiting to join. A member that another node has downed can't be told from a restarted
+   * one, so it counts as reachable until it is removed. If further nodes become unreachable
+   * meanwhile, this node may down them without a real majority; they then have to be restarted.
    */
   private final Set<UniqueAddress> downed = new HashSet<>();
 

@@ -18,7 +18,8 @@ public final class SeedNodes {
   private SeedNodes() {}
 
   /**
-   * Checks that this node is not its own only seed node. Such a node forms a new cluster at each start.
+   * Checks that this node is not its own only seed node. Such a node forms a new cluster at each
+   * start.
    *
    * @param replicas the number of peers of each group
    * @throws IllegalArgumentException when {@code pekko.cluster.seed-nodes} names only this node,
@@ -30,7 +31,9 @@ public final class SeedNodes {
   }
 
   /**
-   * Contacts the seed nodes several more times while this node has not joined the cluster, unless this node is the first seed node. Pekko itself retries only once per {@code seed-node-timeout}. That timeout has to be long, because the first seed node forms a new cluster when it expires.
+   * Contacts the seed nodes several more times while this node has not joined the cluster, unless
+   * this node is the first seed node. Pekko itself retries only once per {@code seed-node-timeout}.
+   * That timeout has to be long, because the first seed node forms a new cluster when it expires.
    *
    * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous
    * one.

@@ -19,7 +19,10 @@ import java.util.stream.Collectors;
 
 /** Collects the reports of the nodes for the placement driver. Times are in nanoseconds. */
 final class ClusterObserver {
-  /** How long a report is valid, and how long a leadership transfer overrides the leader that the reports name. */
+  /**
+   * How long a report is valid, and how long a leadership transfer overrides the leader that the
+   * reports name.
+   */
   private static final long REPORT_TIMEOUT = Duration.ofSeconds(3).toNanos();
 
   private final Map<String, ReceivedReport> reports = new HashMap<>();
@@ -31,11 +34,15 @@ final class ClusterObserver {
   private final Map<Integer, Long> awaySince = new HashMap<>();
 
   /**
-   * The name of the cluster member that has each store, by the store's number. A drained store keeps its last name, so that a restart of its node can be detected.
+   * The name of the cluster member that has each store, by the store's number. A drained store
+   * keeps its last name, so that a restart of its node can be detected.
    */
   private final Map<Integer, String> memberOf = new HashMap<>();
 
-  /** The recent leadership transfers, by group. Reports from before a transfer still name the old leader. */
+  /**
+   * The recent leadership transfers, by group. Reports from before a transfer still name the old
+   * leader.
+   */
   private final Map<String, RecentTransfer> transfers = new HashMap<>();
 
   private record ReceivedReport(Report report, long at) {}
@@ -74,7 +81,8 @@ final class ClusterObserver {
     awaySince.keySet().retainAll(table.stores().keySet());
     awaySince.keySet().removeAll(present);
     if (!PlacementRules.areMostPresent(table, present.size())) {
-      // Absence is not counted while half or more of the stores are away: after such an outage the nodes return one by one, and the last ones must not be declared lost.
+      // Absence is not counted while half or more of the stores are away: after such an outage the
+      // nodes return one by one, and the last ones must not be declared lost.
       awaySince.clear();
     }
     var away = new TreeMap<Integer, Duration>();
@@ -146,7 +154,9 @@ final class ClusterObserver {
   }
 
   /**
-   * The entity types that the nodes have started. A new type is included only when all present nodes with a store have started it, because a new group does not form until all of its founders run.
+   * The entity types that the nodes have started. A new type is included only when all present
+   * nodes with a store have started it, because a new group does not form until all of its founders
+   * run.
    */
   private SortedMap<String, EntityType> types(
       PlacementTable table, NodeDirectory directory, List<Store> stores) {
@@ -178,7 +188,8 @@ final class ClusterObserver {
   }
 
   /**
-   * The store that leads each group of entities. Only recent reports count, because a node that has failed may remain a member of the cluster for a long time.
+   * The store that leads each group of entities. Only recent reports count, because a node that has
+   * failed may remain a member of the cluster for a long time.
    */
   Map<String, Integer> leaders(PlacementTable table, NodeDirectory directory, long now) {
     var leaders = new TreeMap<String, Integer>();

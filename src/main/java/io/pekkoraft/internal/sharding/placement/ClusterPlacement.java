@@ -27,7 +27,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.typed.Cluster;
 
 /**
- * Distributes the groups of all entity types over the stores of a Pekko Cluster. Each node runs the peers that the placement table assigns to its store.
+ * Distributes the groups of all entity types over the stores of a Pekko Cluster. Each node runs the
+ * peers that the placement table assigns to its store.
  */
 public final class ClusterPlacement {
   private final ActorSystem<?> system;
@@ -197,7 +198,10 @@ public final class ClusterPlacement {
     }
 
     /**
-     * The problem of a type that is not in the placement table yet; empty if the table has other types. A type that is added later gets its groups only when all nodes have started it. A rolling restart adds the type node by node and waits until each node is ready, so readiness must not depend on the new type.
+     * The problem of a type that is not in the placement table yet; empty if the table has other
+     * types. A type that is added later gets its groups only when all nodes have started it. A
+     * rolling restart adds the type node by node and waits until each node is ready, so readiness
+     * must not depend on the new type.
      */
     private Optional<ReadinessProblem> notPlaced() {
       var table = placementView.table();
@@ -216,7 +220,10 @@ public final class ClusterPlacement {
                                   + " (pekko-raft.sharding.replicas).")));
     }
 
-    /** Describes the problem while the group that stores the table has not formed: all of its founders have to run. */
+    /**
+     * Describes the problem while the group that stores the table has not formed: all of its
+     * founders have to run.
+     */
     private static String notFormed(PlacementTable first) {
       return "its groups get their peers when these nodes have started for the first time: "
           + first.groups().get(PlacementTable.GROUP).stream()
@@ -240,7 +247,10 @@ public final class ClusterPlacement {
           .map(group -> ReadinessProblem.here(group + "/" + self() + " has not started."));
     }
 
-    /** Reports a group whose majority this node can't reach. Checked only on a node without peers of the type, because peers report a missing quorum themselves. */
+    /**
+     * Reports a group whose majority this node can't reach. Checked only on a node without peers of
+     * the type, because peers report a missing quorum themselves.
+     */
     private Optional<ReadinessProblem> unreachableGroup() {
       return ownGroups().isEmpty()
           ? IntStream.range(0, type.layout().groups())

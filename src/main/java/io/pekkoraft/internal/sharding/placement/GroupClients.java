@@ -43,7 +43,8 @@ final class GroupClients {
   }
 
   /**
-   * Creates the client of a group whose type this node is starting. It replaces a client that was created earlier with the default settings.
+   * Creates the client of a group whose type this node is starting. It replaces a client that was
+   * created earlier with the default settings.
    */
   RaftGroup create(String group, RaftSettings settings) {
     var client = located(group, settings);
@@ -57,7 +58,8 @@ final class GroupClients {
   }
 
   /**
-   * The configuration of a group, if it is committed. An uncommitted configuration may still be undone when the leader fails.
+   * The configuration of a group, if it is committed. An uncommitted configuration may still be
+   * undone when the leader fails.
    *
    * @return empty while the group has no leader or is changing its members
    */

@@ -20,7 +20,8 @@ final class HostedTypes {
 
   /**
    * @param machine creates the state machine of a peer
-   * @param ready completes when the placement table contains the type; fails if the table has a different number of groups, or if this node must not use its store
+   * @param ready completes when the placement table contains the type; fails if the table has a
+   *     different number of groups, or if this node must not use its store
    */
   record HostedType(
       String name,

@@ -70,7 +70,10 @@ final class LeaderPlanner {
     return transfers;
   }
 
-  /** A chain of transfers after which the first store leads one group fewer, and the last store one group more. */
+  /**
+   * A chain of transfers after which the first store leads one group fewer, and the last store one
+   * group more.
+   */
   private List<Transfer> nextPath() {
     var mostFirst = Comparator.comparing((Integer store) -> load(store)).reversed();
     return led.keySet().stream()
@@ -123,7 +126,10 @@ final class LeaderPlanner {
     return next;
   }
 
-  /** Whether {@code one} leads more groups, relative to its capacity, than {@code other} would after gaining one more leader. */
+  /**
+   * Whether {@code one} leads more groups, relative to its capacity, than {@code other} would after
+   * gaining one more leader.
+   */
   private boolean leadsMore(int one, int other) {
     return (long) led.get(one) * capacity(other) > (led.get(other) + 1L) * capacity(one);
   }

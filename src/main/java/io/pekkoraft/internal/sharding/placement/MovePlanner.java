@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides on which stores replicas are created, and which ones are moved. Unless its store is lost, a replica is moved only while all stores of its group are available.
+ * Decides on which stores replicas are created, and which ones are moved. Unless its store is lost,
+ * a replica is moved only while all stores of its group are available.
  */
 final class MovePlanner {
   /** The order of the stores in a group, so that the same table always leads to the same moves. */
@@ -49,7 +50,10 @@ final class MovePlanner {
     private final SortedSet<String> groups = new TreeSet<>();
     private final Map<String, Integer> replicasByType = new HashMap<>();
 
-    /** The number of replicas. The replica of {@link PlacementTable#GROUP} does not count, because it needs hardly any resources. */
+    /**
+     * The number of replicas. The replica of {@link PlacementTable#GROUP} does not count, because
+     * it needs hardly any resources.
+     */
     private int replicas;
 
     private int moves;
@@ -110,9 +114,12 @@ final class MovePlanner {
   }
 
   /**
-   * Restricts moves to groups that have a leader. The move of a group without a leader might never end, for example if the application no longer starts the group's type.
+   * Restricts moves to groups that have a leader. The move of a group without a leader might never
+   * end, for example if the application no longer starts the group's type.
    *
-   * <p>The exception is a replica on a lost store, if the group's type is started: a group that has never formed can form only once its lost founder is being replaced. Until the group has a leader, such a move does not count towards {@code movesPerStore}.
+   * <p>The exception is a replica on a lost store, if the group's type is started: a group that has
+   * never formed can form only once its lost founder is being replaced. Until the group has a
+   * leader, such a move does not count towards {@code movesPerStore}.
    *
    * @param led the groups that have a leader
    * @param startedTypes the entity types that the nodes have started
@@ -261,7 +268,10 @@ final class MovePlanner {
         : Optional.empty();
   }
 
-  /** Moves a replica from the fullest store to the emptiest one. If that is not possible, tries the next emptiest targets, and then the next fullest sources. */
+  /**
+   * Moves a replica from the fullest store to the emptiest one. If that is not possible, tries the
+   * next emptiest targets, and then the next fullest sources.
+   */
   private Optional<Move> balance() {
     var byFill =
         stores.values().stream()
@@ -271,7 +281,8 @@ final class MovePlanner {
     for (var last = byFill.size() - 1; last > 0; last--) {
       var from = byFill.get(last);
       for (var to : byFill) {
-        // Try all targets: one more replica may overfill a small store, while a larger store later in the order still has room.
+        // Try all targets: one more replica may overfill a small store, while a larger store later
+        // in the order still has room.
         if (from.isFullerThanNext(to) && hasRoomForMove(from) && hasRoomForMove(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
@@ -283,7 +294,10 @@ final class MovePlanner {
     return Optional.empty();
   }
 
-  /** A group that can move from {@code from} to {@code to}, of the entity type that is distributed most unevenly over the two stores. */
+  /**
+   * A group that can move from {@code from} to {@code to}, of the entity type that is distributed
+   * most unevenly over the two stores.
+   */
   private Optional<String> groupToMove(StoreLoad from, StoreLoad to) {
     var best = Optional.<String>empty();
     var most = Integer.MIN_VALUE;
@@ -302,7 +316,9 @@ final class MovePlanner {
     return best;
   }
 
-  /** The best store for one more replica of a group whose remaining replicas are on {@code others}. */
+  /**
+   * The best store for one more replica of a group whose remaining replicas are on {@code others}.
+   */
   private Optional<StoreLoad> target(String group, Collection<StoreLoad> others) {
     var type = PlacementTable.typeOf(group);
     return stores.values().stream()
@@ -317,7 +333,8 @@ final class MovePlanner {
 
   /**
    * A different order of the stores for each group, by Fibonacci hashing. Otherwise the same stores
-   * would share all of their groups, and if one of them failed, the same few stores would take over all of its leaders.
+   * would share all of their groups, and if one of them failed, the same few stores would take over
+   * all of its leaders.
    */
   private static int scattered(String group, int store) {
     return (group.hashCode() + store) * 0x9E3779B9 >>> 8;

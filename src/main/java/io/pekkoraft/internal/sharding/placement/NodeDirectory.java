@@ -31,7 +31,8 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
    *
    * @param member the name of the node as a cluster member, which changes with each start
    * @param store the node's store; empty if the node has none, or must not use it
-   * @param open whether the node has opened the store, after checking that no other node has the same one
+   * @param open whether the node has opened the store, after checking that no other node has the
+   *     same one
    */
   record NodeInfo(String member, Optional<Store> store, boolean open) implements JsonSerializable {
     boolean hasStore(String id) {
@@ -102,7 +103,8 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   }
 
   /**
-   * The other members that have sent no information yet, or whose last information says that their store is not open.
+   * The other members that have sent no information yet, or whose last information says that their
+   * store is not open.
    */
   List<ClusterMember> notOpen(String self) {
     return others(self).stream()
@@ -114,8 +116,10 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
         .toList();
   }
 
-  /** The other members that are reachable and should have a store, but have sent no information yet. */
-  List<ClusterMember> silentStores(String self) {
+  /**
+   * The other members that are reachable and should have a store, but have sent no information yet.
+   */
+  List<ClusterMember> silentMembers(String self) {
     return unknown(self).stream()
         .filter(member -> member.isReachable() && member.mayHaveStore())
         .toList();

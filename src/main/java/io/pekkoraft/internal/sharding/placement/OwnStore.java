@@ -22,7 +22,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 
 /**
- * This node's store: saves the placement table, starts the peers that the table assigns to the store, and deletes the peers that have been moved away. Not thread-safe.
+ * This node's store: saves the placement table, starts the peers that the table assigns to the
+ * store, and deletes the peers that have been moved away. Not thread-safe.
  */
 final class OwnStore {
   /** No further peers start while this many started peers know no leader. */
@@ -126,7 +127,8 @@ final class OwnStore {
   }
 
   /**
-   * Starts the next peers. Once all peers have been told to start, repeats the start messages, because a message may have been lost.
+   * Starts the next peers. Once all peers have been told to start, repeats the start messages,
+   * because a message may have been lost.
    *
    * @return whether all peers have been told to start
    */
@@ -245,7 +247,8 @@ final class OwnStore {
                     members ->
                         members.filter(known -> !known.configuration().contains(peer)).isPresent()
                             && !placementView.peers(group).contains(peer));
-    // Check the membership again after the peer has stopped: until then, the group could have added the peer again.
+    // Check the membership again after the peer has stopped: until then, the group could have added
+    // the peer again.
     return isRemoved
         .get()
         .thenCompose(

@@ -34,7 +34,8 @@ import scala.concurrent.Future$;
 import scala.concurrent.Promise$;
 
 /**
- * Starts and stops the peers on this node's store. The peers of entity groups run as entities of Pekko Cluster Sharding, with one shard for each store.
+ * Starts and stops the peers on this node's store. The peers of entity groups run as entities of
+ * Pekko Cluster Sharding, with one shard for each store.
  */
 final class PeerShards {
   private static final String TYPE = "raft-peers";
@@ -60,7 +61,8 @@ final class PeerShards {
   private volatile @Nullable ActorRef<ShardingEnvelope<Stop>> region;
 
   /**
-   * The peer of the group that stores the placement table. It runs outside Cluster Sharding, because the shard coordinator itself needs the table.
+   * The peer of the group that stores the placement table. It runs outside Cluster Sharding,
+   * because the shard coordinator itself needs the table.
    */
   private volatile @Nullable ActorRef<Stop> placementPeer;
 
@@ -105,7 +107,8 @@ final class PeerShards {
   }
 
   /**
-   * Starts this node's shard region, unless it is running. The shard coordinator needs replies from a majority of the nodes, so the nodes have to start their regions at about the same time.
+   * Starts this node's shard region, unless it is running. The shard coordinator needs replies from
+   * a majority of the nodes, so the nodes have to start their regions at about the same time.
    */
   void begin() {
     if (region == null) {
@@ -114,12 +117,14 @@ final class PeerShards {
   }
 
   /**
-   * The Cluster Sharding settings, with shorter retry intervals and timeouts than Pekko's defaults, because a restarted node can't start its peers until the shard coordinator answers.
-   * This is safe, because a node starts only the peers of its own store.
+   * The Cluster Sharding settings, with shorter retry intervals and timeouts than Pekko's defaults,
+   * because a restarted node can't start its peers until the shard coordinator answers. This is
+   * safe, because a node starts only the peers of its own store.
    */
   static ClusterShardingSettings settings(ActorSystem<?> system) {
     var config =
-        COORDINATOR_OVERRIDES.withFallback(system.settings().config().getConfig("pekko.cluster.sharding"));
+        COORDINATOR_OVERRIDES.withFallback(
+            system.settings().config().getConfig("pekko.cluster.sharding"));
     return ClusterShardingSettings.fromConfig(config)
         .withNoPassivationStrategy()
         .withRememberEntities(false)
@@ -248,7 +253,8 @@ final class PeerShards {
       var node = placementView.nodeOf(PlacementTable.peerOn(Integer.parseInt(shardId)));
       var isOwner =
           allocations.containsKey(requester) && node.map(addressOf(requester)::equals).orElse(true);
-      // Refuse with a future that never completes; the region then asks again. With a failed future, Pekko would log an error whenever a node with a store leaves.
+      // Refuse with a future that never completes; the region then asks again. With a failed
+      // future, Pekko would log an error whenever a node with a store leaves.
       return isOwner
           ? Future$.MODULE$.successful(requester)
           : Promise$.MODULE$.<org.apache.pekko.actor.ActorRef>apply().future();

@@ -40,8 +40,10 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.slf4j.event.Level;
 
 /**
- * Keeps one node in line with the placement table. The nodes introduce themselves to each other. Then the node
- * opens its store, if no other node has the same store, and runs the peers that the table assigns to the store. If the node's peer leads the group that stores the table, the {@link PlacementDriver} runs here, too.
+ * Keeps one node in line with the placement table. The nodes introduce themselves to each other.
+ * Then the node opens its store, if no other node has the same store, and runs the peers that the
+ * table assigns to the store. If the node's peer leads the group that stores the table, the {@link
+ * PlacementDriver} runs here, too.
  *
  * <pre>
  *   up in the cluster ─▶ all nodes are known ─▶ store is open ─▶ table is known ─▶ peers run
@@ -189,7 +191,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                         + " was moved to another node, but its data on this node can't be deleted"
                         + " yet: "
                         + failed.getValue()));
-    // Messages may be lost, so repeat the Hello: to all members while this node has no table, and afterwards to the members whose store is not known to be open.
+    // Messages may be lost, so repeat the Hello: to all members while this node has no table, and
+    // afterwards to the members whose store is not known to be open.
     (table.isEmpty() ? directory.others(self) : directory.notOpen(self)).forEach(this::greet);
     var me = getContext().getSelf();
     if (ownInfo.open()) {
@@ -243,7 +246,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   private Behavior<Message> onHello(Hello hello) {
     directory = directory.with(hello.sender());
-    // Only a node that may use its store sends its table. The table of any other node may date from before the stores were emptied or restored, or may belong to another cluster.
+    // Only a node that may use its store sends its table. The table of any other node may date from
+    // before the stores were emptied or restored, or may belong to another cluster.
     var newer =
         table
             .filter(known -> ownInfo.store().isPresent())
@@ -357,7 +361,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private Behavior<Message> onTableChanged(TableChanged message) {
     var next = message.table();
     if (setup.ownStore().isEmpty() && next.version() > 0) {
-      // A node without a store accepts even an older version, because the stores may have been emptied or restored.
+      // A node without a store accepts even an older version, because the stores may have been
+      // emptied or restored.
       table = Optional.of(next);
     } else {
       adopt(next);
@@ -391,7 +396,10 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     return table.filter(known -> known.version() > 0 && !known.id().equals(next.id())).isPresent();
   }
 
-  /** Publishes the table and the node directory in the {@link PlacementView}, and starts the peers that this node should run. */
+  /**
+   * Publishes the table and the node directory in the {@link PlacementView}, and starts the peers
+   * that this node should run.
+   */
   private void follow() {
     placementView.update(table, directory);
     if (isUp() && (table.isPresent() || refused.isPresent())) {

@@ -12,7 +12,8 @@ import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * A message to the {@link PlacementActor} of a node. The actor may not be running, for example while the node starts, so no sender relies on an answer.
+ * A message to the {@link PlacementActor} of a node. The actor may not be running, for example
+ * while the node starts, so no sender relies on an answer.
  */
 sealed interface PlacementMessage
     extends PlacementActor.Message, JsonSerializable, DeadLetterSuppression {

@@ -180,7 +180,10 @@ public final class PlacementOperations {
         .thenCompose(this::follow);
   }
 
-  /** Hands a changed table to this node's placement actor and waits until the actor has handled it, so that a later {@link #status()} shows the change. */
+  /**
+   * Hands a changed table to this node's placement actor and waits until the actor has handled it,
+   * so that a later {@link #status()} shows the change.
+   */
   private CompletionStage<Done> follow(PlacementTable changed) {
     var here = PlacementMessage.actorOn(system, RaftNode.get(system).address());
     here.tell(new TableChanged(changed));

@@ -132,7 +132,10 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     return next;
   }
 
-  /** Marks the stores as lost that have been away for {@code lostAfter}, but only while a majority of the stores is present. */
+  /**
+   * Marks the stores as lost that have been away for {@code lostAfter}, but only while a majority
+   * of the stores is present.
+   */
   private PlacementTable withLost(PlacementTable table, Map<Integer, Duration> away) {
     if (!areMostPresent(table, table.stores().size() - away.size())) {
       return table;

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * Maps each group to the stores that have its replicas. The table is the state of a Raft group of
- * its own, {@link #GROUP}, whose replicas are listed in the table like those of any other group. Immutable.
+ * its own, {@link #GROUP}, whose replicas are listed in the table like those of any other group.
+ * Immutable.
  *
  * <p>A store is the data directory of a node. It gets a number when the table first contains it,
  * and no other store ever gets this number. The peer of a group on store 3 is {@code s3}. So a node
@@ -58,7 +59,10 @@ record PlacementTable(
     UP,
     /** The store's replicas are moved to other stores, and it gets no new ones. */
     DRAINING,
-    /** The store has been away for {@code lost-after}, so its replicas are recreated on other stores. */
+    /**
+     * The store has been away for {@code lost-after}, so its replicas are recreated on other
+     * stores.
+     */
     LOST,
     /** The store was lost while it was draining. If it returns, it continues to drain. */
     LOST_WHILE_DRAINING;
@@ -165,7 +169,10 @@ record PlacementTable(
     return stores.get(store).state() != StoreState.UP && groupsOn(store).isEmpty();
   }
 
-  /** Whether a store is the target of a move, so that its peer joins the existing group instead of founding it. */
+  /**
+   * Whether a store is the target of a move, so that its peer joins the existing group instead of
+   * founding it.
+   */
   boolean isJoining(String group, int store) {
     return moves.stream().anyMatch(move -> move.group().equals(group) && move.to() == store);
   }

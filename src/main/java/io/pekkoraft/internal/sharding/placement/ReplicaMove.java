@@ -12,8 +12,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * Moves a replica by one membership change of its group (§6): the new peer catches up, the voters
  * change through a joint configuration, and the old peer is removed. So the group never has fewer
- * replicas than before. Each step starts from the group's committed configuration, so another driver can
- * continue the move at any time.
+ * replicas than before. Each step starts from the group's committed configuration, so another
+ * driver can continue the move at any time.
  *
  * @param isTargetLost whether the new store is lost, so that its peer will not catch up
  */
@@ -72,8 +72,9 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   }
 
   /**
-   * Changes the members. If the old peer is the leader and there are other voters, this step only transfers leadership: a
-   * leader that removes itself would leave the group without a leader until an election.
+   * Changes the members. If the old peer is the leader and there are other voters, this step only
+   * transfers leadership: a leader that removes itself would leave the group without a leader until
+   * an election.
    */
   private CompletionStage<Next> transferOrChange(VersionedConfiguration members) {
     return admin()

@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * Decides whether a node may open its store. A data directory can be copied, and two nodes with the
- * same journals could vote twice. If both nodes have opened their stores before they learn of each other, the node that joined the cluster later closes its store.
+ * same journals could vote twice. If both nodes have opened their stores before they learn of each
+ * other, the node that joined the cluster later closes its store.
  *
  * @param self the node, with its store
  */
@@ -19,7 +20,10 @@ record StoreCheck(NodeInfo self) {
     /** The node waits for reachable members to tell which stores they have. */
     record Wait() implements Decision {}
 
-    /** The node waits until the cluster has removed an unreachable member, which may still use the store. */
+    /**
+     * The node waits until the cluster has removed an unreachable member, which may still use the
+     * store.
+     */
     record WaitForRemoval(String reason) implements Decision {}
 
     /** The node must not use the store. */
@@ -27,7 +31,8 @@ record StoreCheck(NodeInfo self) {
   }
 
   /**
-   * @param waitsForSilentMembers whether the node still waits for members that are reachable, but have not told which store they have
+   * @param waitsForSilentMembers whether the node still waits for members that are reachable, but
+   *     have not told which store they have
    */
   Decision decide(NodeDirectory directory, boolean waitsForSilentMembers) {
     var others = directory.othersWithStoreOf(self);
@@ -46,7 +51,7 @@ record StoreCheck(NodeInfo self) {
               + ", which is still a member of the cluster, though it is unreachable. This node"
               + " continues when the cluster has removed that member.");
     }
-    return waitsForSilentMembers && !directory.silentStores(self.member()).isEmpty()
+    return waitsForSilentMembers && !directory.silentMembers(self.member()).isEmpty()
         ? new Decision.Wait()
         : new Decision.Open();
   }

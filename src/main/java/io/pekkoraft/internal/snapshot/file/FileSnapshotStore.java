@@ -46,7 +46,8 @@ public final class FileSnapshotStore implements SnapshotStore {
    * crash that cannot be resumed are deleted.
    *
    * @param syncBytes the number of bytes after which a file is synced
-   * @param pause the pause after each {@code syncBytes} while a snapshot of the peer's own state is written
+   * @param pause the pause after each {@code syncBytes} while a snapshot of the peer's own state is
+   *     written
    * @throws SnapshotException if another store uses the directory, or it cannot be used
    */
   public static FileSnapshotStore open(Path directory, long syncBytes, WriteThrottle.Pause pause) {

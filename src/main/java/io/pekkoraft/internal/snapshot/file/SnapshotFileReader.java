@@ -96,7 +96,12 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
     try {
       if (!block.readFrom(handle, at, number, size)) {
         throw SnapshotErrors.damaged(
-            file, "is damaged: the block of " + size + " bytes at offset " + at + " has a wrong checksum");
+            file,
+            "is damaged: the block of "
+                + size
+                + " bytes at offset "
+                + at
+                + " has a wrong checksum");
       }
     } catch (IOException e) {
       throw SnapshotErrors.unreadable(file, e);

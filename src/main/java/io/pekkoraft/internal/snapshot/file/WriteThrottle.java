@@ -5,7 +5,9 @@ import java.util.function.LongSupplier;
 
 /** Pauses regularly while a large snapshot is written, to limit the load on CPU and disk. */
 public final class WriteThrottle {
-  /** The longest pause. It is short, because a stopping peer has to wait until the pause has ended. */
+  /**
+   * The longest pause. It is short, because a stopping peer has to wait until the pause has ended.
+   */
   private static final long MAX_PAUSE_NANOS = 100_000_000;
 
   private final long bytesBetweenPauses;
@@ -23,7 +25,8 @@ public final class WriteThrottle {
    * Derives the length of a pause from the duration of the work before it. Unlike a limit in bytes
    * per second, this adapts to the load of CPU and disk.
    *
-   * @param factor the length of a pause relative to the duration of the work before it; 0 for no pauses
+   * @param factor the length of a pause relative to the duration of the work before it; 0 for no
+   *     pauses
    * @param clock returns the time in nanoseconds
    * @param sleep pauses for a number of nanoseconds
    */

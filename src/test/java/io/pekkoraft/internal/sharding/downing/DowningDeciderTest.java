@@ -153,7 +153,8 @@ class DowningDeciderTest {
   }
 
   @Test
-  @DisplayName("a node that waits for the shard coordinator makes the decision itself, by the same rules")
+  @DisplayName(
+      "a node that waits for the shard coordinator makes the decision itself, by the same rules")
   void needsCoordinator() {
     var isNeeded = new AtomicBoolean(true);
     var downingDecider = new DowningDecider(node(3), LIMIT, isNeeded::get);
@@ -183,7 +184,8 @@ class DowningDeciderTest {
 
   @Test
   @DisplayName(
-      "the downing timeout restarts if, in between, no node was waiting or the member was reachable")
+      "the downing timeout restarts if, in between, no node was waiting or the member was"
+          + " reachable")
   void timeStartsAgain() {
     for (var meanwhile : List.of("up up up -up", "up joining up up")) {
       var downingDecider = of(1);

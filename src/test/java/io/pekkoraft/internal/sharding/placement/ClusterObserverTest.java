@@ -80,11 +80,14 @@ class ClusterObserverTest {
   void leftWithSilentMember() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
     assertThat(observe(withSilentMember(false), 0).left()).containsExactly(4);
-    assertThat(observe(withSilentMember(true), 0).left()).as("the silent member may have store 4").isEmpty();
+    assertThat(observe(withSilentMember(true), 0).left())
+        .as("the silent member may have store 4")
+        .isEmpty();
   }
 
   @Test
-  @DisplayName("a drained store counts as having left if its node has restarted since the store was drained")
+  @DisplayName(
+      "a drained store counts as having left if its node has restarted since the store was drained")
   void restartedWithinAMoment() {
     var drained = table.withStore(4, store -> store.withState(StoreState.DRAINING));
     var before = members(1, 2, 3, 4);
@@ -98,7 +101,9 @@ class ClusterObserverTest {
     var after = new NodeDirectory(before.members(), nodes);
     assertThat(observer.observe(drained, after, 0).left()).containsExactly(4);
     assertThat(observer.observe(table, after, 0).left()).as("store 4 is not drained").isEmpty();
-    assertThat(observer.observe(drained, after, 0).left()).as("store 4 was drained only after the restart").isEmpty();
+    assertThat(observer.observe(drained, after, 0).left())
+        .as("store 4 was drained only after the restart")
+        .isEmpty();
   }
 
   private static NodeDirectory withSilentMember(boolean mayHaveStore) {

@@ -168,7 +168,9 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("a replica of a group without a leader is moved only if its store is lost, and does not delay other moves")
+  @DisplayName(
+      "a replica of a group without a leader is moved only if its store is lost, and does not delay"
+          + " other moves")
   void leaderless() {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");

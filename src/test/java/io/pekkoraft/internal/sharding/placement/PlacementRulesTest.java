@@ -41,7 +41,8 @@ class PlacementRulesTest {
 
   @Test
   @DisplayName(
-      "the first table has only the placement's own group, and an entity type is added once there are enough stores")
+      "the first table has only the placement's own group, and an entity type is added once there"
+          + " are enough stores")
   void first() {
     var first = PlacementRules.first("t", stores(3, 2, 1), 3);
     assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);

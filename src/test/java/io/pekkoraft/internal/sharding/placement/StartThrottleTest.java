@@ -12,7 +12,9 @@ class StartThrottleTest {
   private final StartThrottle startThrottle = new StartThrottle(2, 100);
 
   @Test
-  @DisplayName("a few peers start at a time, and the next ones start when the earlier ones know their leaders")
+  @DisplayName(
+      "a few peers start at a time, and the next ones start when the earlier ones know their"
+          + " leaders")
   void fewAtATime() {
     assertThat(startThrottle.next(WANTED, 0)).containsExactly("g1", "g2");
     assertThat(startThrottle.next(WANTED, 1)).isEmpty();

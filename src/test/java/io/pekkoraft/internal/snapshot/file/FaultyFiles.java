@@ -67,7 +67,7 @@ final class FaultyFiles implements FileAccess {
    * Leaves the files as they would be after a power failure.
    *
    * @param loseNames whether directory entries that were not synced are lost; many file systems
-   * keep them
+   *     keep them
    */
   void losePower(Path directory, boolean loseNames) throws IOException {
     var left = loseNames ? syncedNames : names;

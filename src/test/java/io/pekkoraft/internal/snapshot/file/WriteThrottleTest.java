@@ -41,7 +41,9 @@ class WriteThrottleTest {
     assertThat(pauses).containsExactly(10 * MILLI);
 
     write(throttle, 1500, MILLI);
-    assertThat(pauses).as("the previous pause does not count as work").containsExactly(10 * MILLI, 2 * MILLI);
+    assertThat(pauses)
+        .as("the previous pause does not count as work")
+        .containsExactly(10 * MILLI, 2 * MILLI);
   }
 
   @Test
