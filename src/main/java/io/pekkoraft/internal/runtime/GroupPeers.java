@@ -19,12 +19,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to individual peers of a group, on any node.
@@ -50,28 +50,20 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
       Function<ActorRef<StatusReply<A>>, Request<A>> request,
       Duration timeout,
       Consumer<StatusReply<A>> onReply) {
-    return ask(to, request, timeout, RaftDispatchers.clients(system), onReply);
-  }
-
-  /**
-   * Like {@link #ask(PeerId, Function, Duration, Consumer)}, but calls {@code onReply} on {@code
-   * executor}.
-   */
-  <A> boolean ask(
-      PeerId to,
-      Function<ActorRef<StatusReply<A>>, Request<A>> request,
-      Duration timeout,
-      Executor executor,
-      Consumer<StatusReply<A>> onReply) {
     return PeerRegistry.get(system)
         .<StatusReply<A>>ask(
             group,
             to,
             request,
             timeout,
-            executor,
-            (reply, failure) ->
-                onReply.accept(failure == null ? reply : StatusReply.error(noReply(to, failure))));
+            RaftDispatchers.clients(system),
+            (reply, failure) -> onReply.accept(statusOf(to, reply, failure)));
+  }
+
+  /** The reply of a peer, or {@link OutcomeUnknown} if the wait for it ended with a failure. */
+  <A> StatusReply<A> statusOf(
+      PeerId peer, @Nullable StatusReply<A> reply, @Nullable Throwable failure) {
+    return failure == null ? reply : StatusReply.error(noReply(peer, failure));
   }
 
   private OutcomeUnknown noReply(PeerId peer, Throwable reason) {

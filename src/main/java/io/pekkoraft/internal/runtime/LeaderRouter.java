@@ -211,14 +211,10 @@ public final class LeaderRouter {
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var timeout = hasKnownLeader ? ordinaryTimeout : ordinaryTimeout.plus(startTimeLeft());
-    var completion = new Completion<>(retry, timeout, callback);
-    var deadline = registry.nanoTime() + timeout.toNanos();
-    var pending = new PendingRequest<>(request, target, retry, deadline, completion);
+    var call = new Call<>(target, retry, request, timeout, callback);
     var known = leader;
-    if (target == Target.ANY_PEER
-        || known.isEmpty()
-        || !trySendDirectly(known.get(), pending, completion, executor)) {
-      update(() -> requests.add(pending));
+    if (target == Target.ANY_PEER || known.isEmpty() || !call.trySend(known.get(), executor)) {
+      update(() -> requests.add(call.pending()));
     }
   }
 
@@ -230,49 +226,66 @@ public final class LeaderRouter {
     return Duration.ofNanos(Math.max(0, startEnds - registry.nanoTime()));
   }
 
-  /** Sends a request without the lock. */
-  private <R> boolean trySendDirectly(
-      PeerId to, PendingRequest<R> request, Completion<R> completion, Executor executor) {
-    return !registry.hasTerminated()
-        && trySend(
-            to,
-            request.request(),
-            completion.timeout,
-            executor,
-            reply -> {
-              if (reply.isSuccess()) {
-                completion.callback.accept(reply.getValue(), null);
-              } else { // Switch threads, so that the leader's thread never waits for the lock.
-                clients().execute(() -> update(() -> requests.addFailed(request, to, reply)));
-              }
-            });
-  }
-
+  /**
+   * Sends a request to a peer. Each outcome, also a failure to send it, is passed to {@code
+   * onReply}.
+   */
   private <R> boolean trySend(
       PeerId to,
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
       Duration timeout,
       Executor executor,
-      Consumer<StatusReply<R>> onReply) {
+      BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> onReply) {
     try {
-      return peers.ask(to, request, timeout, executor, onReply);
+      return registry.ask(peers.group(), to, request, timeout, executor, onReply);
     } catch (RuntimeException e) { // For example from an actor system that is terminating.
-      onReply.accept(StatusReply.error(e));
+      onReply.accept(StatusReply.error(e), null);
       return true;
     }
   }
 
-  /** Passes the result or the failure of one request to its callback. */
-  private final class Completion<R> implements PendingRequest.Callback<R> {
+  /** One request of a caller. Passes the result or the failure to the caller's callback. */
+  private final class Call<R> implements PendingRequest.Callback<R> {
+    private final Target target;
     private final Retry retry;
+    private final Function<ActorRef<StatusReply<R>>, Request<R>> request;
     private final Duration timeout;
+    private final long deadline;
     private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
 
-    private Completion(
-        Retry retry, Duration timeout, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    private Call(
+        Target target,
+        Retry retry,
+        Function<ActorRef<StatusReply<R>>, Request<R>> request,
+        Duration timeout,
+        BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+      this.target = target;
       this.retry = retry;
+      this.request = request;
       this.timeout = timeout;
+      this.deadline = registry.nanoTime() + timeout.toNanos();
       this.callback = callback;
+    }
+
+    /** The request for {@link RequestRetrier}, which most calls never need. */
+    private PendingRequest<R> pending() {
+      return new PendingRequest<>(request, target, retry, deadline, this);
+    }
+
+    /** Makes the first attempt without the lock; false if the peer can't be reached. */
+    private boolean trySend(PeerId to, Executor executor) {
+      return !registry.hasTerminated()
+          && LeaderRouter.this.trySend(
+              to, request, timeout, executor, (reply, failure) -> onReply(to, reply, failure));
+    }
+
+    private void onReply(PeerId from, @Nullable StatusReply<R> reply, @Nullable Throwable failure) {
+      var status = peers.statusOf(from, reply, failure);
+      if (status.isSuccess()) {
+        callback.accept(status.getValue(), null);
+      } else { // Switch threads, so that the leader's thread never waits for the lock.
+        clients().execute(() -> update(() -> requests.addFailed(pending(), from, status)));
+      }
     }
 
     @Override
@@ -329,7 +342,12 @@ public final class LeaderRouter {
       }
       toSend.add(
           () -> {
-            if (!trySend(to, request, timeout, clients(), onReply)) {
+            if (!trySend(
+                to,
+                request,
+                timeout,
+                clients(),
+                (reply, failure) -> onReply.accept(peers.statusOf(to, reply, failure)))) {
               onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
             }
           });

@@ -12,6 +12,10 @@ import java.util.function.Consumer;
 final class SlotSet<T extends SlotSet.Element> {
   private static final int SLOTS = 4096;
   private static final int MAX_PROBES = 8;
+
+  /** The distance to the next slot that is tried when one is taken, probably by another thread. */
+  private static final int PROBE_DISTANCE = SLOTS / MAX_PROBES;
+
   private static final int NO_SLOT = -1;
 
   private final AtomicReferenceArray<T> slots = new AtomicReferenceArray<>(SLOTS);
@@ -19,16 +23,27 @@ final class SlotSet<T extends SlotSet.Element> {
   /** The objects that found no free slot. */
   private final Set<T> others = ConcurrentHashMap.newKeySet();
 
+  /**
+   * Each thread takes consecutive slots. The objects are usually removed in the same order by
+   * another thread, so that a cache line moves between two cores once for many objects.
+   */
+  private final ThreadLocal<Cursor> cursors = ThreadLocal.withInitial(Cursor::new);
+
+  /** The last slot that a thread has tried. */
+  private static final class Cursor {
+    private int slot;
+  }
+
   /** An object that can be added to one set, once. */
   abstract static class Element {
     int slot = NO_SLOT;
   }
 
   void add(T added) {
-    // Fibonacci hashing, because consecutive hash codes would share a cache line.
-    var first = added.hashCode() * 0x9E3779B9 >>> 20;
+    var cursor = cursors.get();
     for (var probe = 0; probe < MAX_PROBES; probe++) {
-      added.slot = (first + probe) % SLOTS;
+      cursor.slot = (cursor.slot + (probe == 0 ? 1 : PROBE_DISTANCE)) % SLOTS;
+      added.slot = cursor.slot;
       if (slots.compareAndSet(added.slot, null, added)) {
         return;
       }
