@@ -198,7 +198,7 @@ class FileSnapshotStoreTest {
         .hasMessageContaining(SnapshotFileNames.writing(LogPosition.of(3, 9)))
         .hasMessageContaining("No space left on device")
         .hasMessageContaining("bytes are free")
-        .hasMessageContaining("Free space");
+        .hasMessageContaining("Free up space");
     assertThat(files.steps().subList(files.steps().indexOf(kind) + 1, files.steps().size()))
         .as("after a failure, no other operation on the same file but close and delete")
         .isSubsetOf("close", "delete");
