@@ -214,8 +214,8 @@ final class Leader extends Role {
   @Override
   Role onRead(ReadRequest<?> request) {
     quiescence.used();
+    heartbeatIfDue();
     if (reads.isFreshEnough(request.consistency(), transfer.mayHappen())) {
-      heartbeatIfDue();
       answer(request);
       return this;
     }
@@ -226,9 +226,7 @@ final class Leader extends Role {
       refuseAsOverloaded(request);
     } else {
       reads.add(request);
-      return this; // No heartbeat check: queuing is fast, and the queue is limited.
     }
-    heartbeatIfDue();
     return this;
   }
 
