@@ -19,6 +19,7 @@ import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.LeaderRouter;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.runtime.PeerRegistry;
+import io.pekkoraft.internal.runtime.PeerStorage;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.internal.util.Ask;
@@ -222,7 +223,7 @@ public final class RaftGroup {
               + ". Create the actor system with the name in the list of nodes, and set"
               + " pekko.remote.artery.canonical.hostname and .port to the address there.");
     }
-    PeerFactory.requireOwnDirectory(system, name, self, PeerId.sorted(nodes.keySet()), settings);
+    PeerStorage.requireOwnDirectory(system, name, self, PeerId.sorted(nodes.keySet()), settings);
     PeerRegistry.get(system).useLocator(name, PeerLocator.of(nodes));
   }
 

@@ -195,8 +195,10 @@ final class NodeFailureDetector {
       listener.accept(event);
     } catch (RuntimeException e) {
       LOG.warn(
-          "A listener failed to handle {}. Requests to that node may end only with their timeout,"
-              + " and idle groups may not notice that the node is lost",
+          "The failure detector's listener {} threw an exception on {}. If that node is"
+              + " unreachable, requests to it may wait until they time out, and quiescent groups"
+              + " may not detect its failure. Report this as a bug, with the stack trace.",
+          listener.getClass().getName(),
           event,
           e);
     }

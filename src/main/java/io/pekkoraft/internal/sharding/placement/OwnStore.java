@@ -4,6 +4,7 @@ import io.pekkoraft.Configuration;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.runtime.PeerFactory;
+import io.pekkoraft.internal.runtime.PeerStorage;
 import io.pekkoraft.internal.sharding.placement.StoreFiles.Saved;
 import io.pekkoraft.internal.util.Causes;
 import java.time.Duration;
@@ -257,7 +258,7 @@ final class OwnStore {
         .thenCompose(
             removed ->
                 removed
-                    ? PeerFactory.erase(system, group, peer, groups.settingsOf(group))
+                    ? PeerStorage.erase(system, group, peer, groups.settingsOf(group))
                         .thenApply(done -> true)
                     : no());
   }

@@ -1,0 +1,125 @@
+package io.pekkoraft.internal.runtime;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.journal.JournalExtension;
+import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.snapshot.file.FileSnapshotStore;
+import io.pekkoraft.internal.snapshot.file.WriteThrottle;
+import io.pekkoraft.internal.storage.JournalEraser;
+import io.pekkoraft.internal.storage.RaftStore;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import java.nio.file.Path;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Locates, checks and deletes the journal and the snapshots of a peer. */
+public final class PeerStorage {
+  private static final String EMBEDDED_JOURNAL = "pekko-raft.journal";
+  private static final AtomicLong ERASERS = new AtomicLong();
+
+  private PeerStorage() {}
+
+  static boolean usesEmbeddedJournal(RaftSettings settings) {
+    return settings.store().journalPluginId().equals(EMBEDDED_JOURNAL);
+  }
+
+  static RaftStore storeOf(String group, PeerId id, RaftSettings settings) {
+    return new RaftStore(RaftStore.persistenceId(group, id), settings.store().journalPluginId());
+  }
+
+  private static Path snapshotDirectory(String group, PeerId id, RaftSettings settings) {
+    return Path.of(settings.snapshots().directory(), group, id.value());
+  }
+
+  /** Opens the snapshot directory only when it is first needed, because opening it blocks. */
+  static Supplier<SnapshotStore> snapshotsOf(String group, PeerId id, RaftSettings settings) {
+    return new Supplier<>() {
+      private SnapshotStore opened;
+
+      @Override
+      public synchronized SnapshotStore get() {
+        if (opened == null) {
+          var directory = snapshotDirectory(group, id, settings);
+          var pause =
+              new WriteThrottle.Pause(
+                  settings.snapshots().pauseFactor(), System::nanoTime, LockSupport::parkNanos);
+          opened = FileSnapshotStore.open(directory, settings.snapshots().syncBytes(), pause);
+        }
+        return opened;
+      }
+    };
+  }
+
+  /**
+   * Checks that the data directory does not belong to another peer of the group. A peer that starts
+   * with the directory of another one would not know its own votes. Only the embedded journal is
+   * checked.
+   *
+   * @param peers the peers of the group, on all nodes
+   * @throws IllegalArgumentException if the directory contains the journal of another peer of the
+   *     group but no journal for {@code self}
+   */
+  public static void requireOwnDirectory(
+      ActorSystem<?> system,
+      String group,
+      PeerId self,
+      SortedSet<PeerId> peers,
+      RaftSettings settings) {
+    if (!usesEmbeddedJournal(settings) || hasJournalOf(system, group, self)) {
+      return;
+    }
+    for (var other : peers) {
+      if (!other.equals(self) && hasJournalOf(system, group, other)) {
+        throw new IllegalArgumentException(
+            "The data directory ["
+                + system.settings().config().getString("pekko-raft.journal.dir")
+                + "] belongs to peer "
+                + other
+                + " of group "
+                + group
+                + ", but this node was started as "
+                + self
+                + ". Start it with the directory of "
+                + self
+                + ", or with an empty directory if the node is new.");
+      }
+    }
+  }
+
+  private static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
+    return JournalExtension.knows(system, RaftStore.persistenceId(group, id));
+  }
+
+  /**
+   * Deletes the journal and the snapshots of a peer that has stopped and is no longer a member of
+   * its group.
+   *
+   * @return completes when the journal and the snapshots are deleted
+   */
+  public static CompletionStage<Done> erase(
+      ActorSystem<?> system, String group, PeerId peer, RaftSettings settings) {
+    var erased = new CompletableFuture<Done>();
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            new JournalEraser(storeOf(group, peer, settings))
+                .props(
+                    failure ->
+                        failure.ifPresentOrElse(
+                            erased::completeExceptionally, () -> erased.complete(Done.done()))),
+            "raft-eraser-" + ERASERS.incrementAndGet());
+    return erased.thenApplyAsync(
+        done -> {
+          FileSnapshotStore.delete(snapshotDirectory(group, peer, settings));
+          return done;
+        },
+        RaftDispatchers.blocking(system));
+  }
+}
