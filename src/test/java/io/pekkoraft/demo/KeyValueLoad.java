@@ -11,6 +11,8 @@ import java.util.Random;
 
 /** Clients of the key-value store. */
 final class KeyValueLoad extends Load<KeyValueLoad.OnKey> {
+  private static final String PUT_OK = "ok";
+
   sealed interface OnKey {
     String key();
   }
@@ -29,7 +31,7 @@ final class KeyValueLoad extends Load<KeyValueLoad.OnKey> {
     @Override
     public CommandHandler<String> commandHandler() {
       return newCommandHandlerBuilder()
-          .onCommand(Put.class, (state, put) -> Effect().persist(put.value()).thenReply("put"))
+          .onCommand(Put.class, (state, put) -> Effect().persist(put.value()).thenReply(PUT_OK))
           .build();
     }
 
@@ -59,18 +61,18 @@ final class KeyValueLoad extends Load<KeyValueLoad.OnKey> {
   HttpCall toHttp(OnKey request) {
     var path = "/kv/" + request.key();
     return request instanceof Put put
-        ? new HttpCall("PUT", path, put.value(), KeyValueLoad::put)
-        : new HttpCall("GET", path, "", KeyValueLoad::got);
+        ? new HttpCall("PUT", path, put.value(), KeyValueLoad::resultOfPut)
+        : new HttpCall("GET", path, "", KeyValueLoad::resultOfGet);
   }
 
-  private static Optional<String> got(HttpResponse<String> response) {
+  private static Optional<String> resultOfGet(HttpResponse<String> response) {
     if (response.statusCode() == 404) {
       return Optional.of("");
     }
     return Optional.of(response.body()).filter(body -> response.statusCode() == 200);
   }
 
-  private static Optional<String> put(HttpResponse<String> response) {
-    return Optional.of("put").filter(done -> response.statusCode() / 100 == 2);
+  private static Optional<String> resultOfPut(HttpResponse<String> response) {
+    return response.statusCode() / 100 == 2 ? Optional.of(PUT_OK) : Optional.empty();
   }
 }

@@ -30,14 +30,22 @@ final class ClientStories {
                     random.nextBoolean() ? 2 : 32,
                     random.nextBoolean() ? 20 : 60,
                     random.nextBoolean() ? 300 : 2000))
-        .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(5), new Registers.Workload(4)));
+        .run(
+            cluster ->
+                Chaos.run(
+                    cluster,
+                    Duration.ofSeconds(5),
+                    new Registers.Workload().withSessionClients(4)));
   }
 
   /** Clients without a session send commands. No command may take effect twice. */
   static void proposals(long seed) {
     PaperStories.registers(seed)
         .settings(elections(10, 30, 60))
-        .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(5), new Registers.Workload(0, 2)));
+        .run(
+            cluster ->
+                Chaos.run(
+                    cluster, Duration.ofSeconds(5), new Registers.Workload().withGroupClients(2)));
   }
 
   /** Copies of a command arrive after it has been answered. It must take effect once. */

@@ -46,7 +46,9 @@ class ChaosTest {
                     Chaos.run(
                         cluster,
                         DURATION,
-                        new Registers.Workload((int) (seed % 4), (int) (seed % 5 % 2))));
+                        new Registers.Workload()
+                            .withSessionClients((int) (seed % 4))
+                            .withGroupClients((int) (seed % 5 % 2))));
     virtualSeconds += run.virtualSeconds();
     coverage.add(run.coverage());
     runs++;

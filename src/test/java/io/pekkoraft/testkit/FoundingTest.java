@@ -190,7 +190,12 @@ class FoundingTest {
           .settings(Chaos.settings(seed))
           .beforeGroupFormation()
           .checkHistory(RegisterOrder::requireLinearizable)
-          .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(3), new Registers.Workload(1)));
+          .run(
+              cluster ->
+                  Chaos.run(
+                      cluster,
+                      Duration.ofSeconds(3),
+                      new Registers.Workload().withSessionClients(1)));
     }
   }
 }

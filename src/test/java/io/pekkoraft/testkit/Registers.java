@@ -43,29 +43,31 @@ public final class Registers extends StateMachine<Registers.Contents> {
   @Override
   public CommandHandler<Contents> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Put.class, (state, put) -> set(state, put, put.value(), before(state, put)))
+        .onCommand(
+            Put.class, (state, put) -> set(state, put, put.value(), currentValue(state, put)))
         .onCommand(
             CompareAndSet.class,
             (state, cas) ->
-                before(state, cas).equals(cas.expected())
+                currentValue(state, cas).equals(cas.expected())
                     ? set(state, cas, cas.value(), cas.expected())
-                    : Effect().reply(before(state, cas)))
+                    : Effect().reply(currentValue(state, cas)))
         .build();
   }
 
   @Override
   public QueryHandler<Contents> queryHandler() {
-    return newQueryHandlerBuilder().onQuery(Get.class, Registers::before).build();
+    return newQueryHandlerBuilder().onQuery(Get.class, Registers::currentValue).build();
   }
 
-  private static String before(Contents state, OnKey request) {
+  private static String currentValue(Contents state, OnKey request) {
     return state.values().getOrDefault(request.key(), "");
   }
 
-  private Effect<String, Contents> set(Contents state, OnKey command, String value, String before) {
+  private Effect<String, Contents> set(
+      Contents state, OnKey command, String value, String previous) {
     var changed = new TreeMap<>(state.values());
     changed.put(command.key(), value);
-    return Effect().persist(new Contents(changed)).thenReply(before);
+    return Effect().persist(new Contents(changed)).thenReply(previous);
   }
 
   /**
@@ -75,28 +77,20 @@ public final class Registers extends StateMachine<Registers.Contents> {
   public static final class Workload implements Chaos.Workload {
     private static final int KEYS = 12;
 
-    private final TreeMap<String, String> put = new TreeMap<>();
-    private final int sessionClients;
-    private final int groupClients;
+    private final TreeMap<String, String> lastProposed = new TreeMap<>();
+    private int sessionClients;
+    private int groupClients;
 
-    public Workload() {
-      this(0);
+    /** Adds this number of clients with sessions, and returns this workload. */
+    public Workload withSessionClients(int count) {
+      sessionClients = count;
+      return this;
     }
 
-    /**
-     * @param sessionClients the number of additional clients with sessions
-     */
-    public Workload(int sessionClients) {
-      this(sessionClients, 0);
-    }
-
-    /**
-     * @param sessionClients the number of additional clients with sessions
-     * @param groupClients the number of additional processes that use a {@code RaftGroup}
-     */
-    public Workload(int sessionClients, int groupClients) {
-      this.sessionClients = sessionClients;
-      this.groupClients = groupClients;
+    /** Adds this number of processes that use a {@code RaftGroup}, and returns this workload. */
+    public Workload withGroupClients(int count) {
+      groupClients = count;
+      return this;
     }
 
     @Override
@@ -113,9 +107,9 @@ public final class Registers extends StateMachine<Registers.Contents> {
     public Command<?> command(int number, RandomGenerator random) {
       var key = key(random);
       var value = "v" + number;
-      var before = put.put(key, value);
+      var previous = lastProposed.put(key, value);
       return random.nextInt(10) == 0
-          ? new CompareAndSet(key, before == null ? "" : before, value)
+          ? new CompareAndSet(key, previous == null ? "" : previous, value)
           : new Put(key, value);
     }
 

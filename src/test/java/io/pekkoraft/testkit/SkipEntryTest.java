@@ -136,7 +136,9 @@ class SkipEntryTest {
           .run(
               cluster ->
                   Chaos.run(
-                      cluster, Duration.ofSeconds(10), new Registers.Workload((int) (seed % 4))));
+                      cluster,
+                      Duration.ofSeconds(10),
+                      new Registers.Workload().withSessionClients((int) (seed % 4))));
     }
   }
 }
