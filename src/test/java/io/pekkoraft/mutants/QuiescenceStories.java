@@ -386,7 +386,7 @@ final class QuiescenceStories {
               for (var i = 1; i <= 10; i++) {
                 cluster.isolate(follower);
                 propose(cluster, leader, 1);
-                pass(cluster, 3);
+                pass(cluster, 10 * i); // The follower misses the entry, and up to two heartbeats.
                 cluster.heal(follower);
                 pass(cluster, 1_500);
                 var all = i + 1;
