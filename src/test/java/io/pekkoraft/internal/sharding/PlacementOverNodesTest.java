@@ -38,8 +38,8 @@ class PlacementOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 8;
   private static final String SETTINGS =
-      "pekko-raft.sharding { groups = 8, balance-leaders-after = 500ms, lost-after = 2s,"
-          + " slow-start = off,"
+      "pekko-raft.sharding { groups = 8, warm-up = 500ms, lost-after = 2s,"
+          + " move-interval = 0s,"
           + " down-unreachable-after = 500ms }";
 
   private static final String ONE_NODE = "pekko-raft.sharding { groups = 2, replicas = 1 }";

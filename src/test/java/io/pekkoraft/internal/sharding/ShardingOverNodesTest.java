@@ -36,7 +36,7 @@ class ShardingOverNodesTest {
   private static final List<String> IDS = List.of("n1", "n2", "n3");
   private static final String FOUR_GROUPS =
       "pekko-raft.sharding { groups = 4, max-active-entities = 100, max-in-flight = 32,"
-          + " max-retries = 100, balance-leaders-after = off }";
+          + " max-retries = 100, balance-leaders = off }";
 
   @TempDir private Path directory;
 
@@ -123,7 +123,7 @@ class ShardingOverNodesTest {
   @Test
   @DisplayName("after a restart of a node, the leaders are evenly distributed again")
   void spreadsLeaders() throws Exception {
-    var settings = "pekko-raft.sharding { groups = 6, balance-leaders-after = 500ms }";
+    var settings = "pekko-raft.sharding { groups = 6, warm-up = 500ms }";
     try (var nodes = three(settings)) {
       untilSpread(nodes);
       nodes.stop("n1");

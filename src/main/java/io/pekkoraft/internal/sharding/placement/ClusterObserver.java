@@ -94,11 +94,7 @@ final class ClusterObserver {
     var left = left(table, directory, away.keySet());
     left.addAll(restarted(table, directory));
     return new Observation(
-        stores,
-        types(table, directory, stores),
-        away,
-        left,
-        leaders(table, directory, now).keySet());
+        stores, types(table, directory, stores), away, left, leaders(table, directory, now));
   }
 
   /** The stores of the nodes that are up and have reported recently. */

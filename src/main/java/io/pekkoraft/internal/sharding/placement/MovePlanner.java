@@ -11,13 +11,16 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -29,7 +32,6 @@ final class MovePlanner {
   private static final Comparator<StoreLoad> BY_NUMBER =
       Comparator.comparingInt(store -> store.number);
 
-  private final int movesPerStore;
   private final List<Move> underWay;
   private final SortedMap<Integer, StoreLoad> stores = new TreeMap<>();
 
@@ -41,6 +43,9 @@ final class MovePlanner {
 
   /** Groups without a leader. Their replicas may be moved only away from lost stores. */
   private final Set<String> leaderless = new HashSet<>();
+
+  /** The number of the store that leads each group; without groups that have no known leader. */
+  private Map<String, Integer> leaders = Map.of();
 
   /** A store with the replicas that it has after the moves that were decided. */
   private static final class StoreLoad {
@@ -56,7 +61,10 @@ final class MovePlanner {
      */
     private int replicas;
 
+    /** The number of moves from or to this store that are in progress or were decided. */
     private int moves;
+
+    private int maxMoves;
 
     private StoreLoad(int number, Store store, boolean isAvailable) {
       this.number = number;
@@ -100,7 +108,6 @@ final class MovePlanner {
    * @param movesPerStore the maximum number of concurrent moves from or to one store
    */
   MovePlanner(PlacementTable table, Set<Integer> available, int movesPerStore) {
-    this.movesPerStore = movesPerStore;
     table
         .stores()
         .forEach(
@@ -109,6 +116,7 @@ final class MovePlanner {
     table
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, stores.get(number))));
+    stores.values().forEach(store -> store.maxMoves = movesPerStore);
     underWay = table.moves();
     underWay.forEach(this::apply);
   }
@@ -121,13 +129,14 @@ final class MovePlanner {
    * never formed can form only once its lost founder is being replaced. Until the group has a
    * leader, such a move does not count towards {@code movesPerStore}.
    *
-   * @param led the groups that have a leader
+   * @param leaders the number of the store that leads each group, if the group has a leader
    * @param startedTypes the entity types that the nodes have started
    */
-  MovePlanner withLeaders(Set<String> led, Set<String> startedTypes) {
+  MovePlanner withLeaders(Map<String, Integer> leaders, Set<String> startedTypes) {
+    this.leaders = leaders;
     members.keySet().stream()
         .filter(group -> !group.equals(PlacementTable.GROUP))
-        .filter(group -> !led.contains(group))
+        .filter(group -> !leaders.containsKey(group))
         .forEach(
             group -> {
               var isStarted = startedTypes.contains(PlacementTable.typeOf(group));
@@ -198,30 +207,38 @@ final class MovePlanner {
   /**
    * The moves to begin in addition to those in the table.
    *
-   * @param max the maximum number of moves. Moves away from lost stores may exceed it, because
-   *     their groups lack a replica
+   * @param allowedMoves returns for the number of a store how many moves from or to it may begin.
+   *     This limit does not apply to moves away from lost stores, because their groups lack a
+   *     replica
    */
-  List<Move> next(int max) {
-    var next = new ArrayList<Move>();
-    for (var move = nextMove(); move.isPresent(); move = nextMove()) {
-      if (next.size() >= max && !stores.get(move.get().from()).store.state().isLost()) {
-        break;
-      }
-      apply(move.get());
-      next.add(move.get());
+  List<Move> next(IntUnaryOperator allowedMoves) {
+    var next = applyAll(() -> leaveStores(StoreState::isLost));
+    for (var store : stores.values()) {
+      store.maxMoves =
+          store.moves
+              + Math.min(store.maxMoves - store.moves, allowedMoves.applyAsInt(store.number));
     }
+    next.addAll(
+        applyAll(
+            () ->
+                leaveStores(StoreState.DRAINING::equals)
+                    .or(this::spreadOverZones)
+                    .or(this::balance)));
     return next;
   }
 
-  private Optional<Move> nextMove() {
-    return leaveStores(StoreState::isLost)
-        .or(() -> leaveStores(StoreState.DRAINING::equals))
-        .or(this::spreadOverZones)
-        .or(this::balance);
+  /** Applies moves until {@code nextMove} finds no further one, and returns them. */
+  private List<Move> applyAll(Supplier<Optional<Move>> nextMove) {
+    var applied = new ArrayList<Move>();
+    for (var move = nextMove.get(); move.isPresent(); move = nextMove.get()) {
+      apply(move.get());
+      applied.add(move.get());
+    }
+    return applied;
   }
 
   private boolean hasRoomForMove(StoreLoad store) {
-    return store.moves < movesPerStore;
+    return store.moves < store.maxMoves;
   }
 
   private boolean canMove(String group, StoreLoad from) {
@@ -296,24 +313,20 @@ final class MovePlanner {
 
   /**
    * A group that can move from {@code from} to {@code to}, of the entity type that is distributed
-   * most unevenly over the two stores.
+   * most unevenly over the two stores. Groups that {@code from} does not lead are preferred,
+   * because their moves need no leadership transfer.
    */
   private Optional<String> groupToMove(StoreLoad from, StoreLoad to) {
-    var best = Optional.<String>empty();
-    var most = Integer.MIN_VALUE;
-    for (var group : from.groups) {
-      var type = PlacementTable.typeOf(group);
-      var surplus = from.replicasOf(type) - to.replicasOf(type);
-      if (surplus > most
-          && !group.equals(PlacementTable.GROUP)
-          && !to.groups.contains(group)
-          && to.countInZone(without(group, from)) <= from.countInZone(members.get(group))
-          && canMove(group, from)) {
-        best = Optional.of(group);
-        most = surplus;
-      }
-    }
-    return best;
+    return from.groups.stream()
+        .filter(group -> !group.equals(PlacementTable.GROUP) && !to.groups.contains(group))
+        .filter(
+            group -> to.countInZone(without(group, from)) <= from.countInZone(members.get(group)))
+        .filter(group -> canMove(group, from))
+        .min(
+            Comparator.comparing(
+                    PlacementTable::typeOf,
+                    Comparator.comparingInt(type -> to.replicasOf(type) - from.replicasOf(type)))
+                .thenComparing(group -> Objects.equals(leaders.get(group), from.number)));
   }
 
   /**

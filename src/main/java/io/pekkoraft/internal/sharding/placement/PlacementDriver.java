@@ -9,8 +9,10 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.ThrottledLog.Topic;
 import io.pekkoraft.internal.util.Causes;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -34,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
-  /** Limits leadership transfers, because each one briefly delays the commands of its group. */
+  /**
+   * Limits leadership transfers, because each one briefly delays the commands of its group. While
+   * replicas move, the limit is one.
+   */
   private static final int MAX_TRANSFERS_PER_TICK = 4;
 
   /** How long a driver runs before it refuses an older node with the data of another cluster. */
@@ -49,17 +54,29 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private Optional<PlacementTable> table = Optional.empty();
 
   private final long startedAt = System.nanoTime();
-  private long announcedAt = startedAt - TICK_INTERVAL.toNanos();
 
   /** Whether the table is being read or stored. */
   private boolean isAwaitingTable;
+
+  /** Whether {@link #plan} has run since the last tick. */
+  private boolean hasPlannedThisTick;
 
   /** Why the table could not be read or stored the last time. */
   private Optional<Throwable> tableFailure = Optional.empty();
 
   private final ThrottledLog throttledLog;
-  private final SlowStart slowStart;
+  private final MoveRateLimiter rateLimiter;
+
+  /** The moves that have a step in progress. */
   private final Set<Move> runningMoves = new HashSet<>();
+
+  /**
+   * The moves that have ended but are still in the table. They are removed at the next tick, so
+   * that the table changes, and each node saves it, at most once per tick.
+   */
+  private final Map<Move, ReplicaMove.Next> endedMoves = new HashMap<>();
+
+  /** The groups that have a leadership transfer in progress. */
   private final Set<String> transferring = new HashSet<>();
 
   /** The dependencies of the driver. */
@@ -100,7 +117,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     this.throttledLog =
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
-    this.slowStart = new SlowStart(setup.settings().slowStart().orElse(Duration.ZERO));
+    this.rateLimiter = new MoveRateLimiter(setup.settings().moveInterval());
     this.reportAdapter = context.messageAdapter(Report.class, Received::new);
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
   }
@@ -131,6 +148,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                     + " If nodes are down, start them. The reason: "
                     + reason));
     reachable().forEach(member -> send(member, new GetReport(reportAdapter)));
+    hasPlannedThisTick = false;
     if (!isAwaitingTable) {
       awaitTable(
           setup
@@ -171,48 +189,56 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     if (!table.equals(stored.table())) {
       logStores(next);
       table = stored.table();
+      endedMoves.keySet().retainAll(next.moves());
       announce(next);
     }
-    act();
+    if (!hasPlannedThisTick) {
+      hasPlannedThisTick = true;
+      plan();
+    }
+    next.moves().forEach(this::continueMove);
     return this;
   }
 
-  /**
-   * Sends a changed table at a limited rate, because it changes often while many replicas move. A
-   * node that has missed a change gets the table after its next report.
-   */
+  /** A node that misses the announcement gets the table after its next report. */
   private void announce(PlacementTable next) {
-    var now = System.nanoTime();
-    if (now - announcedAt >= TICK_INTERVAL.toNanos()) {
-      announcedAt = now;
-      reachable().stream()
-          .filter(member -> observer.isFollowing(next, member.name()))
-          .forEach(member -> send(member, new TableChanged(next)));
-    }
+    reachable().stream()
+        .filter(member -> observer.isFollowing(next, member.name()))
+        .forEach(member -> send(member, new TableChanged(next)));
   }
 
-  private void act() {
+  /** Stores the next table, if anything has to change, and begins leadership transfers. */
+  private void plan() {
     var now = System.nanoTime();
-    var observation = observer.observe(table.get(), directory(), now);
-    var next = rules().next(table.get(), observation, slowStart.allowedMoves(now));
-    if (!table.get().moves().containsAll(next.moves())) {
-      slowStart.moveBegan(now);
-    } else if (!next.moves().isEmpty()) {
-      slowStart.moveContinues(now);
+    var current = withoutEndedMoves(table.get());
+    var observation = observer.observe(current, directory(), now);
+    var next = rules().next(current, observation, store -> allowedMoves(store, now));
+    next.stores().keySet().stream()
+        .filter(store -> !current.stores().containsKey(store))
+        .forEach(store -> rateLimiter.delayUntil(store, now + setup.settings().warmUp().toNanos()));
+    next.moves().stream()
+        .filter(move -> !current.moves().contains(move))
+        .forEach(move -> rateLimiter.moveBegan(move, now));
+    if (!next.equals(table.get())) {
+      awaitTable(setup.placement().store(next.withVersion(current.version() + 1)));
     }
-    change(next);
-    table.get().moves().forEach(this::continueMove);
-    balanceLeaders(now);
+    balanceLeaders(next, observation.leaders(), now);
   }
 
-  /**
-   * Stores a changed table, unless the table is being read or stored already. The driver then
-   * decides on the change again when it has the current table.
-   */
-  private void change(PlacementTable next) {
-    if (!isAwaitingTable && !next.equals(table.get())) {
-      awaitTable(setup.placement().store(next.withVersion(table.get().version() + 1)));
+  /** A store that is not in the table yet gets no moves, because its warm-up has not begun. */
+  private int allowedMoves(int store, long now) {
+    return table.get().stores().containsKey(store) ? rateLimiter.allowedMoves(store, now) : 0;
+  }
+
+  private PlacementTable withoutEndedMoves(PlacementTable current) {
+    var next = current;
+    for (var ended : endedMoves.entrySet()) {
+      next =
+          ended.getValue() == ReplicaMove.Next.COMPLETED
+              ? next.withCompleted(ended.getKey())
+              : next.withCancelled(ended.getKey());
     }
+    return next;
   }
 
   private void logStores(PlacementTable next) {
@@ -278,7 +304,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   // Moves.
 
   private void continueMove(Move move) {
-    if (runningMoves.add(move)) {
+    if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
       var target = table.get().stores().get(move.to());
       var isLost = target == null || target.state().isLost();
       getContext()
@@ -298,32 +324,28 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
               "A step of {} has failed and is tried again: {}",
               move,
               Causes.unwrapped(ended.failure()).toString());
-    } else if (table.isPresent() && ended.next() == ReplicaMove.Next.COMPLETED) {
-      change(table.get().withCompleted(move));
-    } else if (table.isPresent() && ended.next() == ReplicaMove.Next.CANCELLED) {
-      change(table.get().withCancelled(move));
-    } else if (table.isPresent() && ended.next() == ReplicaMove.Next.CONTINUE) {
-      continueMove(move);
+    } else if (table.orElseThrow().moves().contains(move)) {
+      if (ended.next() == ReplicaMove.Next.CONTINUE) {
+        continueMove(move);
+      } else if (ended.next() != ReplicaMove.Next.WAIT) {
+        endedMoves.put(move, ended.next());
+      }
     }
     return this;
   }
 
   // Leaders.
 
-  private void balanceLeaders(long now) {
-    var max = Math.min(MAX_TRANSFERS_PER_TICK, slowStart.allowedTransfers(now));
-    if (max == 0 || setup.settings().balanceLeadersAfter().isEmpty() || table.get().paused()) {
-      return;
+  private void balanceLeaders(PlacementTable current, Map<String, Integer> leaders, long now) {
+    if (setup.settings().balanceLeaders() && !current.paused()) {
+      new LeaderPlanner(current, observer.presentFor(setup.settings().warmUp(), now), leaders)
+          .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_TICK : 1)
+          .forEach(this::transfer);
     }
-    var ready = observer.presentFor(setup.settings().balanceLeadersAfter().get(), now);
-    new LeaderPlanner(table.get(), ready, observer.leaders(table.get(), directory(), now))
-        .next(max)
-        .forEach(transfer -> transfer(transfer, now));
   }
 
-  private void transfer(Transfer transfer, long now) {
+  private void transfer(Transfer transfer) {
     if (transferring.add(transfer.group())) {
-      slowStart.transferBegan(now);
       var successor = PlacementTable.peerOn(transfer.to());
       var admin = setup.groups().of(transfer.group()).admin();
       getContext()

@@ -24,7 +24,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -111,35 +110,36 @@ public final class PlacementOperations {
 
   private PlacementStatus status(
       PlacementTable table, List<Report> reports, List<PlacementStatus.Move> moves) {
+    var leaderCounts = new HashMap<String, Integer>();
     var leaders = new HashMap<String, Integer>();
     var nodes = placementView.directory().nodes();
     for (var report : reports) {
-      Optional.ofNullable(nodes.get(report.member()))
-          .flatMap(NodeInfo::store)
-          .ifPresent(store -> leaders.put(store.id(), ofEntities(report.leads()).size()));
+      var id =
+          Optional.ofNullable(nodes.get(report.member())).flatMap(NodeInfo::store).map(Store::id);
+      id.ifPresent(known -> leaderCounts.put(known, ofEntities(report.leads()).size()));
+      id.flatMap(table::storeWith)
+          .ifPresent(number -> report.leads().forEach(group -> leaders.put(group, number)));
     }
     var stores = new ArrayList<PlacementStatus.Store>();
-    table.stores().forEach((number, store) -> stores.add(status(table, number, leaders)));
+    table.stores().forEach((number, store) -> stores.add(status(table, number, leaderCounts)));
     stores.sort(
         Comparator.comparing(PlacementStatus.Store::node)
             .thenComparing(PlacementStatus.Store::peer));
-    var led =
-        reports.stream().flatMap(report -> report.leads().stream()).collect(Collectors.toSet());
-    var isBalanced = PlacementRules.isBalanced(table, leaders.keySet(), led);
+    var isBalanced = PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders);
     return new PlacementStatus(table.version(), table.paused(), stores, moves, isBalanced);
   }
 
   private static PlacementStatus.Store status(
-      PlacementTable table, int number, Map<String, Integer> leaders) {
+      PlacementTable table, int number, Map<String, Integer> leaderCounts) {
     var store = table.stores().get(number);
     var groups = table.groupsOn(number);
     return new PlacementStatus.Store(
         store.node(),
         PlacementTable.peerOn(number).value(),
-        stateOf(store, groups.isEmpty(), leaders.containsKey(store.id())),
+        stateOf(store, groups.isEmpty(), leaderCounts.containsKey(store.id())),
         Optional.of(store.zone()).filter(zone -> !zone.isEmpty()),
         ofEntities(groups).size(),
-        leaders.getOrDefault(store.id(), 0));
+        leaderCounts.getOrDefault(store.id(), 0));
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -29,14 +30,14 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    * @param away for how long each other store of the table has been away, by its number
    * @param left the stores whose nodes have left the cluster, and the drained stores whose nodes
    *     have left and joined again
-   * @param led the groups that have a leader
+   * @param leaders the number of the store that leads each group, if the group has a leader
    */
   record Observation(
       Collection<Store> stores,
       SortedMap<String, EntityType> types,
       Map<Integer, Duration> away,
       Set<Integer> left,
-      Set<String> led) {}
+      Map<String, Integer> leaders) {}
 
   /**
    * The first table, for the first stores of a cluster.
@@ -59,9 +60,10 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
    * The next table, with the same version; the same table if nothing is to be changed.
    *
-   * @param maxNewMoves see {@link MovePlanner#next}
+   * @param allowedMoves see {@link MovePlanner#next}
    */
-  PlacementTable next(PlacementTable table, Observation observation, int maxNewMoves) {
+  PlacementTable next(
+      PlacementTable table, Observation observation, IntUnaryOperator allowedMoves) {
     var next = withPresent(table, observation.stores());
     next = withLost(next, observation.away());
     next = withoutLeft(next, observation.left());
@@ -71,8 +73,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
         ? next
         : next.withMoves(
             new MovePlanner(next, available, movesPerStore)
-                .withLeaders(observation.led(), observation.types().keySet())
-                .next(maxNewMoves));
+                .withLeaders(observation.leaders(), observation.types().keySet())
+                .next(allowedMoves));
   }
 
   /** The numbers of the stores that are present. */
@@ -86,9 +88,10 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    * Whether nothing has to be moved.
    *
    * @param present the ids of the stores that are present, even if they are not in the table yet
-   * @param led the groups that have a leader
+   * @param leaders the number of the store that leads each group, if the group has a leader
    */
-  static boolean isBalanced(PlacementTable table, Set<String> present, Set<String> led) {
+  static boolean isBalanced(
+      PlacementTable table, Set<String> present, Map<String, Integer> leaders) {
     var available =
         present.stream()
             .flatMap(store -> table.storeWith(store).stream())
@@ -100,7 +103,10 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
             .allMatch(
                 store ->
                     store.getValue().state() == StoreState.UP && available.contains(store.getKey()))
-        && new MovePlanner(table, available, 1).withLeaders(led, Set.of()).next(1).isEmpty();
+        && new MovePlanner(table, available, 1)
+            .withLeaders(leaders, Set.of())
+            .next(store -> 1)
+            .isEmpty();
   }
 
   /** The stores in the order in which new ones get their numbers. */

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.sharding.placement;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
-import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -18,8 +17,9 @@ record PlacementSettings(
     int capacity,
     Duration lostAfter,
     int movesPerStore,
-    Optional<Duration> slowStart,
-    Optional<Duration> balanceLeadersAfter) {
+    Duration moveInterval,
+    Duration warmUp,
+    boolean balanceLeaders) {
   private static final int MAX_CAPACITY = 1_000_000;
   private static final int MAX_MOVES = 100;
 
@@ -27,26 +27,30 @@ record PlacementSettings(
     requireInRange("capacity", capacity, MAX_CAPACITY);
     requireInRange("moves-per-store", movesPerStore, MAX_MOVES);
     requirePositive("lost-after", lostAfter);
-    slowStart.ifPresent(duration -> requirePositive("slow-start", duration));
-    balanceLeadersAfter.ifPresent(wait -> requirePositive("balance-leaders-after", wait));
+    requireNotNegative("move-interval", moveInterval);
+    requireNotNegative("warm-up", warmUp);
   }
 
   private static void requireInRange(String key, int value, int max) {
     if (value < 1 || value > max) {
-      throw new IllegalArgumentException(
-          "pekko-raft.sharding." + key + " = " + value + ": it must be from 1 to " + max + ".");
+      throw invalid(key, value + ": it must be from 1 to " + max + ".");
+    }
+  }
+
+  private static void requireNotNegative(String key, Duration value) {
+    if (value.isNegative()) {
+      throw invalid(key, SettingsReader.text(value) + ": it must not be negative.");
     }
   }
 
   private static void requirePositive(String key, Duration value) {
     if (value.isNegative() || value.isZero()) {
-      throw new IllegalArgumentException(
-          "pekko-raft.sharding."
-              + key
-              + " = "
-              + SettingsReader.text(value)
-              + ": it must be positive.");
+      throw invalid(key, SettingsReader.text(value) + ": it must be positive.");
     }
+  }
+
+  private static IllegalArgumentException invalid(String key, String valueAndRule) {
+    return new IllegalArgumentException("pekko-raft.sharding." + key + " = " + valueAndRule);
   }
 
   /**
@@ -66,7 +70,8 @@ record PlacementSettings(
         config.getInt("capacity"),
         config.getDuration("lost-after"),
         config.getInt("moves-per-store"),
-        SettingsReader.durationOrOff(config, "slow-start"),
-        SettingsReader.durationOrOff(config, "balance-leaders-after"));
+        config.getDuration("move-interval"),
+        config.getDuration("warm-up"),
+        config.getBoolean("balance-leaders"));
   }
 }

@@ -142,6 +142,6 @@ class ClusterObserverTest {
     assertThat(observer.leaders(table, directory, 0)).containsEntry("Show-0", 1);
     observer.transferred(new Transfer("Show-0", 2), 1);
     assertThat(observer.leaders(table, directory, 1)).containsEntry("Show-0", 2);
-    assertThat(observe(directory, 5 * SECOND).led()).as("no recent report").isEmpty();
+    assertThat(observe(directory, 5 * SECOND).leaders()).as("no recent report").isEmpty();
   }
 }

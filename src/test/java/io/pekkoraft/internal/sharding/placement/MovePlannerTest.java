@@ -7,10 +7,13 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class MovePlannerTest {
   private static final int MANY = 1000;
+  private static final IntUnaryOperator NO_RATE_LIMIT = store -> MoveRateLimiter.UNLIMITED;
 
   /**
    * A table of stores in these zones, and an entity type whose groups are on the first {@code
@@ -36,7 +40,7 @@ class MovePlannerTest {
   }
 
   private static List<Move> moves(PlacementTable table) {
-    return new MovePlanner(table, table.stores().keySet(), MANY).next(MANY);
+    return new MovePlanner(table, table.stores().keySet(), MANY).next(NO_RATE_LIMIT);
   }
 
   /** The table after all moves. */
@@ -106,10 +110,10 @@ class MovePlannerTest {
   @DisplayName("a store takes part in a limited number of moves at a time")
   void limited() {
     var table = table(16, 3, "", "", "", "");
-    var moves = new MovePlanner(table, table.stores().keySet(), 2).next(MANY);
+    var moves = new MovePlanner(table, table.stores().keySet(), 2).next(NO_RATE_LIMIT);
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
     var underWay = table.withMoves(moves);
-    assertThat(new MovePlanner(underWay, table.stores().keySet(), 2).next(MANY)).isEmpty();
+    assertThat(new MovePlanner(underWay, table.stores().keySet(), 2).next(NO_RATE_LIMIT)).isEmpty();
   }
 
   @Test
@@ -148,7 +152,7 @@ class MovePlannerTest {
     assertThat(after(draining).groupsOn(2)).isEmpty();
 
     var lost = table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var moves = new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(MANY);
+    var moves = new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(NO_RATE_LIMIT);
     assertThat(moves).isNotEmpty().allMatch(move -> move.from() == 2);
   }
 
@@ -159,12 +163,13 @@ class MovePlannerTest {
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
     var planned = moves(draining);
     assertThat(planned).hasSizeGreaterThan(1);
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(0)).isEmpty();
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(1))
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(store -> 0)).isEmpty();
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(store -> 1))
         .containsExactly(planned.get(0));
 
     var lost = draining.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(0)).hasSameSizeAs(planned);
+    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(store -> 0))
+        .hasSameSizeAs(planned);
   }
 
   @Test
@@ -175,15 +180,45 @@ class MovePlannerTest {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
     var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(planner(draining).withLeaders(Set.of(), started).next(MANY)).isEmpty();
+    assertThat(planner(draining).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isEmpty();
 
     var lost = table.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(planner(lost).withLeaders(Set.of(), Set.of()).next(MANY)).isEmpty();
-    var moves = planner(lost).withLeaders(Set.of(), started).next(MANY);
+    assertThat(planner(lost).withLeaders(Map.of(), Set.of()).next(NO_RATE_LIMIT)).isEmpty();
+    var moves = planner(lost).withLeaders(Map.of(), started).next(NO_RATE_LIMIT);
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
     var underWay = lost.withMoves(moves);
-    assertThat(planner(underWay).withLeaders(Set.of(), started).next(MANY)).isNotEmpty();
-    assertThat(planner(underWay).withLeaders(lost.groups().keySet(), started).next(MANY)).isEmpty();
+    assertThat(planner(underWay).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isNotEmpty();
+    assertThat(
+            planner(underWay)
+                .withLeaders(SamplePlacement.leadersOf(lost), started)
+                .next(NO_RATE_LIMIT))
+        .isEmpty();
+  }
+
+  @Test
+  @DisplayName("a store that may begin no move does not delay the moves of other stores")
+  void limitsEachStore() {
+    var table = table(12, 3, "", "", "", "", "", "");
+
+    var moves =
+        new MovePlanner(table, table.stores().keySet(), MANY).next(store -> store == 4 ? 0 : 1);
+
+    assertThat(moves).extracting(Move::to).containsExactlyInAnyOrder(5, 6);
+  }
+
+  @Test
+  @DisplayName("to balance the stores, followers are moved rather than leaders")
+  void prefersFollowers() {
+    var table = table(12, 3, "", "", "", "");
+    var leaders = new HashMap<String, Integer>();
+    table.groups().keySet().forEach(group -> leaders.put(group, 1 + leaders.size() % 3));
+
+    var moves =
+        new MovePlanner(table, table.stores().keySet(), MANY)
+            .withLeaders(leaders, Set.of("Show"))
+            .next(NO_RATE_LIMIT);
+
+    assertThat(moves).hasSize(9).noneMatch(move -> leaders.get(move.group()) == move.from());
   }
 
   /** A planner with one move at a time for each store, while store 2 is unavailable. */
@@ -195,7 +230,7 @@ class MovePlannerTest {
   @DisplayName("while a store of a group is away, none of its other replicas is moved")
   void awayStore() {
     var table = table(16, 3, "", "", "", "", "", "");
-    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), MANY).next(MANY)).isEmpty();
+    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), MANY).next(NO_RATE_LIMIT)).isEmpty();
   }
 
   @Test

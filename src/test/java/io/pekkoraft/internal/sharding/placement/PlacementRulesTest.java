@@ -30,8 +30,8 @@ class PlacementRulesTest {
     var types = new TreeMap<>(Map.of("Show", new EntityType(4, 3)));
     return RULES.next(
         table,
-        new Observation(present, types, away, away.keySet(), table.groups().keySet()),
-        SlowStart.UNLIMITED);
+        new Observation(present, types, away, away.keySet(), SamplePlacement.leadersOf(table)),
+        store -> MoveRateLimiter.UNLIMITED);
   }
 
   private static PlacementTable fourStores() {
@@ -82,18 +82,18 @@ class PlacementRulesTest {
   @DisplayName("a placement is balanced only if it uses all present stores, and no other ones")
   void balanced() {
     var table = fourStores();
-    var led = table.groups().keySet();
+    var leaders = SamplePlacement.leadersOf(table);
     var all = Set.of("disk-1", "disk-2", "disk-3", "disk-4");
-    assertThat(PlacementRules.isBalanced(table, all, led)).isTrue();
-    assertThat(PlacementRules.isBalanced(table, Set.of("disk-1", "disk-2", "disk-3"), led))
+    assertThat(PlacementRules.isBalanced(table, all, leaders)).isTrue();
+    assertThat(PlacementRules.isBalanced(table, Set.of("disk-1", "disk-2", "disk-3"), leaders))
         .as("a store is away")
         .isFalse();
     var withNew = Set.of("disk-1", "disk-2", "disk-3", "disk-4", "disk-5");
-    assertThat(PlacementRules.isBalanced(table, withNew, led))
+    assertThat(PlacementRules.isBalanced(table, withNew, leaders))
         .as("a new store is not in the table yet")
         .isFalse();
     var draining = table.withStore(1, store -> store.withState(StoreState.DRAINING));
-    assertThat(PlacementRules.isBalanced(draining, all, led)).isFalse();
+    assertThat(PlacementRules.isBalanced(draining, all, leaders)).isFalse();
   }
 
   @Test

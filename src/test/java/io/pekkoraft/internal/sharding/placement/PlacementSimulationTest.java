@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -33,7 +32,7 @@ class PlacementSimulationTest {
   private static final int MAX_STEPS = 300;
 
   private final PlacementRules rules = new PlacementRules(Duration.ofSeconds(LOST_AFTER), 2);
-  private final SlowStart slowStart = new SlowStart(Duration.ofSeconds(30));
+  private final MoveRateLimiter rateLimiter = new MoveRateLimiter(Duration.ofSeconds(1));
   private SplittableRandom random;
   private PlacementTable table;
 
@@ -87,13 +86,12 @@ class PlacementSimulationTest {
                 new TreeMap<>(Map.of("Show", new EntityType(GROUPS, REPLICAS))),
                 away,
                 away.keySet(),
-                led()),
-            slowStart.allowedMoves(now));
+                leaders()),
+            store -> rateLimiter.allowedMoves(store, now));
     for (var move : table.moves()) {
-      slowStart.moveContinues(now);
       if (completionSteps.putIfAbsent(move, step + MOVE_STEPS) == null) {
         requireSafe(move);
-        slowStart.moveBegan(now);
+        rateLimiter.moveBegan(move, now);
       }
     }
     for (var move : List.copyOf(completionSteps.keySet())) {
@@ -112,12 +110,15 @@ class PlacementSimulationTest {
     assertThat(table.groups().values()).allMatch(stores -> stores.size() == REPLICAS);
   }
 
-  /** The groups that have a majority of their replicas running. */
-  private Set<String> led() {
+  /** The first running store of a group leads it, if a majority of the group's stores runs. */
+  private Map<String, Integer> leaders() {
     return table.groups().entrySet().stream()
         .filter(group -> 2 * count(group.getValue(), this::isRunning) > REPLICAS)
-        .map(Map.Entry::getKey)
-        .collect(Collectors.toSet());
+        .collect(
+            Collectors.toMap(
+                Map.Entry::getKey,
+                group ->
+                    group.getValue().stream().filter(this::isRunning).findFirst().orElseThrow()));
   }
 
   /** A move begins only while all stores of the group run, except a lost one that it replaces. */

@@ -2,6 +2,8 @@ package io.pekkoraft.internal.sharding.placement;
 
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Example stores: store 1 is on node n1, and so on. */
 final class SamplePlacement {
@@ -9,6 +11,13 @@ final class SamplePlacement {
 
   static Store store(int number) {
     return new Store("disk-" + number, "n" + number, "", 100, StoreState.UP);
+  }
+
+  /** A leader for each group of the table: the group's store with the lowest number. */
+  static Map<String, Integer> leadersOf(PlacementTable table) {
+    var leaders = new TreeMap<String, Integer>();
+    table.groups().forEach((group, stores) -> leaders.put(group, stores.first()));
+    return leaders;
   }
 
   /** A table with the stores 1 to {@code count}, and without groups. */
