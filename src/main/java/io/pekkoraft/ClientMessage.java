@@ -15,8 +15,7 @@ import org.apache.pekko.pattern.StatusReply;
  */
 public sealed interface ClientMessage extends RaftMessage {
   /**
-   * A request that gets a reply or an error. A peer that cannot serve it because it does not lead
-   * replies with {@link RaftException.NotLeader}.
+   * A request whose reply is a result or an error. If only the leader can serve the request, any other peer replies with {@link RaftException.NotLeader}.
    */
   sealed interface Request<R> extends ClientMessage {
     ActorRef<StatusReply<R>> replyTo();
@@ -35,7 +34,7 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Answers a query from the state. A peer that cannot provide the requested consistency replies
+   * Asks for the result of a query. A peer that cannot provide the requested consistency replies
    * with {@link RaftException.NotLeader}.
    *
    * @param <A> the type of the reply
@@ -136,15 +135,14 @@ public sealed interface ClientMessage extends RaftMessage {
    * Prevents the session of an idle client from expiring. The reply is {@link
    * RaftException.SessionExpired} if it has expired already.
    *
-   * @param lowestUnanswered the group may discard the cached replies to all commands with a lower
-   *     sequence number
+   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply, at least 1. The group may discard the cached replies to all earlier commands
    */
   record KeepAlive(
       SessionId session, long lowestUnanswered, ActorRef<StatusReply<SessionId>> replyTo)
       implements SessionRequest<SessionId> {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
-      SerialNumber.requireNumber(lowestUnanswered);
+      SerialNumber.requireValidSequence(lowestUnanswered);
       Objects.requireNonNull(replyTo, "replyTo must not be null");
     }
   }
@@ -176,8 +174,7 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does
-   * not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If it is
-   * still running then, it takes part in elections again.
+   * not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If the peer is still running after that time, it takes part in elections again.
    *
    * @param leaving the peers that will be stopped at the same time; leadership is not transferred
    *     to them
@@ -204,7 +201,7 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Asks the leader to change the members of the group (§6). New voters have to catch up with the
-   * log first. {@link RaftException.ChangeRefused} tells why nothing has changed. Only one change
+   * log first. {@link RaftException.ChangeRefused} tells why a change was refused. Only one change
    * can be in progress at a time.
    *
    * @param replyTo receives the new configuration when the whole change is committed, or {@link
@@ -221,7 +218,7 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Asks the leader to make all peers skip a committed command that they cannot apply. {@link
-   * RaftException.ChangeRefused} tells why this is not possible.
+   * RaftException.ChangeRefused} tells why a command cannot be skipped.
    *
    * @param index the index of the command
    * @param replyTo receives the position of the log entry that skips the command, when this entry
@@ -254,7 +251,7 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Asks any peer for its status and the end of its log. Works only within an actor system, because
+   * Asks any peer for its status and its last log entries. Works only within an actor system, because
    * the reply cannot be serialized.
    *
    * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}

@@ -7,8 +7,7 @@ package io.pekkoraft;
  * record Add(long amount) implements Command<Long>, CborSerializable {}
  * }</pre>
  *
- * <p>Pekko Serialization must support the command and its result. Wrap a class that can't implement
- * this interface, for example a generated one, in a record that does.
+ * <p>Pekko Serialization must support the command and its result. If a class can't implement this interface, for example because it is generated, wrap it in a record that implements the interface.
  *
  * @param <Result> the type of the result
  */

@@ -33,7 +33,7 @@ public final class CommandHandlerBuilder<State> {
 
   /**
    * Handles commands of this type and its subtypes. A handler for the exact class of a command
-   * takes precedence; among the others, the first that was added does.
+   * takes precedence. Otherwise, the matching handler that was added first is used.
    *
    * @throws IllegalArgumentException if the type has a handler already
    */
@@ -55,7 +55,8 @@ public final class CommandHandlerBuilder<State> {
     return this;
   }
 
-  /**
+  /** Builds the command handler from the handlers added so far.
+   *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler supports
    *     the type of a command. The caller then gets {@link RaftException.CommandFailed}
    */

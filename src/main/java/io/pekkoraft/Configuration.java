@@ -24,8 +24,7 @@ import java.util.function.Predicate;
  * @param learners the peers that receive the log and do not vote (thesis §4.2.1). An outgoing voter
  *     may be among them: it votes until the joint configuration is left, and is a learner
  *     afterwards
- * @param incarnations the incarnation that the group has recorded for each peer, where it knows
- *     one. A recorded incarnation does not change while the peer belongs to the group; votes and
+ * @param incarnations the incarnation that the group has recorded for each peer; a peer whose incarnation is not known yet is missing. A recorded incarnation does not change while the peer belongs to the group; votes and
  *     acknowledgements from another incarnation of the peer do not count
  */
 public record Configuration(
@@ -72,9 +71,9 @@ public record Configuration(
     }
     if (!all.containsAll(incarnations.keySet())) {
       throw new IllegalArgumentException(
-          "There are incarnations of the peers "
+          "Incarnations are given for the peers "
               + incarnations.keySet()
-              + ", but some of them are not in "
+              + ", but some of these peers are not among the members "
               + all
               + ".");
     }
@@ -136,6 +135,7 @@ public record Configuration(
     return voters.contains(peer) || outgoing.contains(peer);
   }
 
+  /** Whether {@code peer} is a member that does not vote. An outgoing voter is not a learner yet. */
   public boolean isLearner(PeerId peer) {
     return learners.contains(peer) && !outgoing.contains(peer);
   }
@@ -145,7 +145,7 @@ public record Configuration(
   }
 
   /** All peers that receive the log, except {@code self}. */
-  public SortedSet<PeerId> without(PeerId self) {
+  public SortedSet<PeerId> peersExcept(PeerId self) {
     var others = new TreeSet<>(peers());
     others.remove(self);
     return PeerId.sorted(others);
@@ -153,13 +153,13 @@ public record Configuration(
 
   // Incarnations.
 
-  /** The known incarnation of {@code peer}. */
+  /** The recorded incarnation of {@code peer}; empty if none is known yet. */
   public Optional<Incarnation> incarnationOf(PeerId peer) {
     return Optional.ofNullable(incarnations.get(peer));
   }
 
   /**
-   * Whether {@code incarnation} is the known incarnation of {@code peer}, or no incarnation of that
+   * Whether {@code incarnation} is the recorded incarnation of {@code peer}, or no incarnation of that
    * peer is known yet.
    */
   public boolean allows(PeerId peer, Incarnation incarnation) {
@@ -167,20 +167,19 @@ public record Configuration(
   }
 
   /**
-   * This configuration with the incarnations in {@code more} added. Incarnations that it already
-   * has are kept, and those of peers outside the configuration are ignored.
+   * This configuration with the incarnations in {@code additional} added. Incarnations that are already recorded are kept, and those of peers outside the configuration are ignored.
    */
-  public Configuration withIncarnations(Map<PeerId, Incarnation> more) {
-    var all = new TreeMap<>(more);
+  public Configuration withIncarnations(Map<PeerId, Incarnation> additional) {
+    var all = new TreeMap<>(additional);
     all.keySet().retainAll(peers());
     all.putAll(incarnations);
     return new Configuration(voters, outgoing, learners, all);
   }
 
   private SortedMap<PeerId, Incarnation> incarnationsOf(Set<PeerId> peers) {
-    var some = new TreeMap<>(incarnations);
-    some.keySet().retainAll(peers);
-    return some;
+    var selected = new TreeMap<>(incarnations);
+    selected.keySet().retainAll(peers);
+    return selected;
   }
 
   // Quorums.
@@ -211,12 +210,12 @@ public record Configuration(
    * configuration if the voters change. If only learners change, it is already the final
    * configuration, because the quorums stay the same.
    *
-   * @throws ChangeRefused if the change is not possible. The version of {@code change} is not
-   *     checked here
+   * @throws ChangeRefused if the change is not possible. The version of {@code change} is not checked here
+   * @throws IllegalStateException if this configuration is {@link #NONE}
    */
   public Configuration changedBy(MembershipChange change) {
     if (equals(NONE)) {
-      throw new IllegalStateException("The group has no members yet, so they cannot be changed.");
+      throw new IllegalStateException("The membership cannot be changed, because the group has no members yet.");
     }
     if (isJoint()) {
       throw new ChangeRefused(
@@ -263,11 +262,15 @@ public record Configuration(
     return new Configuration(newVoters, outgoing, newLearners, incarnationsOf(all));
   }
 
-  /** The configuration that follows this joint one and completes the change (§6). */
+  /**
+   * The configuration that follows this joint one and completes the change (§6).
+   *
+   * @throws IllegalStateException if this configuration is not joint
+   */
   public Configuration leaveJoint() {
     if (!isJoint()) {
       throw new IllegalStateException(
-          "Only a joint configuration can be left, but this one has only " + description() + ".");
+          "Only a joint configuration can be left, but the configuration with " + description() + " is not joint.");
     }
     return new Configuration(
         voters, PeerId.setOf(), learners, incarnationsOf(union(voters, learners)));
@@ -275,8 +278,7 @@ public record Configuration(
 
   /**
    * Whether this configuration may directly follow {@code previous} in a log. The rule ensures that
-   * each quorum of one configuration overlaps with each quorum of the other (§6), and that known
-   * incarnations do not change.
+   * each quorum of one configuration overlaps with each quorum of the other (§6), and that recorded incarnations do not change.
    */
   public boolean mayFollow(Configuration previous) {
     if (previous.equals(NONE)) {
@@ -300,9 +302,9 @@ public record Configuration(
             });
   }
 
-  private static SortedSet<PeerId> union(Set<PeerId> some, Set<PeerId> more) {
-    var all = new TreeSet<>(some);
-    all.addAll(more);
+  private static SortedSet<PeerId> union(Set<PeerId> first, Set<PeerId> second) {
+    var all = new TreeSet<>(first);
+    all.addAll(second);
     return all;
   }
 

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One finding of an {@link Explanation}, as typed values for programs and as text for people. New
+ * One finding of an {@link Explanation}, available as record components and as a text. New
  * versions may add subtypes and record components: code that distinguishes the subtypes needs a
  * default branch.
  */
@@ -77,7 +77,11 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** The peer is still recovering from its journal and its latest snapshot. */
+  /**
+   * The peer is still recovering from its journal and its latest snapshot.
+   *
+   * @param since the time since the recovery began
+   */
   record Recovering(Duration since) implements Diagnostic {
     @Override
     public String description() {
@@ -105,7 +109,7 @@ public sealed interface Diagnostic {
           + from
           + " of another group, "
           + group
-          + ", and ignores them; an address may be wrong, or the group may exist twice";
+          + ", and ignores them; an address may be wrong, or the group may have been founded twice";
     }
 
     @Override
@@ -135,7 +139,11 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** A write has been in progress for longer than {@code pekko-raft.leadership.disk-timeout}. */
+  /**
+   * A write has been in progress for longer than {@code pekko-raft.leadership.disk-timeout}.
+   *
+   * @param since the time since the write began
+   */
   record DiskStalled(Duration since) implements Diagnostic {
     @Override
     public String description() {
@@ -175,7 +183,7 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The application's code failed in a way that may not affect other peers. The peer applies no
+   * The peer cannot apply a committed entry, because the application's code failed with an error that other peers might not have, such as an {@code OutOfMemoryError}. The peer applies no
    * further entries and tries again from time to time.
    *
    * @param index the committed entry that the peer cannot apply
@@ -229,7 +237,11 @@ public sealed interface Diagnostic {
 
   // Findings of a peer that does not lead.
 
-  /** The peer has known no leader for the duration {@code since}. */
+  /**
+   * The peer knows no leader.
+   *
+   * @param since how long the peer has been without a leader
+   */
   record NoLeader(Duration since) implements Diagnostic {
     @Override
     public String description() {
@@ -353,8 +365,9 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * A follower has not answered the leader for the duration {@code since}. The leader still has a
-   * quorum without this follower.
+   * A follower does not answer the leader. The leader still has a quorum without this follower.
+   *
+   * @param since how long the follower has not answered
    */
   record FollowerSilent(PeerId follower, Duration since) implements Diagnostic {
     @Override
@@ -390,7 +403,11 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** The leader sends a snapshot to a follower that needs discarded entries (§7). */
+  /**
+   * The leader sends a snapshot to a follower that needs discarded entries (§7).
+   *
+   * @param entries the number of entries that the follower is behind
+   */
   record SendingSnapshot(PeerId follower, long entries) implements Diagnostic {
     @Override
     public String description() {

@@ -11,7 +11,7 @@ import java.util.Optional;
 public record Effect<Result, State>(Optional<State> newState, Result result) {
   public Effect {
     Objects.requireNonNull(
-        result, "result must not be null; reply with Done.done() if there is none");
+        result, "result must not be null; reply with Done.done() if the command has no result");
   }
 
   /** Creates effects; see {@link StateMachine#Effect()}. */
@@ -23,7 +23,7 @@ public record Effect<Result, State>(Optional<State> newState, Result result) {
       return new Effect<>(Optional.empty(), result);
     }
 
-    /** Replaces the state. */
+    /** Replaces the state. Call {@link Change#thenReply} on the result to complete the effect. */
     public Change<State> persist(State state) {
       return new Change<>(state);
     }
@@ -37,6 +37,7 @@ public record Effect<Result, State>(Optional<State> newState, Result result) {
       this.state = Objects.requireNonNull(state, "state must not be null");
     }
 
+    /** Completes the effect with the reply, which must not be null. */
     public <Result> Effect<Result, State> thenReply(Result result) {
       return new Effect<>(Optional.of(state), result);
     }

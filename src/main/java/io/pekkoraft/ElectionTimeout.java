@@ -51,17 +51,18 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * How long a peer waits before it becomes a candidate, after it was told that its group has no
-   * leader. The wait gives a leader that is still running time to send a message, and gives the
-   * peers ahead of this one time to win an election.
+   * leader. If the leader is in fact still running, its next message can arrive during this wait. The peers that become candidates earlier can also win an election in this time.
+   *
+   * <p>The wait is half of {@code min}, plus a quarter of {@code current.min} for each earlier candidate, plus a random time of up to an eighth of {@code min}.
    *
    * @param place the number of peers that become candidates before this one
-   * @param adapted the timeout in use, which may be extended on a busy machine
+   * @param current the timeout in use, which may be extended on a busy machine
    */
-  public Duration staggeredDelay(int place, ElectionTimeout adapted, RandomGenerator random) {
-    var step = min.dividedBy(4);
-    return step.multipliedBy(2)
-        .plus(adapted.min.dividedBy(4).multipliedBy(place))
-        .plusNanos(random.nextLong(step.toNanos() / 2 + 1));
+  public Duration staggeredDelay(int place, ElectionTimeout current, RandomGenerator random) {
+    var quarter = min.dividedBy(4);
+    return quarter.multipliedBy(2)
+        .plus(current.min.dividedBy(4).multipliedBy(place))
+        .plusNanos(random.nextLong(quarter.toNanos() / 2 + 1));
   }
 
   /**
@@ -70,38 +71,37 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * maxExtensionFactor}.
    */
   public ElectionTimeout extendedFor(Duration silence) {
-    var needed = needed(silence);
-    if (needed.compareTo(min) <= 0) {
+    var required = requiredMin(silence);
+    if (required.compareTo(min) <= 0) {
       return this; // The usual case. It must be fast: it runs for each message from the leader.
     }
     var longest = min.multipliedBy(maxExtensionFactor);
-    return atLeast(needed.compareTo(longest) < 0 ? needed : longest);
+    return atLeast(required.compareTo(longest) < 0 ? required : longest);
   }
 
   /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
   public boolean canExtendFor(Duration silence) {
-    return needed(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
+    return requiredMin(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
   }
 
   /**
    * The {@code min} that is needed to tolerate {@code silence} from a running peer: twice the
    * silence.
    */
-  private static Duration needed(Duration silence) {
+  private static Duration requiredMin(Duration silence) {
     return silence.plus(silence);
   }
 
   /**
-   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
-   * least}.
+   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code lowerBound}.
    */
-  public ElectionTimeout atLeast(Duration least) {
-    if (least.compareTo(min) <= 0) {
+  public ElectionTimeout atLeast(Duration lowerBound) {
+    if (lowerBound.compareTo(min) <= 0) {
       return this;
     }
-    var factor = (double) least.toNanos() / min.toNanos();
+    var factor = (double) lowerBound.toNanos() / min.toNanos();
     return new ElectionTimeout(
-        least, Duration.ofNanos((long) Math.ceil(max.toNanos() * factor)), maxExtensionFactor);
+        lowerBound, Duration.ofNanos((long) Math.ceil(max.toNanos() * factor)), maxExtensionFactor);
   }
 
   /** A random timeout between {@code min} and {@code max}. */

@@ -9,8 +9,7 @@ import java.util.stream.Collectors;
  *
  * @param role empty if the peer did not answer
  * @param term the current term of the peer; 0 if it is unknown
- * @param findings the findings; those that are {@linkplain Diagnostic#isObstacle obstacles} come
- *     first
+ * @param findings the peer's diagnostics; the {@linkplain Diagnostic#isObstacle obstacles} come first
  */
 public record Explanation(
     PeerId peer,
@@ -27,7 +26,7 @@ public record Explanation(
 
   /**
    * Whether the peer works correctly: no finding {@linkplain Diagnostic#isObstacle is an obstacle}.
-   * False does not imply that the group has stopped: a group whose peers' {@linkplain
+   * The group may continue to commit even if this is false. For example, a group whose peers' {@linkplain
    * Diagnostic.StateDiverged states have diverged} still commits, although its results may be
    * wrong.
    */
@@ -35,7 +34,7 @@ public record Explanation(
     return findings.stream().noneMatch(Diagnostic::isObstacle);
   }
 
-  /** The findings in one line, for people. */
+  /** The peer's name and role and all findings, as one line of text. */
   public String description() {
     var name = role.map(known -> peer + " (" + known + ")").orElse(peer.value());
     return findings.isEmpty()

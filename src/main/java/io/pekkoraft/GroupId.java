@@ -5,7 +5,7 @@ package io.pekkoraft;
  * formed.
  */
 public record GroupId(long value) {
-  /** Stands for no group, for example while a peer has not joined one. */
+  /** Stands for no group, for example in the status of a peer that has not joined a group yet. */
   public static final GroupId NONE = new GroupId(0);
 
   public static GroupId of(long value) {

@@ -1,8 +1,7 @@
 package io.pekkoraft;
 
 /**
- * The period in which a peer uses one journal. It begins with the journal's first event, and is
- * identified by a random number that is drawn when the journal is created. A peer that returns with
+ * Identifies the period in which a peer uses one journal, from the journal's first event on. The value is a random number that is drawn when the journal is created. A peer that returns with
  * an empty disk has another incarnation, so the group can tell that the peer has lost its vote and
  * the entries that it had acknowledged.
  */

@@ -11,14 +11,14 @@ import java.util.TreeMap;
  * a leader can transfer leadership to a peer with a higher priority. Priorities do not affect how a
  * peer votes.
  *
- * @param byPeer the priorities: a higher number is preferred; a peer that is not listed has 0
+ * @param byPeer the priorities: a higher number is preferred; a peer that is not listed has the priority 0
  */
 public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
   public LeaderPriorities {
     byPeer = Collections.unmodifiableSortedMap(new TreeMap<>(byPeer));
   }
 
-  public int of(PeerId peer) {
+  public int priorityOf(PeerId peer) {
     return byPeer.getOrDefault(peer, 0);
   }
 
@@ -27,21 +27,21 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
     if (byPeer.isEmpty()) {
       return 0; // The common case. It must be fast: it runs for each message from the leader.
     }
-    var own = of(peer);
+    var ownPriority = priorityOf(peer);
     var rank = 0;
     for (var voter : voters) {
-      if (of(voter) > own) {
+      if (priorityOf(voter) > ownPriority) {
         rank++;
       }
     }
     return rank;
   }
 
-  /** The voter with the highest priority; empty if none has a higher one than {@code leader}. */
+  /** The voter with the highest priority; empty if no voter has a higher priority than {@code leader}. */
   public Optional<PeerId> preferredTo(PeerId leader, Set<PeerId> voters) {
     var best = leader;
     for (var voter : voters) {
-      if (of(voter) > of(best)) {
+      if (priorityOf(voter) > priorityOf(best)) {
         best = voter;
       }
     }

@@ -27,7 +27,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     NO_OP(0),
     /** A command for the state machine. */
     COMMAND(1),
-    /** The configuration of the group from here on (§6). */
+    /** The configuration of the group from this entry on (§6). */
     CONFIGURATION(2),
     /** Opens a client session (thesis §6.3). */
     OPEN_SESSION(3),
@@ -41,7 +41,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     /** Closes a client session (thesis §6.3). */
     CLOSE_SESSION(6),
     /**
-     * Skips the command at the index that the payload contains, on every peer; see {@link #skip}.
+     * Makes every peer skip an earlier command. The payload is the index of that command; see {@link #skip}.
      */
     SKIP(7);
 

@@ -3,7 +3,7 @@ package io.pekkoraft;
 /**
  * The index of an entry in the log.
  *
- * @param value 1 for the first entry (Figure 2), 0 for the place before it
+ * @param value 1 for the first entry (Figure 2 of the Raft paper); 0 stands for "before the first entry". Never negative
  */
 public record LogIndex(long value) implements Comparable<LogIndex> {
   public static final LogIndex ZERO = new LogIndex(0);
@@ -27,7 +27,11 @@ public record LogIndex(long value) implements Comparable<LogIndex> {
     return new LogIndex(Math.addExact(value, entries));
   }
 
-  /** The index before this one. Must not be called on {@link #ZERO}. */
+  /**
+   * The index before this one.
+   *
+   * @throws IllegalArgumentException if this index is {@link #ZERO}
+   */
   public LogIndex previous() {
     return new LogIndex(value - 1);
   }

@@ -30,22 +30,22 @@ public record MembershipChange(
     learners = PeerId.sorted(learners);
   }
 
-  /** Makes a new peer or a learner a voter. */
+  /** Adds a new peer as a voter, or promotes a learner to a voter. */
   public MembershipChange add(PeerId peer) {
     return new MembershipChange(with(voters, peer), removed, learners, from);
   }
 
-  /** Makes a new peer or a learner a voter. */
+  /** Adds a new peer as a voter, or promotes a learner to a voter. */
   public MembershipChange add(String peer) {
     return add(PeerId.of(peer));
   }
 
-  /** Makes a new peer or a voter a learner: it receives the log and does not vote. */
+  /** Adds a new peer as a learner, or demotes a voter to a learner. A learner does not vote. */
   public MembershipChange addLearner(PeerId peer) {
     return new MembershipChange(voters, removed, with(learners, peer), from);
   }
 
-  /** Makes a new peer or a voter a learner: it receives the log and does not vote. */
+  /** Adds a new peer as a learner, or demotes a voter to a learner. A learner does not vote. */
   public MembershipChange addLearner(String peer) {
     return addLearner(PeerId.of(peer));
   }
@@ -67,6 +67,7 @@ public record MembershipChange(
     return all;
   }
 
+  /** Throws {@link ChangeRefused} if the change names no peer, or names a peer more than once. */
   void requireWellFormed() {
     var named = new TreeSet<PeerId>();
     Stream.of(voters, removed, learners)

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The status of one peer together with the end of its log, for monitoring. New versions may add
+ * The status of one peer together with its last log entries, for monitoring. New versions may add
  * record components.
  *
  * @param electionTimeout the countdown of the election timer; empty if the timer is not running

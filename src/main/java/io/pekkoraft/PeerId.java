@@ -18,7 +18,7 @@ public record PeerId(String value) implements Comparable<PeerId> {
   private static final NameRule RULE = new NameRule("A peer id", 64);
 
   public PeerId {
-    Objects.requireNonNull(value, "value, the id of a peer, must not be null");
+    Objects.requireNonNull(value, "A peer id must not be null.");
     RULE.require(value);
   }
 

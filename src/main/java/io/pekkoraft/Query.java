@@ -1,8 +1,7 @@
 package io.pekkoraft;
 
 /**
- * A request that is answered from the state of a {@link StateMachine} and can't change it. One peer
- * answers it, and it is not written to the log.
+ * A request that is answered from the state of a {@link StateMachine} and can't change it. A query is answered by a single peer and is not written to the log.
  *
  * <pre>{@code
  * record Get() implements Query<Long>, CborSerializable {}

@@ -1,7 +1,7 @@
 package io.pekkoraft;
 
 /**
- * Answers queries from the state. {@link QueryHandlerBuilder} builds it from one handler for each
+ * Answers queries from the state. {@link QueryHandlerBuilder} builds a query handler from one handler for each
  * type of query.
  *
  * @param <State> the type of the replicated state
@@ -9,7 +9,7 @@ package io.pekkoraft;
 @FunctionalInterface
 public interface QueryHandler<State> {
   /**
-   * If this method throws an exception, the caller gets {@link RaftException.CommandFailed}.
+   * Answers one query. If this method throws an exception, the caller gets {@link RaftException.CommandFailed}.
    *
    * @return a result of the type that the query declares; not null
    */

@@ -7,7 +7,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * A request to the actor of a {@link io.pekkoraft.javadsl.RaftClient}. {@link Propose} and {@link
- * Read} get one reply, at the latest soon after {@code pekko-raft.client.timeout}. An error is a
+ * Read} get exactly one reply. If there is no result within {@code pekko-raft.client.timeout}, the reply is an error and arrives shortly after that time. An error is a
  * {@link RaftException}, whose type says whether the request took effect, or an {@link
  * IllegalStateException} if the client is closed.
  */
@@ -26,7 +26,7 @@ public sealed interface RaftClientRequest {
   }
 
   /**
-   * Answers a query from the state.
+   * Asks for the result of a query.
    *
    * @param consistency determines whether the read may miss recent writes
    */

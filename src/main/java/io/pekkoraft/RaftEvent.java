@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * An event in the life of a peer, such as a change of its role. These events are published on the
+ * An event of a peer, such as a change of its role. These events are published on the
  * actor system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
  * EventStream.Subscribe<>(RaftEvent.class, subscriber))}.
  *
@@ -74,7 +74,7 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          "steps down in term %s: no quorum has answered for %d ms; no reply from %s",
+          "steps down in term %s: no quorum has answered for %d ms; no reply from %s. Check that these peers are running and reachable",
           term,
           since.toMillis(),
           silent);
@@ -87,7 +87,7 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer had lost its quorum as a leader, and now knows a leader again.
+   * The peer knows a leader again, after it stepped down with {@link QuorumLost}.
    *
    * @param after the time since a quorum last answered this peer while it was the leader
    */
@@ -111,9 +111,9 @@ public sealed interface RaftEvent {
     public enum Cause {
       /** An operator or the application requested it. */
       REQUESTED,
-      /** The peer is to be stopped. */
+      /** The leader is about to be stopped. */
       STOPPING,
-      /** The other peer is preferred as leader ({@code pekko-raft.leadership}). */
+      /** The successor is preferred as leader ({@code pekko-raft.leadership}). */
       PREFERRED_LEADER,
       /** The leader's disk is stalled. */
       DISK_STALLED,
@@ -142,7 +142,12 @@ public sealed interface RaftEvent {
 
     @Override
     public String description() {
-      return String.format(Locale.ROOT, "ended the leadership transfer to %s: %s", to, outcome);
+      return String.format(
+          Locale.ROOT,
+          "ended the leadership transfer to %s: %s%s",
+          to,
+          outcome,
+          isWarning() ? ". If you requested the transfer, request it again" : "");
     }
 
     @Override
@@ -206,7 +211,7 @@ public sealed interface RaftEvent {
           + from
           + " of group "
           + senderGroup
-          + "; an address may be wrong, or the group may exist twice";
+          + "; an address may be wrong, or the group may have been founded twice";
     }
 
     @Override
@@ -251,8 +256,8 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          "has lost its disk or was started with another data directory: %s knows it under another"
-              + " incarnation. It neither votes nor leads. Restart it with its former data"
+          "has lost its disk or was started with another data directory: %s has recorded another"
+              + " incarnation for it. It neither votes nor leads. Restart it with its former data"
               + " directory; if that is lost, remove it from the group and add it again",
           by);
     }
@@ -291,7 +296,7 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          "has received %d %% of the snapshot at %s, %d bytes",
+          "has received %d %% of the snapshot at %s, which has %d bytes",
           percent,
           position,
           length);
@@ -383,7 +388,7 @@ public sealed interface RaftEvent {
   record DiskStalled(String group, PeerId peer, Duration since) implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.DiskStalled(since).description();
+      return new Diagnostic.DiskStalled(since).description() + ". Check the disk for other load and for errors";
     }
 
     @Override
@@ -408,9 +413,7 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The leader has refused commands. For each reason, the first refusal is published at once. Later
-   * refusals are only counted; the first refusal after {@code
-   * pekko-raft.monitoring.refusals-interval} has passed publishes their number.
+   * The leader has refused commands. For each reason, the first refusal is published at once. Further refusals within {@code pekko-raft.monitoring.refusals-interval} are only counted. Their number is published with the first refusal after that interval.
    *
    * @param count the number of refused commands since the last such event
    */
@@ -440,8 +443,8 @@ public sealed interface RaftEvent {
     private static String remedy(Reason reason) {
       return switch (reason) {
         case TRANSFERRING_LEADERSHIP -> "they can be sent again";
-        case OVERLOADED -> "see docs/operations/failures.md for the limits";
-        case TOO_LARGE -> "send smaller ones, or raise pekko-raft.proposals.max-command-size";
+        case OVERLOADED -> "they can be sent again later; if this continues, see the section Overload of docs/operations/failures.md";
+        case TOO_LARGE -> "send smaller commands, or raise pekko-raft.proposals.max-command-size";
         case NOT_SERIALIZABLE -> "make them CborSerializable, or bind a serializer to their class";
       };
     }
@@ -473,7 +476,7 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The entry that could not be applied has been applied or skipped.
+   * The entry that {@link ApplyFailed} reported has been applied or skipped.
    *
    * @param after the time since the peer first failed to apply it
    */

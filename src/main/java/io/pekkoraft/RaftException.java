@@ -38,7 +38,7 @@ public abstract sealed class RaftException extends RuntimeException {
       this(
           leader
               .map(id -> "The peer is not the leader; the leader is " + id + ".")
-              .orElse("The peer is not the leader and knows none; try again shortly."),
+              .orElse("The peer is not the leader and knows no leader; try again shortly."),
           leader);
     }
 
@@ -85,13 +85,13 @@ public abstract sealed class RaftException extends RuntimeException {
       STALE,
       /** The request is invalid, as the message describes. */
       MALFORMED,
-      /** The request adds a voter or a learner that already is one. */
+      /** The request adds a peer as a voter or a learner, but the peer already has that status. */
       ALREADY_MEMBER,
       /** Too few voters answer the leader, so the group could not commit the change. */
       NO_QUORUM,
       /** The change would leave no voters. */
       NO_VOTER_LEFT,
-      /** More peers would receive the log than a group may have. */
+      /** More than {@link Configuration#MAX_PEERS} peers would receive the log. */
       TOO_MANY_PEERS
     }
 
@@ -156,7 +156,7 @@ public abstract sealed class RaftException extends RuntimeException {
     }
   }
 
-  /** The request may have taken effect, may still do so, or may never do so. */
+  /** It is unknown whether the request has taken effect. If it has not, it may still take effect later. */
   public static final class OutcomeUnknown extends RaftException {
     private static final long serialVersionUID = 1L;
 

@@ -25,6 +25,7 @@ public interface RaftMetrics {
      */
     default void start(ActorSystem<?> system) {}
 
+    /** Creates the metrics of one peer. */
     RaftMetrics of(ActorSystem<?> system, String group, PeerId peer);
   }
 
@@ -35,15 +36,17 @@ public interface RaftMetrics {
   default void refused(ProposalsRefused.Reason reason) {}
 
   /**
-   * A leader has applied a batch of entries, {@code nanos} after it had begun to replicate the
-   * batch.
+   * A leader has applied a batch of entries.
+   *
+   * @param entries the number of entries in the batch
+   * @param nanos the time since the leader began to replicate the batch
    */
   default void applied(int entries, long nanos) {}
 
   /** This peer has appended entries to its log. They are not on disk yet. */
   default void appended(int entries, long bytes) {}
 
-  /** A write is durable, {@code nanos} after it began. */
+  /** A write to this peer's journal has become durable. The write took {@code nanos} nanoseconds. */
   default void written(long nanos) {}
 
   /** This peer has answered a read. */
@@ -52,6 +55,6 @@ public interface RaftMetrics {
   /** This peer has become a candidate. */
   default void electionStarted() {}
 
-  /** This peer was elected, {@code nanos} after it had become a candidate. */
+  /** This peer has won an election, {@code nanos} nanoseconds after it became a candidate. */
   default void electionWon(long nanos) {}
 }

@@ -19,7 +19,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Settings of a peer and its clients. {@code reference.conf} describes each of them under {@code
  * pekko-raft}. Each {@code with} method returns a copy with one changed value, and throws an {@link
- * IllegalArgumentException} if it is out of range.
+ * IllegalArgumentException} if the value is out of range.
  *
  * @param electionTimeout how long a follower waits for its leader before it becomes a pre-candidate
  * @param heartbeatInterval how often a leader sends heartbeats; at most half of the shortest
@@ -68,16 +68,16 @@ public record RaftSettings(
     requirePositive("heartbeat-interval", heartbeatInterval);
     requirePositive("max-apply-batch", maxApplyBatch);
     if (heartbeatInterval.multipliedBy(MIN_HEARTBEATS).compareTo(electionTimeout.min()) > 0) {
-      throw illegal(
+      throw outOfRange(
           "heartbeat-interval",
           heartbeatInterval,
-          "must fit at least "
+          "must be at most 1/"
               + MIN_HEARTBEATS
-              + " times into election-timeout.min, "
+              + " of election-timeout.min, "
               + SettingsReader.text(electionTimeout.min()));
     }
     if (quiescence.isOn() && quiescence.heartbeatInterval().compareTo(electionTimeout.max()) < 0) {
-      throw illegal(
+      throw outOfRange(
           "quiescence.heartbeat-interval",
           quiescence.heartbeatInterval(),
           "must be at least election-timeout.max, " + SettingsReader.text(electionTimeout.max()));
@@ -139,8 +139,8 @@ public record RaftSettings(
   }
 
   private static String snapshotDirectory(Config config) {
-    var named = config.getString("snapshots.dir");
-    return named.isEmpty() ? config.getString("journal.dir") + "/snapshots" : named;
+    var configured = config.getString("snapshots.dir");
+    return configured.isEmpty() ? config.getString("journal.dir") + "/snapshots" : configured;
   }
 
   public RaftSettings withElectionTimeout(ElectionTimeout electionTimeout) {
@@ -213,7 +213,7 @@ public record RaftSettings(
    * @param maxBatchBytes the maximum size of the entries in one message; a larger entry is sent
    *     alone
    * @param maxInFlightMessages the maximum number of unacknowledged messages
-   * @param maxInFlightBytes no more entries are sent while this many bytes are unacknowledged
+   * @param maxInFlightBytes the number of unacknowledged bytes at which the leader stops sending entries
    */
   public record Replication(int maxBatchBytes, int maxInFlightMessages, long maxInFlightBytes) {
     public Replication {
@@ -248,7 +248,7 @@ public record RaftSettings(
       requirePositive("proposals.max-command-size", maxCommandBytes);
       requirePositive("proposals.max-pending", maxPending);
       if (maxPendingBytes < maxCommandBytes) {
-        throw illegal(
+        throw outOfRange(
             "proposals.max-pending-size",
             maxPendingBytes,
             "must be at least proposals.max-command-size, " + maxCommandBytes + " bytes");
@@ -273,13 +273,13 @@ public record RaftSettings(
    *
    * @param maxPending the maximum number of reads without a reply, at each peer
    * @param lease whether a leader may answer reads while it holds a lease
-   * @param maxClockDrift the maximum clock drift of any peer as a fraction, from 0 to below 1
+   * @param maxClockDrift the maximum clock drift of any peer as a fraction (0.01 is 1 %), at least 0 and less than 1
    */
   public record Reads(int maxPending, boolean lease, double maxClockDrift) {
     public Reads {
       requirePositive("reads.max-pending", maxPending);
       if (!(maxClockDrift >= 0 && maxClockDrift < 1)) {
-        throw illegal("reads.max-clock-drift", maxClockDrift, "must be from 0 to below 1");
+        throw outOfRange("reads.max-clock-drift", maxClockDrift, "must be at least 0 and less than 1");
       }
     }
 
@@ -307,11 +307,9 @@ public record RaftSettings(
   /**
    * Settings of membership changes.
    *
-   * @param maxCatchUpRounds a change is refused after this many catch-up rounds of a new voter have
-   *     each taken longer than the shortest election timeout
+   * @param maxCatchUpRounds the number of slow catch-up rounds of a new voter after which the change is refused. A round is slow if it takes longer than the shortest election timeout
    * @param catchUpTimeout how long a new voter may make no progress before the change is refused
-   * @param removalNoticeHeartbeats the maximum number of heartbeats that tell a removed peer that
-   *     it was removed
+   * @param removalNoticeHeartbeats the maximum number of heartbeats with which the leader informs a peer of its removal
    */
   public record Membership(
       int maxCatchUpRounds, Duration catchUpTimeout, int removalNoticeHeartbeats) {
@@ -345,8 +343,7 @@ public record RaftSettings(
    *     SnapshotPolicy#minEntries} more entries are applied
    * @param transferLimits limits for sending a snapshot to a follower
    * @param syncBytes the number of bytes after which a snapshot file is synced
-   * @param pauseFactor after writing {@code syncBytes} bytes, the peer pauses for the duration of
-   *     that write multiplied by this factor, but at most for 100 ms. The factor is from 0 to 100
+   * @param pauseFactor throttles the writing of a snapshot; from 0 to 100. After writing {@code syncBytes} bytes, the peer pauses for the duration of that write multiplied by this factor, but at most for 100 ms
    * @param dispatcherId the id of the dispatcher for the blocking reads and writes of snapshots
    */
   public record Snapshots(
@@ -361,11 +358,11 @@ public record RaftSettings(
     public Snapshots {
       requirePositive("snapshots.sync-size", syncBytes);
       if (!(pauseFactor >= 0 && pauseFactor <= 100)) {
-        throw illegal("snapshots.pause-factor", pauseFactor, "must be from 0 to 100");
+        throw outOfRange("snapshots.pause-factor", pauseFactor, "must be from 0 to 100");
       }
       requirePositive("snapshots.retry-after", retryAfter);
       if (maxLogBytes < policy.maxBytes()) {
-        throw illegal(
+        throw outOfRange(
             "snapshots.max-log-size",
             maxLogBytes,
             "must be at least snapshots.max-size, " + policy.maxBytes() + " bytes");
@@ -497,7 +494,7 @@ public record RaftSettings(
     public RestartBackoff {
       requirePositive("group.restart-backoff.min", min);
       if (max.compareTo(min) < 0) {
-        throw illegal(
+        throw outOfRange(
             "group.restart-backoff.max", max, "must be at least min, " + SettingsReader.text(min));
       }
     }
@@ -640,18 +637,18 @@ public record RaftSettings(
 
   private static void requirePositive(String key, long value) {
     if (value <= 0) {
-      throw illegal(key, value, "must be positive");
+      throw outOfRange(key, value, "must be positive");
     }
   }
 
   private static void requirePositive(String key, Duration value) {
     if (value.isNegative() || value.isZero()) {
-      throw illegal(key, value, "must be positive");
+      throw outOfRange(key, value, "must be positive");
     }
   }
 
-  private static IllegalArgumentException illegal(String key, Object value, String bound) {
+  private static IllegalArgumentException outOfRange(String key, Object value, String requirement) {
     return new IllegalArgumentException(
-        "pekko-raft." + key + " = " + SettingsReader.text(value) + ": it " + bound + ".");
+        "pekko-raft." + key + " = " + SettingsReader.text(value) + ": it " + requirement + ".");
   }
 }

@@ -18,9 +18,8 @@ public sealed interface ReadConsistency {
 
   /**
    * Sees every write that was acknowledged before the read was sent, without asking a quorum while
-   * the leader holds a lease (thesis §6.4.1). This holds only if no clock drifts more than {@code
-   * pekko-raft.reads.max-clock-drift}. Unless {@code pekko-raft.reads.lease} is on, it is the same
-   * as {@link Linearizable}.
+   * the leader holds a lease (thesis §6.4.1). This guarantee requires that no clock drifts more than {@code
+   * pekko-raft.reads.max-clock-drift}. Unless {@code pekko-raft.reads.lease} is on, the read is the same as {@link Linearizable}.
    */
   record Lease() implements ReadConsistency {}
 
@@ -32,14 +31,13 @@ public sealed interface ReadConsistency {
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; a
-   * peer whose state may be older than that first asks its leader for the commit index.
+   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; if its state may be older than {@code atMost}, the peer first asks its leader for the commit index.
    *
    * @param atMost from 0 to 36500 days
    */
   record Stale(Duration atMost) implements ReadConsistency {
     /** 100 years, so that the duration in nanoseconds fits into a {@code long} (292 years). */
-    private static final Duration LONGEST = Duration.ofDays(36_500);
+    private static final Duration MAX_STALENESS = Duration.ofDays(36_500);
 
     public Stale {
       Objects.requireNonNull(atMost, "atMost must not be null");
@@ -47,10 +45,10 @@ public sealed interface ReadConsistency {
         throw new IllegalArgumentException(
             "atMost must not be negative, but was " + SettingsReader.text(atMost) + ".");
       }
-      if (atMost.compareTo(LONGEST) > 0) {
+      if (atMost.compareTo(MAX_STALENESS) > 0) {
         throw new IllegalArgumentException(
             "atMost must not be longer than "
-                + LONGEST.toDays()
+                + MAX_STALENESS.toDays()
                 + " days, but was "
                 + atMost
                 + ".");
@@ -59,8 +57,7 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least all writes up to {@code index}. Any peer can answer. Suits a client that has seen
-   * this index in an earlier {@link IndexedResult}.
+   * Sees at least all writes up to {@code index}. Any peer can answer. A client usually takes the index from an earlier {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
     public AtLeast {

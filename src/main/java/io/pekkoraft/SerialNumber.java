@@ -3,17 +3,15 @@ package io.pekkoraft;
 import java.util.Objects;
 
 /**
- * Identifies a command within a session (thesis §6.3). It is written to the log with the command,
- * and stays the same when the client sends the command again.
+ * Identifies a command within a session (thesis §6.3). It is written to the log with the command. The session and the sequence number stay the same when the client sends the command again.
  *
  * @param sequence 1, 2, 3, ... within the session; a number is never used for another command
- * @param lowestUnanswered the client has received the replies to all commands below this number, or
- *     has given up on them, and will not send them again; at most {@code sequence}
+ * @param lowestUnanswered the lowest sequence number for which the client may still need a reply, from 1 to {@code sequence}. The client will not send any earlier command again, because it has received the reply or has stopped waiting for it
  */
 public record SerialNumber(SessionId session, long sequence, long lowestUnanswered) {
   public SerialNumber {
     Objects.requireNonNull(session, "session must not be null");
-    requireNumber(sequence);
+    requireValidSequence(sequence);
     if (lowestUnanswered < 1 || lowestUnanswered > sequence) {
       throw new IllegalArgumentException(
           "lowestUnanswered must be from 1 to the sequence number "
@@ -27,9 +25,9 @@ public record SerialNumber(SessionId session, long sequence, long lowestUnanswer
   /**
    * Checks that {@code sequence} is a valid sequence number.
    *
-   * @throws IllegalArgumentException if it is not
+   * @throws IllegalArgumentException if it is not from 1 to 2^63 - 2
    */
-  public static void requireNumber(long sequence) {
+  public static void requireValidSequence(long sequence) {
     if (sequence < 1 || sequence == Long.MAX_VALUE) {
       throw new IllegalArgumentException(
           "A sequence number must be from 1 to 2^63 - 2, but was " + sequence + ".");

@@ -1,8 +1,9 @@
 package io.pekkoraft;
 
 /**
- * Identifies a session. It is never used again, so that a delayed message of an expired session is
- * not mistaken for one of an open session.
+ * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an expired session is not mistaken for a message of an open session.
+ *
+ * @param value at least 1
  */
 public record SessionId(long value) implements Comparable<SessionId> {
   public SessionId {

@@ -9,14 +9,13 @@ import org.apache.pekko.annotation.InternalApi;
 /**
  * Limits of client sessions (thesis §6.3). They decide which sessions expire, so they must be the
  * same on every peer. Therefore the leader writes its own limits into each entry that opens a
- * session, and all peers apply them from there on, even if their settings differ.
+ * session, and all peers use those limits from that entry on, even if their settings differ.
  *
  * @param expireAfter the time after which an idle session expires, measured by the timestamps in
  *     the log; at least 1 ms
- * @param maxSessions the maximum number of sessions of all clients
- * @param maxTotalReplyBytes the maximum total size of the cached replies of all sessions; each
- *     reply counts as its size plus 64 bytes
- * @param maxInFlight the maximum number of commands of one session in flight. The count starts at
+ * @param maxSessions the maximum number of sessions of all clients, from 1 to {@link #MAX_SESSIONS}
+ * @param maxTotalReplyBytes the maximum total size of the cached replies of all sessions in bytes, from 1 to {@link #MAX_TOTAL_REPLY_BYTES}; each reply counts as its size plus 64 bytes
+ * @param maxInFlight the maximum number of commands of one session in flight, from 1 to {@link #MAX_IN_FLIGHT}. The count starts at
  *     the oldest command without a reply, and includes later commands that have a reply already
  */
 public record SessionLimits(
@@ -35,7 +34,7 @@ public record SessionLimits(
 
   public SessionLimits {
     if (expireAfter.toMillis() < 1) {
-      throw illegal("expire-after", "at least 1ms", SettingsReader.text(expireAfter));
+      throw outOfRange("expire-after", "at least 1ms", SettingsReader.text(expireAfter));
     }
     requireInRange("max-sessions", maxSessions, MAX_SESSIONS);
     requireInRange("max-total-reply-size", maxTotalReplyBytes, MAX_TOTAL_REPLY_BYTES);
@@ -59,11 +58,11 @@ public record SessionLimits(
 
   private static void requireInRange(String key, long value, long max) {
     if (value < 1 || value > max) {
-      throw illegal(key, "from 1 to " + max, value);
+      throw outOfRange(key, "from 1 to " + max, value);
     }
   }
 
-  private static IllegalArgumentException illegal(String key, String range, Object value) {
+  private static IllegalArgumentException outOfRange(String key, String range, Object value) {
     return new IllegalArgumentException(
         "The session limit pekko-raft.sessions."
             + key

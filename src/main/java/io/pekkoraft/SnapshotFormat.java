@@ -31,8 +31,7 @@ public interface SnapshotFormat<State> {
    * each snapshot of its own state before it discards the entries that the snapshot includes.
    *
    * <p>The default implementation reads a whole state and discards it, which needs as much memory
-   * as a restart. Override this method if a state does not fit into memory twice, or if reading one
-   * has side effects, such as creating a file. An implementation can then read the stream piece by
+   * as a restart. Override this method if a state does not fit into memory twice, or if reading a state has side effects, such as creating a file. An implementation can then read the stream piece by
    * piece and compare a checksum.
    *
    * @throws IOException if the bytes are not a valid state
@@ -42,8 +41,7 @@ public interface SnapshotFormat<State> {
   }
 
   /**
-   * Returns the object that is passed to {@link #write} later, on another thread, while the peer
-   * applies further commands. The peer waits only for this call. The default returns the immutable
+   * Captures the state for a snapshot. The result is passed to {@link #write} later, on another thread, while the peer applies further commands. The peer is blocked only during this call. The default returns the immutable
    * {@code state} itself. For a state that is stored off-heap, return a view of its current content
    * that later commands do not change.
    */
@@ -64,8 +62,7 @@ public interface SnapshotFormat<State> {
    * with the object that {@link #freeze} has returned.
    *
    * <p>An implementation whose output depends only on the content of the state can return {@link
-   * #digestOfBytes}. That is not the case if it writes a {@code HashMap} or a {@code Set.of} in
-   * iteration order, which can differ between peers.
+   * #digestOfBytes}. Do not use that method if {@link #write} iterates over a {@code HashMap} or a {@code Set.of}, because the iteration order can differ between peers.
    *
    * @param maxSize the maximum number of bytes of the state to read
    * @return the digest; empty if the state is larger than {@code maxSize}, or if the format does
@@ -107,9 +104,9 @@ public interface SnapshotFormat<State> {
         var data = new DataInputStream(in);
         var serializerId = data.readInt();
         var manifest = data.readUTF();
-        var read = serialization.deserialize(data.readAllBytes(), serializerId, manifest);
-        if (read.isFailure()) {
-          var reason = read.failed().get();
+        var result = serialization.deserialize(data.readAllBytes(), serializerId, manifest);
+        if (result.isFailure()) {
+          var reason = result.failed().get();
           throw new IOException(
               "The state in the snapshot can't be read (serializer "
                   + serializerId
@@ -120,7 +117,7 @@ public interface SnapshotFormat<State> {
                   + ". Check that the application's classes and serializers are present.",
               reason);
         }
-        return (State) read.get();
+        return (State) result.get();
       }
     };
   }

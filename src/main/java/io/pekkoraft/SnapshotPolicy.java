@@ -8,11 +8,10 @@ import org.apache.pekko.annotation.InternalApi;
 /**
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
  *
- * @param maxEntries the number of applied entries after which a snapshot is taken
+ * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code minEntries}
  * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. The
  *     threshold rises to a quarter of the last snapshot's size if that is larger
- * @param minEntries the number of applied entries below which no snapshot is due, unless the peer
- *     has to free memory because its log or the memory budget of its node is full
+ * @param minEntries the minimum number of applied entries between two snapshots; at least 1. This minimum does not apply when the peer has to free memory, because its log or the memory budget of its node is full
  * @param keepEntries the number of entries before the snapshot that stay in the log, so that
  *     followers that are slightly behind do not need the snapshot. A peer that has to free memory
  *     keeps none of these entries
@@ -46,31 +45,30 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   /**
    * Whether a snapshot must be taken now.
    *
-   * @param lastLength the size of the last snapshot in bytes; 0 if there is none
+   * @param lastSnapshotBytes the size of the last snapshot in bytes; 0 if there is none
    * @param mustFreeMemory whether the peer has to free memory
    */
   @InternalApi
-  public boolean isDue(AppliedEntries applied, long lastLength, boolean mustFreeMemory) {
+  public boolean isDue(AppliedEntries applied, long lastSnapshotBytes, boolean mustFreeMemory) {
     if (applied.count() < (mustFreeMemory ? 1 : minEntries)) {
       return false;
     }
     return mustFreeMemory
         || applied.count() >= maxEntries
-        || applied.bytes() >= Math.max(maxBytes, lastLength / SNAPSHOT_SIZE_DIVISOR);
+        || applied.bytes() >= Math.max(maxBytes, lastSnapshotBytes / SNAPSHOT_SIZE_DIVISOR);
   }
 
   /**
    * The last entry that can be discarded from the log.
    *
-   * @param snapshot the last entry that a durable snapshot includes
-   * @param needed for each follower that is installing a snapshot, the index after which it needs
-   *     the log. Later entries are kept, so that the follower does not need another snapshot
+   * @param snapshotIndex the last entry that a durable snapshot includes
+   * @param neededAfter for each follower that is installing a snapshot or has just installed one, the index after which the follower still needs the log. Later entries are kept, so that the follower does not need another snapshot
    */
   @InternalApi
-  public LogIndex lastDiscardable(LogIndex snapshot, Collection<LogIndex> needed) {
-    var through = LogIndex.of(Math.max(0, snapshot.value() - keepEntries));
-    for (var last : needed) {
-      through = through.min(last);
+  public LogIndex lastDiscardable(LogIndex snapshotIndex, Collection<LogIndex> neededAfter) {
+    var through = LogIndex.of(Math.max(0, snapshotIndex.value() - keepEntries));
+    for (var index : neededAfter) {
+      through = through.min(index);
     }
     return through;
   }

@@ -7,8 +7,7 @@ import org.apache.pekko.serialization.Serialization;
 
 /**
  * The replicated state machine of a group: a state, how each {@link Command} changes it, and how
- * each {@link Query} is answered from it. Applications extend this class, similar to Pekko's {@code
- * EventSourcedBehavior}, except that the log contains the commands and not events.
+ * each {@link Query} is answered from it. Applications extend this class. It resembles Pekko's {@code EventSourcedBehavior}, but the log contains commands instead of events.
  *
  * <p>Every peer applies the same commands in the same order and must arrive at the same state. The
  * command handler must therefore be <em>deterministic</em>: no clock, no randomness, no I/O, no
@@ -37,8 +36,7 @@ public abstract class StateMachine<State> {
   /**
    * The handler of the queries. Called once. By default, every query is refused.
    *
-   * <p>The handler must not modify the state: a query runs on one peer only, so the states of the
-   * peers would diverge.
+   * <p>The handler must not modify the state: a query runs on one peer only, so a modification would make the states of the peers diverge.
    */
   public QueryHandler<State> queryHandler() {
     return newQueryHandlerBuilder().build();
@@ -59,7 +57,7 @@ public abstract class StateMachine<State> {
 
   /**
    * The unavailable parts of the state, by name, each with the reason. {@link RaftAdmin#explain}
-   * reports them, and a {@link RaftEvent.PartUnavailable} is published for each new one. This
+   * reports them, and a {@link RaftEvent.PartUnavailable} is published when a part becomes unavailable. This
    * method is called after each batch of commands, so it must be fast, and it must return the same
    * object while nothing has changed.
    */

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ConfigurationTest {
-  private static final Incarnation ONE = Incarnation.of(1);
-  private static final Incarnation TWO = Incarnation.of(2);
+  private static final Incarnation FIRST_INCARNATION = Incarnation.of(1);
+  private static final Incarnation SECOND_INCARNATION = Incarnation.of(2);
 
   private static final PeerId A = PeerId.of("a");
   private static final PeerId B = PeerId.of("b");
@@ -27,9 +27,9 @@ class ConfigurationTest {
           .withLearners(setOf("b", "e"));
 
   @Test
-  @DisplayName("the description has the voters and learners, and no incarnations")
+  @DisplayName("the description lists the voters and learners, but not their incarnations")
   void description() {
-    var known = Configuration.of(setOf("a", "b")).withIncarnations(Map.of(A, ONE));
+    var known = Configuration.of(setOf("a", "b")).withIncarnations(Map.of(A, FIRST_INCARNATION));
     assertThat(known.description()).isEqualTo("voters [a, b]");
     assertThat(JOINT.description())
         .isEqualTo("voters [a, c, d], outgoing voters [a, b, x], learners [b, e]");
@@ -37,10 +37,10 @@ class ConfigurationTest {
 
   @Test
   @DisplayName(
-      "the log is replicated to all voters, also those that are being removed, and to learners")
-  void everyone() {
+      "the log is replicated to all voters, including those that are being removed, and to learners")
+  void replicationTargets() {
     assertThat(JOINT.peers()).containsExactlyElementsOf(setOf("a", "b", "c", "d", "e", "x"));
-    assertThat(JOINT.without(C)).containsExactlyElementsOf(setOf("a", "b", "d", "e", "x"));
+    assertThat(JOINT.peersExcept(C)).containsExactlyElementsOf(setOf("a", "b", "d", "e", "x"));
     assertThat(JOINT.contains(PeerId.of("e"))).isTrue();
     assertThat(JOINT.contains(PeerId.of("f"))).isFalse();
   }
@@ -56,8 +56,8 @@ class ConfigurationTest {
   }
 
   @Test
-  @DisplayName("§6 a joint configuration needs a majority of the old voters and one of the new")
-  void joint() {
+  @DisplayName("§6 a joint configuration needs a majority of the old voters and a majority of the new voters")
+  void jointMajority() {
     assertThat(JOINT.isMajority(setOf("a", "c", "d"))).isFalse();
     assertThat(JOINT.isMajority(setOf("a", "b"))).isFalse();
     assertThat(JOINT.isMajority(setOf("b", "c", "d"))).isFalse();
@@ -94,12 +94,12 @@ class ConfigurationTest {
   @DisplayName(
       "§6 a joint configuration can be followed only by the configuration of its new voters")
   void afterJoint() {
-    var others =
+    var otherJoint =
         Configuration.of(JOINT.voters())
             .withOutgoing(setOf("a", "b"))
             .withLearners(JOINT.learners());
     assertThat(JOINT.leaveJoint().mayFollow(JOINT)).isTrue();
-    assertThat(others.mayFollow(JOINT)).isFalse();
+    assertThat(otherJoint.mayFollow(JOINT)).isFalse();
     assertThat(Configuration.of(JOINT.voters()).mayFollow(JOINT)).isFalse();
     assertThat(Configuration.NONE.mayFollow(JOINT)).isFalse();
     assertThat(Configuration.NONE.mayFollow(JOINT.leaveJoint())).isFalse();
@@ -109,7 +109,7 @@ class ConfigurationTest {
 
   @Test
   @DisplayName("without a configuration there is no majority")
-  void none() {
+  void emptyConfiguration() {
     assertThat(Configuration.NONE.peers()).isEmpty();
     assertThat(Configuration.NONE.isMajority(setOf())).isFalse();
     assertThat(Configuration.NONE.isMajority(setOf("a"))).isFalse();
@@ -117,8 +117,8 @@ class ConfigurationTest {
 
   @Test
   @DisplayName(
-      "a group without a voter, with a voter as learner, or with more than 64 peers is refused")
-  void illegal() {
+      "a group without a voter, with a peer that is both voter and learner, or with more than 64 peers is refused")
+  void invalidConfigurations() {
     assertThatThrownBy(() -> Configuration.of(List.of()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("at least one peer");
@@ -135,24 +135,24 @@ class ConfigurationTest {
   @DisplayName("the known incarnation of a member does not change")
   void incarnations() {
     var abc = Configuration.of(setOf("a", "b", "c"));
-    var known = abc.withIncarnations(Map.of(A, ONE, PeerId.of("z"), ONE));
-    assertThat(known.incarnationOf(A)).contains(ONE);
+    var known = abc.withIncarnations(Map.of(A, FIRST_INCARNATION, PeerId.of("z"), FIRST_INCARNATION));
+    assertThat(known.incarnationOf(A)).contains(FIRST_INCARNATION);
     assertThat(known.incarnations()).doesNotContainKey(PeerId.of("z"));
-    assertThat(known.allows(A, TWO)).isFalse();
-    assertThat(known.allows(B, TWO)).isTrue();
-    assertThat(known.withIncarnations(Map.of(A, TWO))).isEqualTo(known);
+    assertThat(known.allows(A, SECOND_INCARNATION)).isFalse();
+    assertThat(known.allows(B, SECOND_INCARNATION)).isTrue();
+    assertThat(known.withIncarnations(Map.of(A, SECOND_INCARNATION))).isEqualTo(known);
     assertThat(known.mayFollow(abc)).isTrue();
     assertThat(abc.mayFollow(known)).isFalse();
-    assertThat(abc.withIncarnations(Map.of(A, TWO)).mayFollow(known)).isFalse();
+    assertThat(abc.withIncarnations(Map.of(A, SECOND_INCARNATION)).mayFollow(known)).isFalse();
   }
 
   @Test
   @DisplayName(
       "the incarnation of a removed peer is forgotten when the joint configuration is left")
   void removedIncarnation() {
-    var known = Configuration.of(setOf("a", "b", "c")).withIncarnations(Map.of(A, ONE));
+    var known = Configuration.of(setOf("a", "b", "c")).withIncarnations(Map.of(A, FIRST_INCARNATION));
     var joint = known.changedBy(VersionedConfiguration.bootstrap(known).change().remove(A));
-    assertThat(joint.incarnationOf(A)).contains(ONE);
+    assertThat(joint.incarnationOf(A)).contains(FIRST_INCARNATION);
     assertThat(joint.mayFollow(known)).isTrue();
     assertThat(joint.leaveJoint().incarnationOf(A)).isEmpty();
     assertThat(joint.leaveJoint().mayFollow(joint)).isTrue();

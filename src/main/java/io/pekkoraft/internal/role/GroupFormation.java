@@ -160,7 +160,7 @@ final class GroupFormation {
 
   private void admitOthers(PeerIdentity identity) {
     var founded = identity.founded();
-    for (var other : founded.without(setup.id())) {
+    for (var other : founded.peersExcept(setup.id())) {
       // Absent for a founder that is being replaced.
       Optional.ofNullable(founded.incarnations().get(other))
           .map(known -> new GroupDiscovered(setup.id(), known, founded))
@@ -187,7 +187,7 @@ final class GroupFormation {
    * of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
-    var others = founders.without(setup.id());
+    var others = founders.peersExcept(setup.id());
     var present = new TreeSet<>(others);
     if (attempts > ATTEMPTS_BEFORE_REPORT) {
       present.removeIf(other -> network().isMoving(other) && !members.containsKey(other));
@@ -263,7 +263,7 @@ final class GroupFormation {
     if (before == null || !before.incarnation().equals(request.incarnation())) {
       attempts = before == null ? 0 : attempts;
       // Each founder has to learn which incarnations this peer knows.
-      founders.without(setup.id()).forEach(this::sendDiscovery);
+      founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
     }
     if (!request.heard().equals(Optional.of(incarnation))) {
       sendDiscovery(request.from());
@@ -308,7 +308,7 @@ final class GroupFormation {
   }
 
   private void discoverGroup() {
-    var others = founders.without(setup.id());
+    var others = founders.peersExcept(setup.id());
     others.forEach(this::sendDiscovery);
     if (!others.isEmpty()) {
       timers.startSingleTimer(RETRY, RETRY, setup.settings().electionTimeout().max());
@@ -347,7 +347,7 @@ final class GroupFormation {
    * other yet.
    */
   private String missingFounders() {
-    var missing = new TreeSet<>(founders.without(setup.id()));
+    var missing = new TreeSet<>(founders.peersExcept(setup.id()));
     missing.removeAll(discoveryRequests.keySet());
     return missing.isEmpty()
         ? "waits until "

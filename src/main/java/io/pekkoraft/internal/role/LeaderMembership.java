@@ -247,14 +247,14 @@ final class LeaderMembership {
 
   private void append(Configuration configuration) {
     var before = state.configuration();
-    for (var other : configuration.without(state.id())) {
+    for (var other : configuration.peersExcept(state.id())) {
       if (!catchingUp.containsKey(other)) {
         restartReplication(other);
       }
     }
     catchingUp.clear();
     replicator.append(LogEntry.configuration(term, ConfigurationFormat.encode(configuration)));
-    before.without(state.id()).stream()
+    before.peersExcept(state.id()).stream()
         .filter(other -> !configuration.contains(other))
         .forEach(this::notifyRemovedPeer);
     replicator.endBatch();

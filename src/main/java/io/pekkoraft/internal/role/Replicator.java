@@ -85,7 +85,7 @@ final class Replicator {
     this.lastHeartbeat = peer.nanoTime();
     this.lease = peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
     this.rounds = new HeartbeatRounds(state.id(), lastHeartbeat);
-    state.configuration().without(state.id()).forEach(this::startReplication);
+    state.configuration().peersExcept(state.id()).forEach(this::startReplication);
   }
 
   /**

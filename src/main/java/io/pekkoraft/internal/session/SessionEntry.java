@@ -50,7 +50,7 @@ public sealed interface SessionEntry {
   record KeepAlive(SessionId session, long lowestUnanswered, long stamp) implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
-      SerialNumber.requireNumber(lowestUnanswered);
+      SerialNumber.requireValidSequence(lowestUnanswered);
     }
   }
 

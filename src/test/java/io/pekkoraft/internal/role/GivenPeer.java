@@ -172,7 +172,7 @@ final class GivenPeer {
   /** A {@link #leader()} that replicates to its followers, which have acknowledged its log. */
   PeerUnderTest replicatingLeader() {
     var peer = leader();
-    for (var follower : configuration.without(P1)) {
+    for (var follower : configuration.peersExcept(P1)) {
       peer.receives(accepted(follower, peer.term(), peer.lastIndex()));
     }
     peer.clearOutput();
