@@ -24,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
+/** Tests how a group handles an {@link Error} in the application's code. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ApplicationErrorTest {
   private final ActorTestKit kit =
@@ -41,7 +42,7 @@ class ApplicationErrorTest {
 
   private record GetDepth() implements Query<Integer>, CborSerializable {}
 
-  /** Overflows the stack on a long text. */
+  /** Recurses once for each character of a text, so that a long text overflows the stack. */
   private static final class Parser extends StateMachine<Integer> {
     @Override
     public Integer emptyState() {
@@ -73,7 +74,8 @@ class ApplicationErrorTest {
         .findFirst();
   }
 
-  private static LogIndex awaitAllFailing(RaftGroup group) throws Exception {
+  /** Waits until all peers fail to apply an entry, and returns the index of that entry. */
+  private static LogIndex awaitApplyFailureOnAllPeers(RaftGroup group) throws Exception {
     var explained =
         awaitValue(
             () -> await(group.admin().explain()).values(),
@@ -93,7 +95,7 @@ class ApplicationErrorTest {
         .hasCauseInstanceOf(OutcomeUnknown.class)
         .hasMessageContaining("StackOverflowError");
 
-    var index = awaitAllFailing(group);
+    var index = awaitApplyFailureOnAllPeers(group);
     assertThatThrownBy(() -> await(group.propose(new Parse("("))))
         .satisfies(
             refused ->
@@ -117,7 +119,7 @@ class ApplicationErrorTest {
   }
 
   /** A state machine whose snapshots fail with an OutOfMemoryError, except for the sum 0. */
-  private static final class TooLarge extends SumMachine {
+  private static final class OutOfMemoryOnSnapshot extends SumMachine {
     @Override
     public SnapshotFormat<Long> snapshotFormat(Serialization serialization) {
       var format = super.snapshotFormat(serialization);
@@ -142,7 +144,7 @@ class ApplicationErrorTest {
   @DisplayName(
       "a snapshot that fails for lack of memory is reported, and the peer continues with its log")
   void outOfMemory() throws Exception {
-    var group = RaftGroup.spawn(kit.system(), "large", PeerId.setOf("p1"), TooLarge::new);
+    var group = RaftGroup.spawn(kit.system(), "large", PeerId.setOf("p1"), OutOfMemoryOnSnapshot::new);
     assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
     assertThatThrownBy(
             () -> await(group.admin().takeSnapshot(PeerId.of("p1"), Duration.ofSeconds(30))))

@@ -63,8 +63,8 @@ class ArchitectureTest {
           .withImportOption(new DoNotIncludeTests())
           .importPackages("io.pekkoraft");
 
-  /** Packages of rules: functions and value classes without actors, I/O and threads. */
-  private static final String[] PURE = {
+  /** Packages with Raft's rules: functions and value classes without actors, I/O and threads. */
+  private static final String[] PURE_PACKAGES = {
     "io.pekkoraft.internal.apply",
     "io.pekkoraft.internal.diagnosis",
     "io.pekkoraft.internal.election",
@@ -76,8 +76,8 @@ class ArchitectureTest {
     "io.pekkoraft.internal.snapshot"
   };
 
-  /** Packages around the peers. They may use threads, clocks and unordered collections. */
-  private static final String[] OUTSIDE_OF_PEERS = {
+  /** Packages that are not part of the deterministic code of a peer. They may use threads, clocks and unordered collections. */
+  private static final String[] NONDETERMINISTIC_PACKAGES = {
     "io.pekkoraft",
     "io.pekkoraft.cli",
     "io.pekkoraft.dashboard",
@@ -195,10 +195,10 @@ class ArchitectureTest {
               "io.pekkoraft.internal.digest",
               "io.pekkoraft.internal.util");
 
-  static final ArchRule RULES_ARE_PURE =
+  static final ArchRule PURE_PACKAGES_USE_NO_ACTORS_IO_OR_THREADS =
       noClasses()
           .that()
-          .resideInAnyPackage(PURE)
+          .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -210,14 +210,14 @@ class ArchitectureTest {
               "java.util.concurrent..")
           .because("rules are tested without actors, loggers, I/O and threads");
 
-  static final ArchRule RULES_DEPEND_ON_RULES =
+  static final ArchRule PURE_PACKAGES_DEPEND_ONLY_ON_PURE_PACKAGES =
       classes()
           .that()
-          .resideInAnyPackage(PURE)
+          .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .onlyDependOnClassesThat(
               resideInAnyPackage("java..", "io.pekkoraft", "io.pekkoraft.internal.util")
-                  .or(resideInAnyPackage(PURE)));
+                  .or(resideInAnyPackage(PURE_PACKAGES)));
 
   static final ArchRule ONLY_THE_RUNTIME_CREATES_PEERS =
       classes()
@@ -256,7 +256,7 @@ class ArchitectureTest {
           .resideInAPackage("org.apache.pekko.persistence..")
           .because(
               "only RaftStore and the journal plugin persist; PlainTicketOffice is the demo's"
-                  + " comparison");
+                  + " baseline without Raft");
 
   static final ArchRule THE_JOURNAL_DOES_NOT_DEPEND_ON_RAFT =
       noClasses()
@@ -279,7 +279,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.h2..", "java.sql..")
-          .because("it is an optional dependency, which the library does not need");
+          .because("H2 is an optional dependency, which the library does not need");
 
   static final ArchRule ONLY_METRICS_USE_MICROMETER =
       noClasses()
@@ -288,7 +288,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.micrometer..")
-          .because("it is an optional dependency");
+          .because("Micrometer is an optional dependency");
 
   static final ArchRule ONLY_THE_RUNTIME_OPENS_SNAPSHOT_STORES =
       classes()
@@ -316,7 +316,7 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("java.nio.file..", "java.nio.channels..");
 
-  static final ArchRule DIRECTORIES_ARE_CREATED_FOR_THEIR_OWNER_ALONE =
+  static final ArchRule ONLY_THE_FILES_PACKAGE_CREATES_DIRECTORIES =
       noClasses()
           .that()
           .resideOutsideOfPackage("io.pekkoraft.internal.files")
@@ -328,7 +328,8 @@ class ArchitectureTest {
                       call.getTarget()
                               .getFullName()
                               .startsWith("java.nio.file.Files.createDirector")
-                          || call.getTarget().getFullName().startsWith("java.io.File.mkdir")));
+                          || call.getTarget().getFullName().startsWith("java.io.File.mkdir")))
+          .because("DataDirectory creates directories that only their owner can access");
 
   static final ArchRule ONLY_PLACEMENT_AND_DOWNING_USE_THE_CLUSTER =
       noClasses()
@@ -384,7 +385,7 @@ class ArchitectureTest {
   static final ArchRule A_PEER_IS_DETERMINISTIC =
       noClasses()
           .that()
-          .resideOutsideOfPackages(OUTSIDE_OF_PEERS)
+          .resideOutsideOfPackages(NONDETERMINISTIC_PACKAGES)
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.storage.MemoryBudget")
           .should(
@@ -400,10 +401,10 @@ class ArchitectureTest {
                           .or(type(Thread.class)))))
           .because("the same seed must replay the same run: see docs/internals/simulation.md");
 
-  static final ArchRule A_PEER_READS_NO_CLOCK_AND_DRAWS_NO_RANDOM_NUMBER_OF_ITS_OWN =
+  static final ArchRule A_PEER_USES_NO_SYSTEM_CLOCK_OR_GLOBAL_RANDOM =
       noClasses()
           .that()
-          .resideOutsideOfPackages(OUTSIDE_OF_PEERS)
+          .resideOutsideOfPackages(NONDETERMINISTIC_PACKAGES)
           .should()
           .callMethod(System.class, "nanoTime")
           .orShould()
@@ -429,9 +430,9 @@ class ArchitectureTest {
           .callMethod(DateTimeFormatter.class, "ofPattern", String.class)
           .because("digits and letter case depend on the locale: pass Locale.ROOT");
 
-  private static final Set<String> CHANGING_METHODS = Set.of("post", "put", "delete", "patch");
+  private static final Set<String> MUTATING_HTTP_METHODS = Set.of("post", "put", "delete", "patch");
 
-  static final ArchRule ONLY_DATA_IS_CHANGED_WITHOUT_THE_ADMIN_TOKEN =
+  static final ArchRule MUTATING_ADMIN_ROUTES_REQUIRE_THE_ADMIN_TOKEN =
       noClasses()
           .that()
           .doNotHaveFullyQualifiedName("io.pekkoraft.http.AdminDirectives")
@@ -444,7 +445,7 @@ class ArchitectureTest {
               DescribedPredicate.describe(
                   "a route accepts POST, PUT, DELETE or PATCH",
                   call ->
-                      CHANGING_METHODS.contains(call.getName())
+                      MUTATING_HTTP_METHODS.contains(call.getName())
                           && call.getTarget().getRawParameterTypes().size() == 1
                           && call.getTargetOwner().isAssignableTo(AllDirectives.class)))
           .because("a route that changes how a group runs uses AdminDirectives.adminPost");
@@ -475,7 +476,7 @@ class ArchitectureTest {
   }
 
   @Test
-  @DisplayName("this class finds its rules and the classes that they check")
+  @DisplayName("the architecture rules and the main classes are found, so that the checks are not vacuous")
   void notEmpty() {
     assertThat(rules()).hasSizeGreaterThan(8);
     assertThat(MAIN_CLASSES.contain(Raft.class)).isTrue();

@@ -106,8 +106,8 @@ class BusyApplicationTest {
     await(group.admin().stopPeer(leader));
     assertThat(await(group.propose(new Add(3)))).isEqualTo(6);
     await(group.admin().startPeer(leader));
-    for (var other : List.copyOf(peers)) {
-      await(group.admin().restartPeer(other));
+    for (var peer : List.copyOf(peers)) {
+      await(group.admin().restartPeer(peer));
     }
     assertThat(await(group.propose(new Add(4)))).isEqualTo(10);
     assertThat(await(Health.get(kit.system()).alive())).matches(HealthReport::isHealthy);
@@ -116,7 +116,7 @@ class BusyApplicationTest {
 
     assertThat(events.poll(30, TimeUnit.SECONDS)).as("event within 30 s").isNotNull();
 
-    var another = RaftGroup.spawn(kit.system(), "later", peers, SumMachine::new);
-    assertThat(await(another.propose(new Add(7)))).isEqualTo(7);
+    var laterGroup = RaftGroup.spawn(kit.system(), "later", peers, SumMachine::new);
+    assertThat(await(laterGroup.propose(new Add(7)))).isEqualTo(7);
   }
 }

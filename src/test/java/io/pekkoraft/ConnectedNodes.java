@@ -26,6 +26,11 @@ public final class ConnectedNodes implements AutoCloseable {
   private final Map<PeerId, Address> addresses = new LinkedHashMap<>();
   private final String settings;
 
+  /**
+   * Starts one node for each id. The nodes run no peers yet.
+   *
+   * @param settings settings of all nodes, in HOCON
+   */
   public ConnectedNodes(String settings, String... ids) {
     this.settings = settings;
     for (var id : ids) {
@@ -34,7 +39,7 @@ public final class ConnectedNodes implements AutoCloseable {
   }
 
   /**
-   * Starts a node without peers.
+   * Starts the node on which the peer {@code id} will run, but not the peer itself.
    *
    * @param port the port of Pekko's remoting; 0 selects a free one
    */

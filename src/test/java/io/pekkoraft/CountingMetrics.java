@@ -5,18 +5,20 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Adds up the metrics of the peers of each group. Tests name this class in their settings. */
+/** Adds up the metrics of the peers of each group. A test enables it with {@code pekko-raft.monitoring.metrics}. */
 public final class CountingMetrics implements RaftMetrics.Factory {
-  private static final Map<String, Counted> GROUPS = new ConcurrentHashMap<>();
+  private static final Map<String, Counters> GROUPS = new ConcurrentHashMap<>();
 
-  static final class Counted implements RaftMetrics {
+  static final class Counters implements RaftMetrics {
     final LongAdder proposed = new LongAdder();
     final LongAdder applied = new LongAdder();
     final LongAdder appended = new LongAdder();
     final LongAdder written = new LongAdder();
     final LongAdder read = new LongAdder();
     final LongAdder elected = new LongAdder();
-    final LongAdder nanos = new LongAdder();
+
+    /** The sum of the durations that {@code applied} and {@code written} have reported. */
+    final LongAdder totalNanos = new LongAdder();
 
     @Override
     public void proposed(int bytes) {
@@ -24,9 +26,9 @@ public final class CountingMetrics implements RaftMetrics.Factory {
     }
 
     @Override
-    public void applied(int entries, long took) {
+    public void applied(int entries, long nanos) {
       applied.add(entries);
-      nanos.add(took);
+      totalNanos.add(nanos);
     }
 
     @Override
@@ -35,9 +37,9 @@ public final class CountingMetrics implements RaftMetrics.Factory {
     }
 
     @Override
-    public void written(long took) {
+    public void written(long nanos) {
       written.increment();
-      nanos.add(took);
+      totalNanos.add(nanos);
     }
 
     @Override
@@ -46,17 +48,17 @@ public final class CountingMetrics implements RaftMetrics.Factory {
     }
 
     @Override
-    public void electionWon(long took) {
+    public void electionWon(long nanos) {
       elected.increment();
     }
   }
 
   @Override
   public RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
-    return counted(group);
+    return countersOf(group);
   }
 
-  static Counted counted(String group) {
-    return GROUPS.computeIfAbsent(group, first -> new Counted());
+  static Counters countersOf(String group) {
+    return GROUPS.computeIfAbsent(group, name -> new Counters());
   }
 }

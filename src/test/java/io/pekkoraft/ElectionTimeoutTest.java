@@ -15,11 +15,11 @@ class ElectionTimeoutTest {
 
   @Test
   @DisplayName("an election timeout is positive, and its maximum is above its minimum")
-  void illegal() {
-    var ms = ofMillis(150);
-    assertThatThrownBy(() -> new ElectionTimeout(ms, ms))
+  void invalidRange() {
+    var duration = ofMillis(150);
+    assertThatThrownBy(() -> new ElectionTimeout(duration, duration))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> new ElectionTimeout(Duration.ZERO, ms))
+    assertThatThrownBy(() -> new ElectionTimeout(Duration.ZERO, duration))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -27,11 +27,11 @@ class ElectionTimeoutTest {
   @DisplayName("§5.2 election timeouts are random, within their limits, and determined by the seed")
   void random() {
     var random = new Random(1);
-    var again = new Random(1);
+    var sameSeed = new Random(1);
     for (var i = 0; i < 1000; i++) {
       var drawn = TIMEOUT.draw(random);
       assertThat(drawn).isBetween(ofMillis(150), ofMillis(300));
-      assertThat(TIMEOUT.draw(again)).isEqualTo(drawn);
+      assertThat(TIMEOUT.draw(sameSeed)).isEqualTo(drawn);
     }
 
     assertThat(TIMEOUT.draw(random)).isNotEqualTo(TIMEOUT.draw(random));
@@ -48,13 +48,13 @@ class ElectionTimeoutTest {
       "the election timeout is at least twice the longest gap between heartbeats, up to the"
           + " configured factor")
   void lateHeartbeats() {
-    var busy = TIMEOUT.extendedFor(ofMillis(300));
-    assertThat(busy.min()).isEqualTo(ofMillis(600));
-    assertThat(busy.max()).isEqualTo(ofMillis(1200));
+    var extended = TIMEOUT.extendedFor(ofMillis(300));
+    assertThat(extended.min()).isEqualTo(ofMillis(600));
+    assertThat(extended.max()).isEqualTo(ofMillis(1200));
 
-    var most = TIMEOUT.extendedFor(Duration.ofMinutes(1));
-    assertThat(most.min()).isEqualTo(ofMillis(1200));
-    assertThat(most.max()).isEqualTo(ofMillis(2400));
+    var capped = TIMEOUT.extendedFor(Duration.ofMinutes(1));
+    assertThat(capped.min()).isEqualTo(ofMillis(1200));
+    assertThat(capped.max()).isEqualTo(ofMillis(2400));
   }
 
   @Test

@@ -17,16 +17,19 @@ public final class Futures {
     return stage.toCompletableFuture().get(90, TimeUnit.SECONDS);
   }
 
-  /** Waits until a condition holds, and fails after two minutes. */
-  /** The name of the thread that completes the future of a request. */
+  /**
+   * The name of the thread that completes the future of a request. The request may be sent more than once.
+   */
   public static String callbackThread(Supplier<CompletionStage<?>> request) throws Exception {
-    var here = Thread.currentThread().getName();
+    var callingThread = Thread.currentThread().getName();
     // A callback runs on this thread if the result arrives before the callback is added.
+    // The request is then repeated.
     return awaitValue(
         () -> await(request.get().handle((result, failure) -> Thread.currentThread().getName())),
-        name -> !name.equals(here));
+        name -> !name.equals(callingThread));
   }
 
+  /** Waits until a condition holds, and fails after two minutes. */
   public static void awaitUntil(Callable<Boolean> condition) throws Exception {
     awaitValue(condition, Boolean::booleanValue);
   }
@@ -35,17 +38,17 @@ public final class Futures {
   public static <T> T awaitValue(Callable<T> value, Predicate<? super T> condition)
       throws Exception {
     var began = System.nanoTime();
-    var now = value.call();
-    while (!condition.test(now)) {
+    var latest = value.call();
+    while (!condition.test(latest)) {
       if (System.nanoTime() - began > Duration.ofMinutes(2).toNanos()) {
         throw new AssertionError(
-            "The condition does not hold after two minutes. The last value is " + now);
+            "The condition does not hold after two minutes. The last value is " + latest);
       }
       await(
           CompletableFuture.runAsync(
               () -> {}, CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS)));
-      now = value.call();
+      latest = value.call();
     }
-    return now;
+    return latest;
   }
 }

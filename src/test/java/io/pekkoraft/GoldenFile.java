@@ -7,22 +7,22 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * Serialized data in hex that every later version must be able to read. {@code -Dgolden=write}
- * writes missing files.
+ * Reads golden files: serialized data, stored as hexadecimal text, that every later version of the library must be able to read. With {@code -Dgolden=write}, missing files are created.
  */
 public final class GoldenFile {
-  private static final Path ALL = Path.of("src/test/resources/golden");
+  private static final Path DIRECTORY = Path.of("src/test/resources/golden");
 
   private GoldenFile() {}
 
-  /**
-   * @param current the data as this version of the library serializes it
+  /** Returns the bytes of the golden file {@code name}.
+   *
+   * @param current the data as this version of the library serializes it; used only to create a missing file
    */
   public static byte[] of(String name, byte[] current) {
-    var file = ALL.resolve(name.replace('/', '.') + ".hex");
+    var file = DIRECTORY.resolve(name.replace('/', '.') + ".hex");
     try {
       if ("write".equals(System.getProperty("golden")) && Files.notExists(file)) {
-        Files.createDirectories(ALL);
+        Files.createDirectories(DIRECTORY);
         Files.writeString(file, HexFormat.of().formatHex(current) + "\n");
       }
       return HexFormat.of().parseHex(Files.readString(file).strip());

@@ -25,7 +25,7 @@ class HeartbeatsOverNodesTest {
 
   private static final List<String> IDS = List.of("p1", "p2", "p3");
   private static final String SETTINGS =
-      NodeTraffic.SETTING
+      NodeTraffic.SETTINGS
           + """
           pekko-raft {
             election-timeout { min = 2s, max = 3s }
@@ -86,7 +86,7 @@ class HeartbeatsOverNodesTest {
   }
 
   @Test
-  @DisplayName("the heartbeats of many groups share messages between nodes, and no leader changes")
+  @DisplayName("the heartbeats of many groups are coalesced into few messages between nodes, and no leader changes")
   void coalesced() throws Exception {
     try (var nodes =
         new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = 100ms", "p1", "p2", "p3")) {
@@ -107,8 +107,8 @@ class HeartbeatsOverNodesTest {
   }
 
   @Test
-  @DisplayName("without coalescing, each heartbeat is a message of its own")
-  void off() throws Exception {
+  @DisplayName("without coalescing, each heartbeat is sent in a separate message")
+  void coalescingOff() throws Exception {
     try (var nodes =
         new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = off", "p1", "p2", "p3")) {
       spawnAll(nodes);

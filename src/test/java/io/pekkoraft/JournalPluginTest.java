@@ -29,11 +29,11 @@ class JournalPluginTest {
 
   private static void withGroup(Config config, Preparation preparation, Scenario scenario)
       throws Exception {
-    var complete =
+    var fullConfig =
         config
             .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
             .withFallback(ConfigFactory.load());
-    var kit = ActorTestKit.create("any-journal", complete);
+    var kit = ActorTestKit.create("any-journal", fullConfig);
     try {
       preparation.prepare(kit);
       var group =
@@ -45,8 +45,8 @@ class JournalPluginTest {
     }
   }
 
-  /** Restarts a group after frequent snapshots, which have deleted most of its journal (§7). */
-  private void survivesARestart(Config journal, Preparation preparation) throws Exception {
+  /** Checks that a group keeps its state across a restart, after snapshots have compacted most of its journal (§7). */
+  private void assertGroupSurvivesRestart(Config journal, Preparation preparation) throws Exception {
     var config =
         ConfigFactory.parseString(
                 """
@@ -79,7 +79,7 @@ class JournalPluginTest {
   @Test
   @DisplayName("a group survives a restart on the embedded journal")
   void embedded() throws Exception {
-    survivesARestart(
+    assertGroupSurvivesRestart(
         ConfigFactory.parseString("pekko-raft.journal.dir = \"" + directory + "\""), kit -> {});
   }
 
@@ -92,7 +92,7 @@ class JournalPluginTest {
                     + directory.resolve("h2")
                     + ";DATABASE_TO_UPPER=false;DB_CLOSE_ON_EXIT=FALSE\"")
             .withFallback(ConfigFactory.parseResources("jdbc.conf"));
-    survivesARestart(config, kit -> await(SchemaUtils.createIfNotExists(kit.system())));
+    assertGroupSurvivesRestart(config, kit -> await(SchemaUtils.createIfNotExists(kit.system())));
   }
 
   @Test

@@ -14,25 +14,25 @@ class LeaderPrioritiesTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
-  private static final Set<PeerId> ALL = PeerId.setOf("p1", "p2", "p3");
-  private static final LeaderPriorities NONE = new LeaderPriorities(new TreeMap<>());
-  private static final LeaderPriorities SOME =
+  private static final Set<PeerId> VOTERS = PeerId.setOf("p1", "p2", "p3");
+  private static final LeaderPriorities NO_PRIORITIES = new LeaderPriorities(new TreeMap<>());
+  private static final LeaderPriorities P1_THEN_P2 =
       new LeaderPriorities(new TreeMap<>(Map.of(P1, 2, P2, 1)));
 
   @Test
   @DisplayName("without priorities all peers are equal, and none is preferred")
-  void none() {
-    assertThat(ALL).allMatch(peer -> NONE.rank(peer, ALL) == 0);
-    assertThat(NONE.preferredTo(P3, ALL)).isEmpty();
+  void noPriorities() {
+    assertThat(VOTERS).allMatch(peer -> NO_PRIORITIES.rank(peer, VOTERS) == 0);
+    assertThat(NO_PRIORITIES.preferredTo(P3, VOTERS)).isEmpty();
   }
 
   @Test
   @DisplayName("the rank of a peer is the number of voters with a higher priority")
   void rank() {
-    assertThat(SOME.rank(P1, ALL)).isZero();
-    assertThat(SOME.rank(P2, ALL)).isEqualTo(1);
-    assertThat(SOME.rank(P3, ALL)).isEqualTo(2);
-    assertThat(SOME.rank(P3, PeerId.setOf("p3", "p4"))).isZero();
+    assertThat(P1_THEN_P2.rank(P1, VOTERS)).isZero();
+    assertThat(P1_THEN_P2.rank(P2, VOTERS)).isEqualTo(1);
+    assertThat(P1_THEN_P2.rank(P3, VOTERS)).isEqualTo(2);
+    assertThat(P1_THEN_P2.rank(P3, PeerId.setOf("p3", "p4"))).isZero();
   }
 
   @Test
@@ -40,12 +40,12 @@ class LeaderPrioritiesTest {
       "the peer with the highest priority is preferred; with equal priorities the current leader"
           + " stays")
   void preferred() {
-    assertThat(SOME.preferredTo(P3, ALL)).contains(P1);
-    assertThat(SOME.preferredTo(P3, PeerId.setOf("p2", "p3"))).contains(P2);
-    assertThat(SOME.preferredTo(P1, ALL)).isEmpty();
+    assertThat(P1_THEN_P2.preferredTo(P3, VOTERS)).contains(P1);
+    assertThat(P1_THEN_P2.preferredTo(P3, PeerId.setOf("p2", "p3"))).contains(P2);
+    assertThat(P1_THEN_P2.preferredTo(P1, VOTERS)).isEmpty();
     var equal = new LeaderPriorities(new TreeMap<>(Map.of(P1, 1, P2, 1, P3, -1)));
-    assertThat(equal.preferredTo(P2, ALL)).isEmpty();
-    assertThat(equal.preferredTo(P3, ALL)).contains(P1);
+    assertThat(equal.preferredTo(P2, VOTERS)).isEmpty();
+    assertThat(equal.preferredTo(P3, VOTERS)).contains(P1);
   }
 
   @Test

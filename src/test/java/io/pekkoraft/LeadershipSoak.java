@@ -26,16 +26,16 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Detects leaders that step down or are replaced although they and their followers run. Three
+ * Detects leaders that step down or are replaced although they and their followers are running. Three
  * processes with journals on disk send commands as fast as possible, so that processor time is
- * scarce. From time to time one of them is killed or paused.
+ * scarce. From time to time one of the processes is killed or paused.
  *
  * <pre>
  *   mvn -q test-compile exec:exec -Dexec.classpathScope=test -Dexec.executable=java \
  *     -Dexec.args="-cp %classpath io.pekkoraft.LeadershipSoak 600"
  * </pre>
  *
- * <p>Arguments: the duration in seconds; a seed; {@code false} for load without kills and pauses.
+ * <p>Arguments: the duration in seconds; optionally a seed; optionally {@code false} to run the load without kills and pauses.
  * The exit code is 1 if a leader lost its quorum while a follower ran, if two running peers did not
  * reach each other, or if no command succeeded. The events and the data of each peer are in {@code
  * target/soak*}.
@@ -46,8 +46,8 @@ public final class LeadershipSoak {
 
   private static final int IN_FLIGHT = Integer.getInteger("soak.in-flight", 64);
 
-  /** Events within this time after a kill, a pause or a start count as its consequences. */
-  private static final Duration AFTERMATH = Duration.ofSeconds(5);
+  /** A change of leader within this time after a kill, a pause or a start is expected, and is not reported. */
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
 
@@ -56,19 +56,19 @@ public final class LeadershipSoak {
 
   private final Path data;
   private final long began = System.nanoTime();
-  private final Map<String, Process> running = new HashMap<>();
+  private final Map<String, Process> processes = new HashMap<>();
 
   /** When the last fault of each running process ended, by {@link System#nanoTime}. */
   private final Map<String, Long> runningSince = new HashMap<>();
 
   private final List<String> stepDowns = new ArrayList<>();
-  private final List<String> replaced = new ArrayList<>();
-  private final List<String> disconnected = new ArrayList<>();
-  private final AtomicLong done = new AtomicLong();
+  private final List<String> replacedLeaders = new ArrayList<>();
+  private final List<String> disconnectedPeers = new ArrayList<>();
+  private final AtomicLong succeeded = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private String leader = "";
-  private long lastDone = began;
-  private Duration longestGap = Duration.ZERO;
+  private long lastSuccess = began;
+  private Duration longestTimeWithoutSuccess = Duration.ZERO;
 
   private LeadershipSoak(Path data) {
     this.data = data;
@@ -76,7 +76,7 @@ public final class LeadershipSoak {
 
   public static void main(String[] args) throws Exception {
     if (args[0].startsWith("p")) { // This is a child process.
-      peer(PeerId.of(args[0]), Path.of(args[1]));
+      runPeer(PeerId.of(args[0]), Path.of(args[1]));
       return;
     }
     var seconds = Integer.parseInt(args[0]);
@@ -87,7 +87,7 @@ public final class LeadershipSoak {
     try {
       soak.run(Duration.ofSeconds(seconds), new Random(seed), faults);
     } finally {
-      soak.end();
+      soak.killAll();
     }
     System.exit(soak.report(seed) ? 0 : 1);
   }
@@ -101,11 +101,11 @@ public final class LeadershipSoak {
     while (System.nanoTime() - began < duration.toNanos()) {
       TimeUnit.MILLISECONDS.sleep(5_000 + random.nextInt(15_000));
       if (faults && areAllRunning()) {
-        var victim = random.nextBoolean() ? leader() : IDS.get(random.nextInt(IDS.size()));
+        var target = random.nextBoolean() ? leader() : IDS.get(random.nextInt(IDS.size()));
         if (random.nextBoolean()) {
-          kill(victim, 100 + random.nextInt(5_000));
+          kill(target, 100 + random.nextInt(5_000));
         } else {
-          pause(victim, 50 + random.nextInt(3_000));
+          pause(target, 50 + random.nextInt(3_000));
         }
       }
     }
@@ -132,8 +132,8 @@ public final class LeadershipSoak {
             .redirectError(Redirect.appendTo(data.resolve(id + ".log").toFile()))
             .start();
     faultBegan(id);
-    running.put(id, process);
-    var reader = new Thread(() -> read(id, process.inputReader()), "reader-" + id);
+    processes.put(id, process);
+    var reader = new Thread(() -> readChildOutput(id, process.inputReader()), "reader-" + id);
     reader.setDaemon(true);
     reader.start();
   }
@@ -141,7 +141,7 @@ public final class LeadershipSoak {
   private void kill(String id, int millis) throws Exception {
     print("%s is killed, and restarts after %d ms", id, millis);
     faultBegan(id);
-    running.get(id).destroyForcibly().waitFor();
+    processes.get(id).destroyForcibly().waitFor();
     TimeUnit.MILLISECONDS.sleep(millis);
     start(id);
   }
@@ -149,9 +149,9 @@ public final class LeadershipSoak {
   private void pause(String id, int millis) throws Exception {
     print("%s is paused for %d ms", id, millis);
     faultBegan(id);
-    signal(running.get(id), "STOP");
+    signal(processes.get(id), "STOP");
     TimeUnit.MILLISECONDS.sleep(millis);
-    signal(running.get(id), "CONT");
+    signal(processes.get(id), "CONT");
     faultEnded(id);
   }
 
@@ -159,8 +159,8 @@ public final class LeadershipSoak {
     new ProcessBuilder("kill", "-" + signal, "" + process.pid()).start().waitFor();
   }
 
-  private void end() throws InterruptedException {
-    for (var process : running.values()) {
+  private void killAll() throws InterruptedException {
+    for (var process : processes.values()) {
       process.destroyForcibly().waitFor();
     }
   }
@@ -178,7 +178,7 @@ public final class LeadershipSoak {
   }
 
   private boolean isUndisturbed(String id) {
-    return hasRunFor(AFTERMATH, id);
+    return hasRunFor(GRACE_PERIOD, id);
   }
 
   private synchronized boolean hasRunFor(Duration time, String id) {
@@ -186,49 +186,59 @@ public final class LeadershipSoak {
         && System.nanoTime() - runningSince.get(id) > time.toNanos();
   }
 
-  private void read(String id, BufferedReader lines) {
+  private void readChildOutput(String id, BufferedReader lines) {
     try (lines) {
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-        received(id, line.split(" ", 3));
+        onChildLine(id, line.split(" ", 3));
       }
     } catch (IOException e) {
       print("%s has ended", id);
     }
   }
 
-  private synchronized void received(String id, String[] words) {
+  /**
+   * Handles one line of a child process, which is split into at most three parts:
+   *
+   * <ul>
+   *   <li>{@code leads <term>} or {@code follows <term>}: the peer leads, or knows its leader
+   *   <li>{@code lost <term> <details>}: the peer has lost its quorum and steps down
+   *   <li>{@code done <succeeded> <failed>}: the numbers of commands since the last such line
+   *   <li>{@code reaches <ids>}: the peers that have answered a status request
+   * </ul>
+   */
+  private synchronized void onChildLine(String id, String[] words) {
     switch (words[0]) {
       case "follows" -> runningSince.putIfAbsent(id, System.nanoTime());
       case "done" -> {
         if (!words[1].equals("0")) {
           var now = System.nanoTime();
-          var gap = Duration.ofNanos(done.get() == 0 ? 0 : now - lastDone);
-          longestGap = gap.compareTo(longestGap) > 0 ? gap : longestGap;
-          lastDone = now;
+          var gap = Duration.ofNanos(succeeded.get() == 0 ? 0 : now - lastSuccess);
+          longestTimeWithoutSuccess = gap.compareTo(longestTimeWithoutSuccess) > 0 ? gap : longestTimeWithoutSuccess;
+          lastSuccess = now;
         }
-        done.addAndGet(Long.parseLong(words[1]));
+        succeeded.addAndGet(Long.parseLong(words[1]));
         failed.addAndGet(Long.parseLong(words[2]));
       }
       case "leads" -> {
         runningSince.putIfAbsent(id, System.nanoTime());
         print("%s leads term %s", id, words[1]);
         if (!leader.isEmpty() && isUndisturbed(leader) && isUndisturbed(id)) {
-          replaced.add(at("%s by %s in term %s", leader, id, words[1]));
+          replacedLeaders.add(withElapsedTime("%s by %s in term %s", leader, id, words[1]));
         }
         leader = id;
       }
       case "lost" -> {
         print("%s steps down: %s", id, words[2]);
         if (IDS.stream().anyMatch(other -> !other.equals(id) && isUndisturbed(other))) {
-          stepDowns.add(at("%s: %s", id, words[2]));
+          stepDowns.add(withElapsedTime("%s: %s", id, words[2]));
         }
       }
       case "reaches" -> {
         for (var other : IDS) {
-          if (hasRunFor(STATUS_TIMEOUT.plus(AFTERMATH), id)
-              && hasRunFor(STATUS_TIMEOUT.plus(AFTERMATH), other)
+          if (hasRunFor(STATUS_TIMEOUT.plus(GRACE_PERIOD), id)
+              && hasRunFor(STATUS_TIMEOUT.plus(GRACE_PERIOD), other)
               && !words[1].contains(other)) {
-            disconnected.add(at("%s does not reach %s", id, other));
+            disconnectedPeers.add(withElapsedTime("%s does not reach %s", id, other));
           }
         }
       }
@@ -236,32 +246,33 @@ public final class LeadershipSoak {
     }
   }
 
+  /** Prints the results, and returns whether the run has passed. */
   private synchronized boolean report(long seed) {
     System.out.printf(
         "%d s, seed %d: %d commands succeeded, %d failed; at most %.1f s without a success%n",
         (System.nanoTime() - began) / 1_000_000_000,
         seed,
-        done.get(),
+        succeeded.get(),
         failed.get(),
-        longestGap.toMillis() / 1e3);
+        longestTimeWithoutSuccess.toMillis() / 1e3);
     System.out.println("leaders that stepped down while a follower ran: " + stepDowns);
-    System.out.println("leaders that were replaced while they ran: " + replaced);
-    System.out.println("peers that did not reach each other while they ran: " + disconnected);
-    return stepDowns.isEmpty() && disconnected.isEmpty() && done.get() > 0;
+    System.out.println("leaders that were replaced while they ran: " + replacedLeaders);
+    System.out.println("peers that did not reach each other while they ran: " + disconnectedPeers);
+    return stepDowns.isEmpty() && disconnectedPeers.isEmpty() && succeeded.get() > 0;
   }
 
-  private String at(String format, Object... values) {
+  private String withElapsedTime(String format, Object... values) {
     return String.format(
         "%.1f s %s", (System.nanoTime() - began) / 1e9, String.format(format, values));
   }
 
   private void print(String format, Object... values) {
-    System.out.println(at(format, values));
+    System.out.println(withElapsedTime(format, values));
   }
 
   // The child processes.
 
-  private static void peer(PeerId id, Path data) throws Exception {
+  private static void runPeer(PeerId id, Path data) throws Exception {
     var addresses =
         IDS.stream()
             .collect(
@@ -287,7 +298,7 @@ public final class LeadershipSoak {
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, reporter));
     RaftGroup group =
         RaftGroup.spawn(system, "sum", id, addresses, SumMachine::new, RaftSettings.create(system));
-    propose(group);
+    proposeForever(group);
   }
 
   private static int port(String id) {
@@ -307,13 +318,13 @@ public final class LeadershipSoak {
   }
 
   /** Sends commands until the parent ends the process. */
-  private static void propose(RaftGroup group) throws InterruptedException {
+  private static void proposeForever(RaftGroup group) throws InterruptedException {
     var permits = new Semaphore(IN_FLIGHT);
-    var done = new AtomicLong();
+    var succeeded = new AtomicLong();
     var failed = new AtomicLong();
-    for (long reported = System.nanoTime(), asked = reported; ; ) {
-      if (System.nanoTime() - asked > STATUS_INTERVAL_NANOS) {
-        asked = System.nanoTime();
+    for (long lastReport = System.nanoTime(), lastStatusRequest = lastReport; ; ) {
+      if (System.nanoTime() - lastStatusRequest > STATUS_INTERVAL_NANOS) {
+        lastStatusRequest = System.nanoTime();
         group
             .admin()
             .status()
@@ -332,13 +343,13 @@ public final class LeadershipSoak {
             .propose(new Add(1))
             .whenComplete(
                 (sum, failure) -> {
-                  (failure == null ? done : failed).incrementAndGet();
+                  (failure == null ? succeeded : failed).incrementAndGet();
                   permits.release();
                 });
       }
-      if (System.nanoTime() - reported > REPORT_INTERVAL_NANOS && done.get() + failed.get() > 0) {
-        reported = System.nanoTime();
-        System.out.println("done " + done.getAndSet(0) + " " + failed.getAndSet(0));
+      if (System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS && succeeded.get() + failed.get() > 0) {
+        lastReport = System.nanoTime();
+        System.out.println("done " + succeeded.getAndSet(0) + " " + failed.getAndSet(0));
       }
     }
   }

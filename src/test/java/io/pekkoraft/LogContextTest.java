@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 class LogContextTest {
   /** Captures the MDC when a line is logged, because the MDC is thread-local. */
-  private static final class Captured extends ListAppender<ILoggingEvent> {
+  private static final class CapturingAppender extends ListAppender<ILoggingEvent> {
     @Override
     protected void append(ILoggingEvent line) {
       line.prepareForDeferredProcessing();
@@ -32,9 +32,9 @@ class LogContextTest {
     void run(ActorTestKit kit) throws Exception;
   }
 
-  /** The log lines of this library that a scenario causes, without printing them. */
+  /** Runs a scenario and returns the lines that this library has logged. The lines are not printed. */
   private static List<ILoggingEvent> linesOf(Level level, Scenario scenario) throws Exception {
-    var lines = new Captured();
+    var lines = new CapturingAppender();
     lines.start();
     var logger = (Logger) LoggerFactory.getLogger("io.pekkoraft");
     var levelBefore = logger.getLevel();
@@ -102,7 +102,7 @@ class LogContextTest {
   }
 
   @Test
-  @DisplayName("a peer's logger has the same name if the application used the actor's logger first")
+  @DisplayName("a peer logs under the name PeerEventLog, even if the application used the actor's logger first")
   void loggerName() throws Exception {
     var lines =
         linesOf(
@@ -112,7 +112,7 @@ class LogContextTest {
               kit.spawn(
                   Behaviors.<ClientMessage>setup(
                       context -> {
-                        context.getLog().debug("Names the logger, unless the peer did so before.");
+                        context.getLog().debug("The first use of the logger gives it a name.");
                         return Raft.create("named", PeerId.of("p1"), peers, SumMachine::new);
                       }));
               await(RaftGroup.of(kit.system(), "named", peers).propose(new Add(1)));

@@ -21,14 +21,14 @@ class MajorityTest {
     return peers;
   }
 
-  @ParameterizedTest(name = "{0} peers: {1}")
+  @ParameterizedTest(name = "{0} peers: a majority is {1}")
   @DisplayName("§5 a majority is more than half of the peers")
   @CsvSource({"1, 1", "2, 2", "3, 2", "4, 3", "5, 3", "6, 4", "7, 4"})
   void size(int peers, int majority) {
     assertThat(Majority.size(peers(peers))).isEqualTo(majority);
   }
 
-  @ParameterizedTest(name = "{0} stored: {1}")
+  @ParameterizedTest(name = "match indexes {0}: {1}")
   @DisplayName(
       "§5.3 the match index of a majority is the highest index that more than half of the peers"
           + " have")
@@ -45,14 +45,14 @@ class MajorityTest {
   void match(String matched, long expected) {
     var indexes = Arrays.stream(matched.split(" ")).map(Long::valueOf).toList();
     var peers = peers(indexes.size());
-    var ranked = List.copyOf(peers);
-    assertThat(Majority.match(peers, peer -> LogIndex.of(indexes.get(ranked.indexOf(peer)))))
+    var ordered = List.copyOf(peers);
+    assertThat(Majority.match(peers, peer -> LogIndex.of(indexes.get(ordered.indexOf(peer)))))
         .isEqualTo(LogIndex.of(expected));
   }
 
   @Test
   @DisplayName("peers outside of the group do not count")
-  void others() {
+  void nonMembers() {
     assertThat(Majority.agrees(peers(3), PeerId.setOf("p1", "x", "y"))).isFalse();
     assertThat(Majority.agrees(peers(3), PeerId.setOf("p1", "p2", "x"))).isTrue();
   }

@@ -11,21 +11,21 @@ import org.apache.pekko.remote.artery.RemoteInstrument;
 
 /** Counts the messages that the transport of an actor system sends over Artery, and their bytes. */
 public final class NodeTraffic extends RemoteInstrument {
-  /** The settings that enable it. */
-  public static final String SETTING =
+  /** The settings that send all messages over Artery and install this instrument. */
+  public static final String SETTINGS =
       ConnectedNodes.OVER_ARTERY
           + "pekko.remote.artery.advanced.instruments = [\""
           + NodeTraffic.class.getName()
           + "\"]\n";
 
   // Artery creates an instance for each of its streams, so the counters are static.
-  private static final Map<Kind, Sum> SENT = new ConcurrentHashMap<>();
+  private static final Map<Key, Counters> SENT = new ConcurrentHashMap<>();
 
   private final ExtendedActorSystem system;
 
-  private record Kind(ExtendedActorSystem system, String name) {}
+  private record Key(ExtendedActorSystem system, String messageType) {}
 
-  private record Sum(LongAdder messages, LongAdder bytes) {}
+  private record Counters(LongAdder messages, LongAdder bytes) {}
 
   public NodeTraffic(ExtendedActorSystem system) {
     this.system = system;
@@ -34,27 +34,27 @@ public final class NodeTraffic extends RemoteInstrument {
   /**
    * The number of messages that a node has sent.
    *
-   * @param kind the simple name of the message's class, such as {@code PeerDelivery}
+   * @param messageType the simple name of the message's class, such as {@code PeerDelivery}
    */
-  public static long messages(ActorSystem<?> system, String kind) {
-    return sum(system, kind).messages().sum();
+  public static long messages(ActorSystem<?> system, String messageType) {
+    return counters(system, messageType).messages().sum();
   }
 
   /** The total size of the messages that {@link #messages} counts, in bytes. */
-  public static long bytes(ActorSystem<?> system, String kind) {
-    return sum(system, kind).bytes().sum();
+  public static long bytes(ActorSystem<?> system, String messageType) {
+    return counters(system, messageType).bytes().sum();
   }
 
-  private static Sum sum(ActorSystem<?> system, String kind) {
-    return sum((ExtendedActorSystem) system.classicSystem(), kind);
+  private static Counters counters(ActorSystem<?> system, String messageType) {
+    return counters((ExtendedActorSystem) system.classicSystem(), messageType);
   }
 
-  private static Sum sum(ExtendedActorSystem system, String kind) {
+  private static Counters counters(ExtendedActorSystem system, String messageType) {
     return SENT.computeIfAbsent(
-        new Kind(system, kind), first -> new Sum(new LongAdder(), new LongAdder()));
+        new Key(system, messageType), key -> new Counters(new LongAdder(), new LongAdder()));
   }
 
-  /** Pekko reserves the numbers from 1 to 7. */
+  /** Pekko reserves the identifiers from 1 to 7 for its own instruments. */
   @Override
   public byte identifier() {
     return 8;
@@ -68,9 +68,9 @@ public final class NodeTraffic extends RemoteInstrument {
   public void remoteMessageSent(
       ActorRef recipient, Object message, ActorRef sender, int size, long time) {
     if (recipient.path().name().startsWith("raft-transport")) {
-      var sum = sum(system, message.getClass().getSimpleName());
-      sum.messages().increment();
-      sum.bytes().add(size);
+      var counters = counters(system, message.getClass().getSimpleName());
+      counters.messages().increment();
+      counters.bytes().add(size);
     }
   }
 

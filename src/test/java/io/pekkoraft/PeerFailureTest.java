@@ -53,7 +53,7 @@ class PeerFailureTest {
   }
 
   /** Spawns the only peer of a group, and waits until it leads. */
-  private ActorRef<ClientMessage> leaderOf(
+  private ActorRef<ClientMessage> spawnLeader(
       String group, Supplier<? extends StateMachine<?>> machine) {
     var peer = kit.spawn(Raft.create(group, P1, PeerId.setOf("p1"), machine));
     var status = kit.<RaftStatus>createTestProbe();
@@ -69,7 +69,7 @@ class PeerFailureTest {
   @Test
   @DisplayName("a failed write stops the peer and is logged; waiting clients get an error")
   void failedWrite() {
-    var peer = leaderOf("failing", SumMachine::new);
+    var peer = spawnLeader("failing", SumMachine::new);
     var reply = kit.<StatusReply<Long>>createTestProbe();
     LoggingTestKit.error("stops, because its store failed")
         .expect(
@@ -87,7 +87,7 @@ class PeerFailureTest {
   @Test
   @DisplayName("a request to a stopped peer gets an error, so that the client can ask another peer")
   void requestAfterStop() {
-    var peer = leaderOf("stopped", SumMachine::new);
+    var peer = spawnLeader("stopped", SumMachine::new);
     var reply = kit.<StatusReply<Long>>createTestProbe();
     kit.stop(peer);
     peer.tell(new Propose<>(new Add(5), reply.getRef()));
@@ -97,7 +97,7 @@ class PeerFailureTest {
   @Test
   @DisplayName("a rejected write stops the peer, and its client gets an error")
   void rejectedWrite() {
-    var peer = leaderOf("rejecting", SumMachine::new);
+    var peer = spawnLeader("rejecting", SumMachine::new);
     var reply = kit.<StatusReply<Long>>createTestProbe();
     journal.rejectNextPersisted("raft|rejecting/p1");
     peer.tell(new Propose<>(new Add(5), reply.getRef()));
@@ -105,7 +105,7 @@ class PeerFailureTest {
     reply.expectTerminated(peer);
   }
 
-  private static final class Failing extends StateMachine<Long> {
+  private static final class ErrorThrowingMachine extends StateMachine<Long> {
     @Override
     public Long emptyState() {
       return 0L;
@@ -113,7 +113,7 @@ class PeerFailureTest {
 
     @Override
     public CommandHandler<Long> commandHandler() {
-      return (context, sum, number) -> {
+      return (context, sum, command) -> {
         throw new Error("A class is missing.");
       };
     }
@@ -121,9 +121,9 @@ class PeerFailureTest {
 
   @Test
   @DisplayName(
-      "an Error of the state machine leaves the command unapplied, and its client gets the reason")
+      "an Error thrown by the state machine leaves the command unapplied, and its client gets the reason")
   void errorOfTheStateMachine() {
-    var peer = leaderOf("throwing", Failing::new);
+    var peer = spawnLeader("throwing", ErrorThrowingMachine::new);
     var reply = kit.<StatusReply<Long>>createTestProbe();
     peer.tell(new Propose<>(new Add(5), reply.getRef()));
     assertThat(reply.receiveMessage().getError())
@@ -152,7 +152,7 @@ class PeerFailureTest {
   }
 
   @Test
-  @DisplayName("the group restarts the peer, which recovers from its journal")
+  @DisplayName("after a failed write, the group restarts the peer, which recovers from its journal")
   void restarts() throws Exception {
     var settings =
         TestSettings.of(kit.system(), "group.restart-backoff { min = 10ms, max = 20ms }");
@@ -171,24 +171,24 @@ class PeerFailureTest {
 
   /** Fails the first {@link #FAILURES} operations. */
   private static final class Outage implements ProcessingPolicy<JournalOperation> {
-    private final AtomicInteger left = new AtomicInteger(FAILURES);
+    private final AtomicInteger remainingFailures = new AtomicInteger(FAILURES);
 
     @Override
     public ProcessingResult tryProcess(String persistenceId, JournalOperation operation) {
-      return left.getAndDecrement() > 0
+      return remainingFailures.getAndDecrement() > 0
           ? new StorageFailure(new IOException("simulated outage"))
           : ProcessingSuccess.getInstance();
     }
   }
 
   @Test
-  @DisplayName("a group works soon after its journal works again, although many writes failed")
+  @DisplayName("a group resumes soon after an outage of its journal, although many operations have failed")
   void journalOutage() throws Exception {
     var settings =
         TestSettings.of(
             kit.system(), "client.timeout = 20s, group.restart-backoff { min = 1ms, max = 20ms }");
     var group =
-        RaftGroup.spawn(kit.system(), "away", PeerId.setOf("p1"), SumMachine::new, settings);
+        RaftGroup.spawn(kit.system(), "outage", PeerId.setOf("p1"), SumMachine::new, settings);
     assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
     journal.withPolicy(new Outage());
     try {
@@ -204,7 +204,7 @@ class PeerFailureTest {
   @Test
   @DisplayName("a journal with Pekko's circuit breaker causes a warning that names the setting")
   void circuitBreaker() {
-    var breaking =
+    var kitWithCircuitBreaker =
         ActorTestKit.create(
             ConfigFactory.parseString(
                     """
@@ -217,20 +217,20 @@ class PeerFailureTest {
               "Set pekko.persistence.journal.inmem.circuit-breaker.max-failures = 2147483647.")
           .withOccurrences(1)
           .expect(
-              breaking.system(),
+              kitWithCircuitBreaker.system(),
               () -> {
-                RaftGroup.spawn(breaking.system(), "g", PeerId.setOf("p1"), SumMachine::new);
-                return RaftGroup.spawn(breaking.system(), "h", PeerId.setOf("p1"), SumMachine::new);
+                RaftGroup.spawn(kitWithCircuitBreaker.system(), "g", PeerId.setOf("p1"), SumMachine::new);
+                return RaftGroup.spawn(kitWithCircuitBreaker.system(), "h", PeerId.setOf("p1"), SumMachine::new);
               });
     } finally {
-      breaking.shutdownTestKit();
+      kitWithCircuitBreaker.shutdownTestKit();
     }
   }
 
   @Test
   @DisplayName("a peer that already runs in the actor system does not start a second time")
   void sameNameTwice() {
-    leaderOf("twice", SumMachine::new);
+    spawnLeader("twice", SumMachine::new);
     var probe = kit.<StatusReply<Long>>createTestProbe();
     LoggingTestKit.error("already running")
         .expect(
@@ -243,7 +243,7 @@ class PeerFailureTest {
   }
 
   @Test
-  @DisplayName("a peer that can't be started gives the same reason each time")
+  @DisplayName("a peer that can't be started logs the same reason at each attempt")
   void failsToStartTwice() {
     var settings = TestSettings.of(kit.system(), "snapshots.dispatcher-id = missing");
     var probe = kit.<StatusReply<Long>>createTestProbe();
@@ -265,19 +265,19 @@ class PeerFailureTest {
   @Test
   @DisplayName("a replay filter that may drop events is refused, and the error names the setting")
   void replayFilter() {
-    var repairing =
+    var kitWithDefaultFilter =
         ActorTestKit.create(
             ConfigFactory.parseString(
                     "pekko-raft.store.journal-plugin-id = pekko.persistence.journal.inmem")
                 .withFallback(ConfigFactory.load()));
     try {
       assertThatThrownBy(
-              () -> RaftGroup.spawn(repairing.system(), "g", PeerId.setOf("p1"), SumMachine::new))
+              () -> RaftGroup.spawn(kitWithDefaultFilter.system(), "g", PeerId.setOf("p1"), SumMachine::new))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("replay-filter.mode")
           .hasMessageContaining("fail");
     } finally {
-      repairing.shutdownTestKit();
+      kitWithDefaultFilter.shutdownTestKit();
     }
   }
 }

@@ -27,7 +27,9 @@ class RaftGroupOverNodesTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P4 = PeerId.of("p4");
 
-  /** Nodes need time to connect, and a leadership transfer must end within an election timeout. */
+  /**
+   * Long timeouts, because nodes need time to connect, and a leadership transfer must end within an election timeout.
+   */
   private static final String SETTINGS =
       """
       pekko-raft {
@@ -41,7 +43,7 @@ class RaftGroupOverNodesTest {
   private ConnectedNodes nodes;
 
   @AfterEach
-  void end() {
+  void stopNodes() {
     nodes.close();
   }
 
@@ -98,7 +100,7 @@ class RaftGroupOverNodesTest {
 
   @Test
   @DisplayName("an operator can transfer leadership and take snapshots of peers on other nodes")
-  void administered() throws Exception {
+  void remoteAdministration() throws Exception {
     var groups = startGroup("");
     await(groups.get(0).propose(new Add(1)));
     awaitUntil(() -> await(groups.get(0).admin().leader()).isPresent());
@@ -119,7 +121,7 @@ class RaftGroupOverNodesTest {
 
   @Test
   @DisplayName("commands of clients on all nodes take effect once while leaders change")
-  void client() throws Exception {
+  void clientsDuringLeaderChanges() throws Exception {
     var groups = startGroup("");
     var clients =
         List.of("p1", "p2", "p3").stream()
@@ -152,7 +154,7 @@ class RaftGroupOverNodesTest {
     assertThat(await(groups.get(2).propose(new Add(1)))).isEqualTo(3);
 
     nodes.start(P1, (int) port);
-    // Its journal was in memory, so the peer has another incarnation and takes no part.
+    // Its journal was in memory, so the peer has another incarnation and neither votes nor leads.
     var restarted = spawn("p1");
     assertThat(await(restarted.propose(new Add(1)))).isEqualTo(4);
     assertThat(await(restarted.read(new Get()))).isEqualTo(4);
@@ -222,14 +224,14 @@ class RaftGroupOverNodesTest {
       "a quiescent group of several nodes elects a new leader when its leader's node stops")
   void quiescent() throws Exception {
     var groups = startGroup("pekko-raft.quiescence.after = 300ms");
-    var any = groups.get(0);
-    await(any.propose(new Add(1)));
+    var firstGroup = groups.get(0);
+    await(firstGroup.propose(new Add(1)));
     awaitUntil(
         () ->
-            await(any.admin().status()).values().stream().filter(RaftStatus::quiescent).count()
+            await(firstGroup.admin().status()).values().stream().filter(RaftStatus::quiescent).count()
                 == 3);
 
-    var leader = await(any.admin().leader()).orElseThrow().id();
+    var leader = await(firstGroup.admin().leader()).orElseThrow().id();
     var other = groups.get(leader.value().equals("p3") ? 1 : 2);
 
     nodes.stop(leader.value());
@@ -239,7 +241,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
-  @DisplayName("a single founder refuses requests until the other founders run")
+  @DisplayName("a founder refuses requests until the other founders are running")
   void singleFounder() throws Exception {
     startNodes("");
     var system = nodes.system("p1");
@@ -264,11 +266,11 @@ class RaftGroupOverNodesTest {
 
   @Test
   @DisplayName("invalid arguments are refused at once")
-  void refused() {
+  void invalidArguments() {
     startNodes("");
-    var elsewhere = new LinkedHashMap<>(nodes.addresses());
-    elsewhere.put(P1, nodes.address("p2"));
-    assertThatThrownBy(() -> spawn(P1, elsewhere))
+    var wrongAddresses = new LinkedHashMap<>(nodes.addresses());
+    wrongAddresses.put(P1, nodes.address("p2"));
+    assertThatThrownBy(() -> spawn(P1, wrongAddresses))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("canonical");
     assertThatThrownBy(() -> spawn(P1, Map.of(PeerId.of("p2"), nodes.address("p2"))))
@@ -286,9 +288,9 @@ class RaftGroupOverNodesTest {
                     RaftSettings.create(system)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("nodes must contain self (p4), but contains only [p1, p2, p3].");
-    var large = TestSettings.of(system, "proposals.max-command-size = 17 MiB");
+    var oversizedCommands = TestSettings.of(system, "proposals.max-command-size = 17 MiB");
     assertThatThrownBy(
-            () -> RaftGroup.spawn(system, "sum", P1, nodes.addresses(), SumMachine::new, large))
+            () -> RaftGroup.spawn(system, "sum", P1, nodes.addresses(), SumMachine::new, oversizedCommands))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("max-frame-size");
   }

@@ -13,16 +13,16 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class RaftMetricsTest {
-  private static ActorTestKit kit(String metrics) {
+  private static ActorTestKit kitWithMetrics(String factoryClass) {
     return ActorTestKit.create(
-        ConfigFactory.parseString("pekko-raft.monitoring.metrics = \"" + metrics + "\"")
+        ConfigFactory.parseString("pekko-raft.monitoring.metrics = \"" + factoryClass + "\"")
             .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
   }
 
   @Test
-  @DisplayName("the metrics of the configured factory count the work of a group")
+  @DisplayName("the metrics of the configured factory count the commands, reads, writes and elections of a group")
   void counts() throws Exception {
-    var kit = kit(CountingMetrics.class.getName());
+    var kit = kitWithMetrics(CountingMetrics.class.getName());
     try {
       var group =
           RaftGroup.spawn(kit.system(), "counted", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
@@ -32,14 +32,14 @@ class RaftMetricsTest {
       }
       await(group.stop());
 
-      var counted = CountingMetrics.counted("counted");
-      assertThat(counted.proposed.sum()).isEqualTo(10);
-      assertThat(counted.read.sum()).isEqualTo(10);
-      assertThat(counted.elected.sum()).isPositive();
-      assertThat(counted.applied.sum()).isGreaterThanOrEqualTo(10);
-      assertThat(counted.appended.sum()).isGreaterThanOrEqualTo(20);
-      assertThat(counted.written.sum()).isGreaterThanOrEqualTo(10);
-      assertThat(counted.nanos.sum()).isPositive();
+      var counters = CountingMetrics.countersOf("counted");
+      assertThat(counters.proposed.sum()).isEqualTo(10);
+      assertThat(counters.read.sum()).isEqualTo(10);
+      assertThat(counters.elected.sum()).isPositive();
+      assertThat(counters.applied.sum()).isGreaterThanOrEqualTo(10);
+      assertThat(counters.appended.sum()).isGreaterThanOrEqualTo(20);
+      assertThat(counters.written.sum()).isGreaterThanOrEqualTo(10);
+      assertThat(counters.totalNanos.sum()).isPositive();
     } finally {
       kit.shutdownTestKit();
     }
@@ -48,7 +48,7 @@ class RaftMetricsTest {
   @Test
   @DisplayName("if the configured class is not a factory, the error names the setting")
   void noFactory() {
-    var kit = kit("java.lang.String");
+    var kit = kitWithMetrics("java.lang.String");
     try {
       assertThatThrownBy(
               () -> RaftGroup.spawn(kit.system(), "uncounted", PeerId.setOf("p1"), SumMachine::new))

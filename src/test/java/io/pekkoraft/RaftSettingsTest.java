@@ -45,16 +45,17 @@ class RaftSettingsTest {
   @ParameterizedTest
   @MethodSource("settings")
   @DisplayName("each setting can be changed in code, and the other settings keep their values")
-  void with(Record settings) throws ReflectiveOperationException {
+  void withMethods(Record settings) throws ReflectiveOperationException {
     for (var component : settings.getClass().getRecordComponents()) {
       var before = component.getAccessor().invoke(settings);
-      var other = other(before);
-      var changed = with(settings, component, other);
-      assertThat(component.getAccessor().invoke(changed)).isEqualTo(other).isNotEqualTo(before);
+      var after = otherValue(before);
+      var changed = with(settings, component, after);
+      assertThat(component.getAccessor().invoke(changed)).isEqualTo(after).isNotEqualTo(before);
       assertThat(with(changed, component, before)).isEqualTo(settings);
     }
   }
 
+  /** Calls the {@code with} method that belongs to {@code component}. */
   private static Record with(Record settings, RecordComponent component, Object value)
       throws ReflectiveOperationException {
     var name = component.getName();
@@ -64,7 +65,7 @@ class RaftSettingsTest {
   }
 
   /** Another valid value of a setting. */
-  private static Object other(Object value) throws ReflectiveOperationException {
+  private static Object otherValue(Object value) throws ReflectiveOperationException {
     if (value instanceof Integer number) {
       return number + 1;
     } else if (value instanceof Long number) {
@@ -85,7 +86,7 @@ class RaftSettingsTest {
       return new LeaderPriorities(new TreeMap<>(Map.of(PeerId.of("p1"), 1)));
     }
     var first = value.getClass().getRecordComponents()[0];
-    return with((Record) value, first, other(first.getAccessor().invoke(value)));
+    return with((Record) value, first, otherValue(first.getAccessor().invoke(value)));
   }
 
   @ParameterizedTest

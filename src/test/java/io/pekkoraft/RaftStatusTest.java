@@ -16,7 +16,7 @@ class RaftStatusTest {
 
   @Test
   @DisplayName("each withX method sets the component that it names")
-  void with() {
+  void withMethods() {
     var followers =
         new TreeMap<>(
             Map.of(

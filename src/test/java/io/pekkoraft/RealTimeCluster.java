@@ -28,45 +28,45 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A group of peers in real time. It checks that no two peers apply different commands at one index.
+ * A group of peers that run as actors with real timers, not in the simulator. Tests can crash and isolate the peers. {@link #close} fails if two peers have applied different commands at the same index.
  */
 final class RealTimeCluster {
-  private static final AtomicLong GROUPS = new AtomicLong();
+  private static final AtomicLong GROUP_COUNTER = new AtomicLong();
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final ActorTestKit kit;
-  private final String group = "lab-" + GROUPS.incrementAndGet();
+  private final String group = "lab-" + GROUP_COUNTER.incrementAndGet();
   private final SortedSet<PeerId> ids;
   private final RaftSettings settings;
   private final Map<PeerId, ActorRef<RaftMessage>> running = new ConcurrentHashMap<>();
   private final Map<PeerId, List<String>> applied = new ConcurrentHashMap<>();
-  private final Map<Long, String> agreed = new ConcurrentSkipListMap<>();
+  private final Map<Long, String> commandsByIndex = new ConcurrentSkipListMap<>();
   private final List<String> violations = new CopyOnWriteArrayList<>();
   private final Set<PeerId> isolated = ConcurrentHashMap.newKeySet();
   private final TestProbe<StatusReply<Integer>> replies;
 
-  RealTimeCluster(ActorTestKit kit, int peers) {
+  RealTimeCluster(ActorTestKit kit, int size) {
     this.kit = kit;
-    // On a busy machine, a pause must not look like a failed leader.
+    // Long timeouts, so that a pause on a busy machine does not cause an election.
     this.settings =
         TestSettings.of(
             kit.system(),
             "election-timeout { min = 800ms, max = 1600ms }, leadership.disk-timeout = 10s");
     this.replies = kit.createTestProbe();
-    var names = new String[peers];
-    for (var i = 0; i < peers; i++) {
+    var names = new String[size];
+    for (var i = 0; i < size; i++) {
       names[i] = "p" + (i + 1);
     }
     this.ids = PeerId.setOf(names);
     ids.forEach(this::start);
   }
 
-  private final class Recorder extends StateMachine<Integer> {
+  private final class RecordingStateMachine extends StateMachine<Integer> {
     private final PeerId peer;
     private final List<String> log = new CopyOnWriteArrayList<>();
-    private long last;
+    private long lastApplied;
 
-    private Recorder(PeerId peer) {
+    private RecordingStateMachine(PeerId peer) {
       this.peer = peer;
       applied.put(peer, log);
     }
@@ -81,25 +81,25 @@ final class RealTimeCluster {
       return (context, count, command) -> {
         var index = context.index().value();
         var name = ((Mark) command).name();
-        var other = agreed.putIfAbsent(index, name);
+        var other = commandsByIndex.putIfAbsent(index, name);
         if (other != null && !other.equals(name)) {
           violations.add(
-              peer + " applied " + name + " at index " + index + ", another peer " + other);
+              peer + " applied " + name + " at index " + index + ", but another peer applied " + other);
         }
-        if (index <= last) {
-          violations.add(peer + " applied index " + index + " after index " + last);
+        if (index <= lastApplied) {
+          violations.add(peer + " applied index " + index + " after index " + lastApplied);
         }
-        last = index;
+        lastApplied = index;
         log.add(name);
         return Effect().persist(count + 1).thenReply(count + 1);
       };
     }
   }
 
-  private final class Link implements PeerNetwork {
+  private final class PartitionableNetwork implements PeerNetwork {
     private final PeerId from;
 
-    private Link(PeerId from) {
+    private PartitionableNetwork(PeerId from) {
       this.from = from;
     }
 
@@ -127,7 +127,7 @@ final class RealTimeCluster {
   void start(PeerId id) {
     var environment =
         new PeerEnvironment(
-            new Link(id),
+            new PartitionableNetwork(id),
             System::nanoTime,
             new SplittableRandom(id.hashCode()),
             RealTimeCluster::noSnapshots,
@@ -135,7 +135,7 @@ final class RealTimeCluster {
     var peer =
         kit.<RaftMessage>spawn(
             PeerFactory.create(
-                group, id, Configuration.of(ids), new Recorder(id), settings, environment),
+                group, id, Configuration.of(ids), new RecordingStateMachine(id), settings, environment),
             DispatcherSelector.fromConfig(settings.dispatcherId()));
     running.put(id, peer);
   }
@@ -221,6 +221,7 @@ final class RealTimeCluster {
     await(TIMEOUT, () -> assertThat(appliedBy(command)).isEqualTo(count));
   }
 
+  /** The number of running peers that have applied {@code command}. */
   long appliedBy(String command) {
     return applied.entrySet().stream()
         .filter(e -> running.containsKey(e.getKey()) && e.getValue().contains(command))
@@ -251,10 +252,10 @@ final class RealTimeCluster {
         .awaitAssert(TIMEOUT, Duration.ofMillis(10), condition::get);
   }
 
-  private void await(Duration patience, Runnable assertion) {
+  private void await(Duration timeout, Runnable assertion) {
     kit.createTestProbe()
         .awaitAssert(
-            patience,
+            timeout,
             Duration.ofMillis(5),
             () -> {
               assertion.run();

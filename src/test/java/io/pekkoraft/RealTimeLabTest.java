@@ -13,15 +13,15 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Some tests of the MIT course's Raft lab in real time. */
+/** Some tests of the Raft lab of MIT 6.824, run with real timers instead of the simulator. Each test name begins with the part of the lab (2A to 2C) and the name of the original test. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RealTimeLabTest {
   private final ActorTestKit kit = ActorTestKit.create("lab", ConfigFactory.load("in-memory.conf"));
-  private RealTimeCluster lab;
+  private RealTimeCluster cluster;
 
   @AfterEach
   void close() {
-    lab.close();
+    cluster.close();
   }
 
   @AfterAll
@@ -32,85 +32,85 @@ class RealTimeLabTest {
   @Test
   @DisplayName("2A many elections: four of seven peers elect a leader")
   void manyElections() {
-    lab = new RealTimeCluster(kit, 7);
+    cluster = new RealTimeCluster(kit, 7);
     var random = new Random(7);
-    lab.awaitLeader();
+    cluster.awaitLeader();
     for (var round = 0; round < 4; round++) {
-      var away = new ArrayList<>(lab.peers());
-      Collections.shuffle(away, random);
-      away.subList(0, 3).forEach(lab::isolate);
-      lab.awaitLeader();
-      away.subList(0, 3).forEach(lab::heal);
+      var shuffled = new ArrayList<>(cluster.peers());
+      Collections.shuffle(shuffled, random);
+      shuffled.subList(0, 3).forEach(cluster::isolate);
+      cluster.awaitLeader();
+      shuffled.subList(0, 3).forEach(cluster::heal);
     }
-    lab.awaitLeader();
+    cluster.awaitLeader();
   }
 
   @Test
   @DisplayName("2B basic agreement: all five peers apply the commands in order")
   void basicAgreement() {
-    lab = new RealTimeCluster(kit, 5);
+    cluster = new RealTimeCluster(kit, 5);
     for (var command : new String[] {"a", "b", "c"}) {
-      assertThat(lab.appliedBy(command)).isZero();
-      lab.replicate(command, 5);
+      assertThat(cluster.appliedBy(command)).isZero();
+      cluster.replicate(command, 5);
     }
-    for (var peer : lab.peers()) {
-      assertThat(lab.applied(peer)).containsExactly("a", "b", "c");
+    for (var peer : cluster.peers()) {
+      assertThat(cluster.applied(peer)).containsExactly("a", "b", "c");
     }
   }
 
   @Test
-  @DisplayName("2B concurrent proposals: all are committed on all peers")
-  void concurrentStarts() {
-    lab = new RealTimeCluster(kit, 3);
-    var leader = lab.awaitLeader();
+  @DisplayName("2B concurrent starts: all peers apply commands that were proposed concurrently")
+  void concurrentProposals() {
+    cluster = new RealTimeCluster(kit, 3);
+    var leader = cluster.awaitLeader();
     for (var i = 0; i < 5; i++) {
-      lab.propose(leader, "c" + i);
+      cluster.propose(leader, "c" + i);
     }
-    lab.awaitApplied("c4", 3);
-    assertThat(lab.applied(leader)).containsExactly("c0", "c1", "c2", "c3", "c4");
+    cluster.awaitApplied("c4", 3);
+    assertThat(cluster.applied(leader)).containsExactly("c0", "c1", "c2", "c3", "c4");
   }
 
   @Test
   @DisplayName(
       "2B rejoin of a partitioned leader: its entries are replaced, and its clients get an error")
   void rejoin() {
-    lab = new RealTimeCluster(kit, 3);
-    lab.replicate("a", 3);
-    var first = lab.awaitLeader();
-    lab.isolate(first);
+    cluster = new RealTimeCluster(kit, 3);
+    cluster.replicate("a", 3);
+    var firstLeader = cluster.awaitLeader();
+    cluster.isolate(firstLeader);
 
-    var lost = lab.propose(first, "lost-1");
-    lab.propose(first, "lost-2");
-    var second = lab.awaitLeader();
-    lab.replicate("b", 2);
+    var lost = cluster.propose(firstLeader, "lost-1");
+    cluster.propose(firstLeader, "lost-2");
+    var secondLeader = cluster.awaitLeader();
+    cluster.replicate("b", 2);
 
-    lab.isolate(second);
-    lab.heal(first);
-    lab.replicate("c", 2);
-    lab.heal(second);
-    lab.replicate("d", 3);
-    lab.awaitAgreement();
+    cluster.isolate(secondLeader);
+    cluster.heal(firstLeader);
+    cluster.replicate("c", 2);
+    cluster.heal(secondLeader);
+    cluster.replicate("d", 3);
+    cluster.awaitAgreement();
 
-    assertThat(lab.applied(first)).containsExactly("a", "b", "c", "d");
+    assertThat(cluster.applied(firstLeader)).containsExactly("a", "b", "c", "d");
     assertThat(lost.receiveMessage().getError()).isInstanceOf(RaftException.OutcomeUnknown.class);
   }
 
   @Test
   @DisplayName("2C basic persistence: committed commands survive a restart of all peers")
   void basicPersistence() {
-    lab = new RealTimeCluster(kit, 3);
-    lab.replicate("a", 3);
-    lab.peers().forEach(lab::restart);
-    lab.replicate("b", 3);
-    lab.restart(lab.awaitLeader());
-    lab.replicate("c", 3);
+    cluster = new RealTimeCluster(kit, 3);
+    cluster.replicate("a", 3);
+    cluster.peers().forEach(cluster::restart);
+    cluster.replicate("b", 3);
+    cluster.restart(cluster.awaitLeader());
+    cluster.replicate("c", 3);
 
-    var leader = lab.awaitLeader();
-    lab.crash(leader);
-    lab.replicate("d", 2);
-    lab.start(leader);
-    lab.replicate("e", 3);
-    lab.awaitAgreement();
-    assertThat(lab.applied(leader)).containsExactly("a", "b", "c", "d", "e");
+    var leader = cluster.awaitLeader();
+    cluster.crash(leader);
+    cluster.replicate("d", 2);
+    cluster.start(leader);
+    cluster.replicate("e", 3);
+    cluster.awaitAgreement();
+    assertThat(cluster.applied(leader)).containsExactly("a", "b", "c", "d", "e");
   }
 }

@@ -20,14 +20,14 @@ class SharedBudgetTest {
   private static final int GROUPS = 4;
   private static final int ROUNDS = 15;
   private static final int IN_FLIGHT = 8;
-  private static final long BUDGET = 4 * 1024 * 1024;
-  private static final String LARGE = "x".repeat(32 * 1024);
+  private static final long BUDGET_BYTES = 4 * 1024 * 1024;
+  private static final String LARGE_TEXT = "x".repeat(32 * 1024);
 
   @TempDir Path directory;
 
   private record AddLength(String text) implements Command<Long>, CborSerializable {}
 
-  private static final class Lengths extends StateMachine<Long> {
+  private static final class TotalLengthMachine extends StateMachine<Long> {
     @Override
     public Long emptyState() {
       return 0L;
@@ -60,7 +60,7 @@ class SharedBudgetTest {
                 pekko-raft.memory-budget = %d
                 pekko-raft.client.timeout = 60s
                 """
-                    .formatted(directory, BUDGET))
+                    .formatted(directory, BUDGET_BYTES))
             .withFallback(ConfigFactory.load("long-timeouts.conf")));
   }
 
@@ -68,7 +68,7 @@ class SharedBudgetTest {
     var clients = new ArrayList<RaftClient>();
     for (var i = 0; i < GROUPS; i++) {
       var peers = PeerId.setOf("p1");
-      RaftGroup.spawn(kit.system(), "g" + i, peers, Lengths::new);
+      RaftGroup.spawn(kit.system(), "g" + i, peers, TotalLengthMachine::new);
       clients.add(RaftClient.start(kit.system(), "g" + i, peers));
     }
     return clients;
@@ -76,11 +76,11 @@ class SharedBudgetTest {
 
   @Test
   @DisplayName(
-      "groups that write more than three times their shared memory budget use less than twice the"
-          + " budget, also after a restart")
-  void staysWithin() throws Exception {
-    var written = (long) ROUNDS * IN_FLIGHT * LARGE.length();
-    assertThat(GROUPS * written).isGreaterThan(3 * BUDGET);
+      "the memory use of groups stays below twice their shared budget while they write more than"
+          + " three times the budget, and after a restart")
+  void memoryStaysBounded() throws Exception {
+    var bytesPerGroup = (long) ROUNDS * IN_FLIGHT * LARGE_TEXT.length();
+    assertThat(GROUPS * bytesPerGroup).isGreaterThan(3 * BUDGET_BYTES);
 
     var kit = start();
     try {
@@ -90,7 +90,7 @@ class SharedBudgetTest {
         var replies = new ArrayList<CompletableFuture<Long>>();
         for (var i = 0; i < IN_FLIGHT; i++) {
           clients.forEach(
-              client -> replies.add(client.propose(new AddLength(LARGE)).toCompletableFuture()));
+              client -> replies.add(client.propose(new AddLength(LARGE_TEXT)).toCompletableFuture()));
         }
         for (var reply : replies) {
           await(reply);
@@ -98,7 +98,7 @@ class SharedBudgetTest {
         assertThat(budget.used()).isLessThan(2 * budget.max());
       }
       for (var client : clients) {
-        assertThat(await(client.read(new SumMachine.Get()))).isEqualTo(written);
+        assertThat(await(client.read(new SumMachine.Get()))).isEqualTo(bytesPerGroup);
       }
     } finally {
       kit.shutdownTestKit();
@@ -107,7 +107,7 @@ class SharedBudgetTest {
     var restarted = start();
     try {
       for (var client : startGroups(restarted)) {
-        assertThat(await(client.propose(new AddLength("x")))).isEqualTo(written + 1);
+        assertThat(await(client.propose(new AddLength("x")))).isEqualTo(bytesPerGroup + 1);
       }
       var budget = MemoryBudget.get(restarted.system());
       assertThat(budget.used()).isLessThan(2 * budget.max());

@@ -25,7 +25,7 @@ class SnapshotFormatTest {
   }
 
   @Test
-  @DisplayName("a written state can be read")
+  @DisplayName("a state that was written is read back unchanged")
   void roundTrip() throws IOException {
     var out = new ByteArrayOutputStream();
     format.write(42L, out);

@@ -36,22 +36,22 @@ class SnapshotPolicyTest {
     "1,    1,    20000, true,  true",
     "0,    0,    0,     true,  false",
   })
-  void due(long entries, long bytes, long lastLength, boolean mustFreeMemory, boolean due) {
+  void due(long entries, long bytes, long lastSnapshotBytes, boolean mustFreeMemory, boolean due) {
     var applied = new AppliedEntries(entries, bytes);
-    assertThat(POLICY.isDue(applied, lastLength, mustFreeMemory)).isEqualTo(due);
+    assertThat(POLICY.isDue(applied, lastSnapshotBytes, mustFreeMemory)).isEqualTo(due);
   }
 
-  @ParameterizedTest(name = "a snapshot at {0}, transfers of [{1}]: through {2}")
+  @ParameterizedTest(name = "snapshot at {0}, snapshots in transfer [{1}]: discards through {2}")
   @DisplayName(
-      "§7 the log keeps the last entries before a snapshot, and all entries after one that is being"
-          + " sent")
+      "§7 the log keeps the last entries before a snapshot, and all entries after a snapshot that"
+          + " is being sent")
   @CsvSource({
     "40,  '',      0",
     "100, '',      50",
     "100, '80',    50",
     "100, '30 80', 30",
   })
-  void keeps(long snapshot, String transfers, long through) {
+  void retainedEntries(long snapshot, String transfers, long through) {
     var indexes =
         Arrays.stream(transfers.split(" "))
             .filter(text -> !text.isEmpty())

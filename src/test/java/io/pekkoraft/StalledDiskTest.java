@@ -26,9 +26,9 @@ class StalledDiskTest {
 
   @TempDir Path directory;
 
-  /** Blocks the thread of the journal like a slow sync. */
-  public static final class Stall implements JournalMetrics.Factory {
-    private static volatile CountDownLatch over = new CountDownLatch(0);
+  /** Simulates a stalled disk: blocks the journal's thread after a sync until {@code stallEnded} is counted down. */
+  public static final class StallingMetrics implements JournalMetrics.Factory {
+    private static volatile CountDownLatch stallEnded = new CountDownLatch(0);
 
     @Override
     public JournalMetrics of(ClassicActorSystemProvider system) {
@@ -36,7 +36,7 @@ class StalledDiskTest {
         @Override
         public void synced(int writes, long bytes, long nanos) {
           try {
-            assertThat(over.await(60, TimeUnit.SECONDS)).as("stall ended within 60 s").isTrue();
+            assertThat(stallEnded.await(60, TimeUnit.SECONDS)).as("stall ended within 60 s").isTrue();
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
@@ -48,8 +48,8 @@ class StalledDiskTest {
   @Test
   @DisplayName("while a disk stalls, writes wait and no peer fails; then all writes take effect")
   void writesWait() throws Exception {
-    // Pekko's write timeout, which must not apply, is much shorter than the time after which
-    // the disk counts as stalled.
+    // The call-timeout of Pekko's circuit breaker is much shorter than the stall, so the test
+    // fails if that timeout applies to the journal's writes.
     var config =
         ConfigFactory.parseString(
                 """
@@ -58,7 +58,7 @@ class StalledDiskTest {
                 pekko-raft.client.timeout = 60s
                 pekko.persistence.journal-plugin-fallback.circuit-breaker.call-timeout = 200ms
                 """
-                    .formatted(directory, Stall.class.getName()))
+                    .formatted(directory, StallingMetrics.class.getName()))
             .withFallback(ConfigFactory.load("long-timeouts.conf"));
     var kit = ActorTestKit.create("stall", config);
     try {
@@ -80,7 +80,7 @@ class StalledDiskTest {
                             return Behaviors.same();
                           }))));
 
-      Stall.over = new CountDownLatch(1);
+      StallingMetrics.stallEnded = new CountDownLatch(1);
       var proposals = groups.stream().map(group -> group.propose(new Add(2))).toList();
       for (var stalled = 0; stalled < GROUPS; ) {
         var event = events.poll(60, TimeUnit.SECONDS);
@@ -90,7 +90,7 @@ class StalledDiskTest {
             .isNotInstanceOf(RaftEvent.PeerFailed.class);
         stalled += event instanceof RaftEvent.DiskStalled ? 1 : 0;
       }
-      Stall.over.countDown();
+      StallingMetrics.stallEnded.countDown();
 
       for (var i = 0; i < GROUPS; i++) {
         // The proposal may fail, because its leader may have stepped down. A read before the
@@ -100,7 +100,7 @@ class StalledDiskTest {
       }
       assertThat(events).noneMatch(RaftEvent.PeerFailed.class::isInstance);
     } finally {
-      Stall.over.countDown();
+      StallingMetrics.stallEnded.countDown();
       kit.shutdownTestKit();
     }
   }

@@ -36,12 +36,12 @@ class StateCheckTest {
 
   record Add(long amount, boolean negate) implements Command<Long>, CborSerializable {}
 
-  /** The old version ignores {@code negate}. */
+  /** Sums the amounts. The old version of the handler ignores {@code negate}. */
   private static final class Sum extends StateMachine<Long> {
-    private final boolean old;
+    private final boolean isOldVersion;
 
-    private Sum(boolean old) {
-      this.old = old;
+    private Sum(boolean isOldVersion) {
+      this.isOldVersion = isOldVersion;
     }
 
     @Override
@@ -55,7 +55,7 @@ class StateCheckTest {
           .onCommand(
               Add.class,
               (sum, add) -> {
-                var next = sum + (add.negate() && !old ? -add.amount() : add.amount());
+                var next = sum + (add.negate() && !isOldVersion ? -add.amount() : add.amount());
                 return Effect().persist(next).thenReply(next);
               })
           .build();
@@ -71,7 +71,9 @@ class StateCheckTest {
     kit.system()
         .eventStream()
         .tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, events.getRef()));
-    var created = new AtomicInteger(); // The first instance only checks the snapshot format.
+    // The first state machine is created only to check the snapshot format, and the next three
+    // belong to the peers. The last of them is the old version.
+    var created = new AtomicInteger();
     var group =
         RaftGroup.spawn(
             kit.system(),

@@ -17,11 +17,11 @@ public class SumMachine extends StateMachine<Long> {
   @Override
   public CommandHandler<Long> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Add.class, (sum, add) -> persisted(sum + add.number()))
+        .onCommand(Add.class, (sum, add) -> persistAndReply(sum + add.number()))
         .build();
   }
 
-  private Effect<Long, Long> persisted(long sum) {
+  private Effect<Long, Long> persistAndReply(long sum) {
     return Effect().persist(sum).thenReply(sum);
   }
 

@@ -22,21 +22,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the acknowledgements of a group with the number of disk syncs that Linux has counted.
+ * Checks that a group syncs the disk before it acknowledges a command, using Linux's count of disk flushes.
  */
 class SyncedAcknowledgementTest {
-  private static final Path DISKS = Path.of("/proc/diskstats");
+  private static final Path DISK_STATS = Path.of("/proc/diskstats");
 
   /** The column with the number of completed flushes of a disk's cache. */
-  private static final int FLUSHES = 18;
+  private static final int FLUSHES_COLUMN = 18;
 
   private static final int COMMANDS = 100;
 
-  private static long syncs() throws IOException {
-    return Files.readAllLines(DISKS).stream()
+  private static long syncCount() throws IOException {
+    return Files.readAllLines(DISK_STATS).stream()
         .map(line -> line.trim().split("\\s+"))
-        .filter(fields -> fields.length > FLUSHES)
-        .mapToLong(fields -> Long.parseLong(fields[FLUSHES]))
+        .filter(fields -> fields.length > FLUSHES_COLUMN)
+        .mapToLong(fields -> Long.parseLong(fields[FLUSHES_COLUMN]))
         .sum();
   }
 
@@ -44,22 +44,22 @@ class SyncedAcknowledgementTest {
    * Whether Linux counts the syncs of files in this directory. It counts none for a file system in
    * memory or a disk without a write cache.
    */
-  private static boolean isCounted(Path directory) throws IOException {
-    var before = syncs();
+  private static boolean areSyncsCounted(Path directory) throws IOException {
+    var before = syncCount();
     try (var file =
         FileChannel.open(
             directory.resolve("probe"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       file.write(ByteBuffer.allocate(1));
       file.force(true);
     }
-    return syncs() > before;
+    return syncCount() > before;
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   @DisplayName("between a command and its acknowledgement, the disk is synced at least once")
   void everyCommandIsSynced(int peers, @TempDir Path directory) throws Exception {
-    assumeTrue(Files.exists(DISKS) && isCounted(directory), "Linux does not count these syncs");
+    assumeTrue(Files.exists(DISK_STATS) && areSyncsCounted(directory), "Linux does not count these syncs");
     var kit =
         ActorTestKit.create(
             ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.resolve("data") + ""))
@@ -69,9 +69,9 @@ class SyncedAcknowledgementTest {
       var group = RaftGroup.spawn(kit.system(), "group", PeerId.setOf(ids), SumMachine::new);
       await(group.propose(new Add(1)));
       for (var i = 0; i < COMMANDS; i++) {
-        var before = syncs();
+        var before = syncCount();
         await(group.propose(new Add(1)));
-        assertThat(syncs()).as("disk syncs after command %s", i + 1).isGreaterThan(before);
+        assertThat(syncCount()).as("disk syncs after command %s", i + 1).isGreaterThan(before);
       }
     } finally {
       kit.shutdownTestKit();

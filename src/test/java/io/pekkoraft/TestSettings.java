@@ -7,12 +7,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class TestSettings {
   private TestSettings() {}
 
-  /**
-   * @param changes settings in HOCON, without the prefix {@code pekko-raft}
+  /** Returns the settings of {@code system}, overridden by {@code overrides}.
+   *
+   * @param overrides settings in HOCON, without the prefix {@code pekko-raft}
    */
-  public static RaftSettings of(ActorSystem<?> system, String changes) {
+  public static RaftSettings of(ActorSystem<?> system, String overrides) {
     return RaftSettings.create(
-        ConfigFactory.parseString(changes)
+        ConfigFactory.parseString(overrides)
             .withFallback(system.settings().config().getConfig("pekko-raft")));
   }
 }

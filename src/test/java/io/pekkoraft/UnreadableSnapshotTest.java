@@ -35,9 +35,9 @@ class UnreadableSnapshotTest {
   /** Jackson can write a map whose keys are records, but not read it. */
   record Board(Map<Square, String> pieces) implements CborSerializable {}
 
-  record Place(String file, int rank) implements Command<Integer>, CborSerializable {}
+  record PlacePawn(String file, int rank) implements Command<Integer>, CborSerializable {}
 
-  record Count() implements Query<Integer>, CborSerializable {}
+  record CountPieces() implements Query<Integer>, CborSerializable {}
 
   private static final class Chess extends StateMachine<Board> {
     @Override
@@ -49,7 +49,7 @@ class UnreadableSnapshotTest {
     public CommandHandler<Board> commandHandler() {
       return newCommandHandlerBuilder()
           .onCommand(
-              Place.class,
+              PlacePawn.class,
               (board, place) -> {
                 var next = new HashMap<>(board.pieces());
                 next.put(new Square(place.file(), place.rank()), "pawn");
@@ -67,10 +67,10 @@ class UnreadableSnapshotTest {
   @Test
   @DisplayName(
       "a snapshot that can't be read back is refused, and after a restart the log is complete")
-  void logStays() throws Exception {
+  void logIsKept() throws Exception {
     var group = RaftGroup.spawn(kit.system(), "chess", PeerId.setOf("p1"), Chess::new);
-    await(group.propose(new Place("a", 2)));
-    await(group.propose(new Place("b", 2)));
+    await(group.propose(new PlacePawn("a", 2)));
+    await(group.propose(new PlacePawn("b", 2)));
 
     var peer = PeerId.of("p1");
     assertThatThrownBy(() -> await(group.admin().takeSnapshot(peer, TIMEOUT)))
@@ -79,6 +79,6 @@ class UnreadableSnapshotTest {
         .hasMessageContaining("Key deserializer");
 
     await(group.admin().restartPeer(peer));
-    assertThat(await(group.read(new Count()))).isEqualTo(2);
+    assertThat(await(group.read(new CountPieces()))).isEqualTo(2);
   }
 }

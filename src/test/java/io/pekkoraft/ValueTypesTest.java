@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ValueTypesTest {
   @ParameterizedTest(name = "{0}@{1} against {2}@{3}: {4}")
-  @DisplayName("§5.4.1 positions are compared by term, and then by index")
+  @DisplayName("§5.4.1 log positions are compared by term, and then by index")
   @CsvSource({
     "5, 2,  5, 2, true",
     "6, 2,  5, 2, true",

@@ -47,7 +47,7 @@ public final class AwakeGroupsBenchmark {
 
   private final Map<PeerId, ActorSystem<?>> systems = new LinkedHashMap<>();
   private final Map<PeerId, Address> addresses = new LinkedHashMap<>();
-  private final Set<String> ledGroups = ConcurrentHashMap.newKeySet();
+  private final Set<String> groupsWithLeader = ConcurrentHashMap.newKeySet();
   private final LongAdder elections = new LongAdder();
   private final LongAdder messages = new LongAdder();
 
@@ -66,14 +66,14 @@ public final class AwakeGroupsBenchmark {
   public static void main(String[] args) throws Exception {
     var groups = args.length > 0 ? Integer.parseInt(args[0]) : 1000;
     var heartbeatWait = args.length > 1 ? args[1] : "10ms";
-    var measured = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
+    var duration = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
     var intervalMillis = args.length > 3 ? Integer.parseInt(args[3].replace("ms", "")) : 50;
     var benchmark = new AwakeGroupsBenchmark();
     try {
       for (var id : PeerId.setOf("p1", "p2", "p3")) {
         benchmark.start(id, heartbeatWait, intervalMillis);
       }
-      benchmark.run(groups, measured);
+      benchmark.run(groups, duration);
     } finally {
       benchmark.systems.values().forEach(ActorSystem::terminate);
       for (var system : benchmark.systems.values()) {
@@ -89,7 +89,7 @@ public final class AwakeGroupsBenchmark {
             Behaviors.empty(),
             "awake",
             ConfigFactory.parseString(
-                    NodeTraffic.SETTING
+                    NodeTraffic.SETTINGS
                         + "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }\n"
                         + "pekko-raft {\n"
                         + ("  journal.dir = \"" + directory + "\"\n")
@@ -111,7 +111,7 @@ public final class AwakeGroupsBenchmark {
             Behaviors.<RaftEvent.RoleChanged>receiveMessage(
                 changed -> {
                   if (changed.role() == RaftStatus.Role.LEADER) {
-                    ledGroups.add(changed.group());
+                    groupsWithLeader.add(changed.group());
                     elections.increment();
                   }
                   return Behaviors.same();
@@ -121,7 +121,7 @@ public final class AwakeGroupsBenchmark {
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.RoleChanged.class, listener));
   }
 
-  private void run(int groups, Duration measured) throws Exception {
+  private void run(int groups, Duration duration) throws Exception {
     for (var i = 0; i < groups; i++) {
       for (var node : systems.entrySet()) {
         RaftGroup.spawn(
@@ -134,9 +134,9 @@ public final class AwakeGroupsBenchmark {
       }
     }
     awaitLeaders(groups);
-    TimeUnit.SECONDS.sleep(10); // Waits until the load of the start is over.
+    TimeUnit.SECONDS.sleep(10); // Keeps the load of the startup out of the measurement.
     var before = new Sample();
-    TimeUnit.NANOSECONDS.sleep(measured.toNanos());
+    TimeUnit.NANOSECONDS.sleep(duration.toNanos());
     before.report(new Sample());
   }
 
@@ -169,7 +169,7 @@ public final class AwakeGroupsBenchmark {
       print(
           "messages without coalescing     %10.0f /s", (later.uncoalesced - uncoalesced) / seconds);
       print("coalesced messages              %10.0f /s", (later.coalesced - coalesced) / seconds);
-      print("KiB                             %10.0f /s", (later.bytes - bytes) / 1024.0 / seconds);
+      print("traffic between nodes           %10.0f KiB/s", (later.bytes - bytes) / 1024.0 / seconds);
       print(
           "processor time of three nodes   %10.1f %% of a core",
           (later.cpuNanos - cpuNanos) / 1e7 / seconds);
@@ -179,11 +179,11 @@ public final class AwakeGroupsBenchmark {
 
   private void awaitLeaders(int groups) throws Exception {
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (ledGroups.size() < groups) {
+    while (groupsWithLeader.size() < groups) {
       if (System.nanoTime() - deadline > 0) {
         throw new TimeoutException(
             "Only "
-                + ledGroups.size()
+                + groupsWithLeader.size()
                 + " of "
                 + groups
                 + " groups have elected a leader within "

@@ -18,26 +18,26 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * A client that keeps a constant number of requests in flight: it sends a new one after each reply.
- * It assumes that replies arrive in the order of the requests, as from a leader.
+ * It assumes that replies arrive in the order of the requests, as a leader's replies do.
  */
 final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
-  private final Consumer<ActorRef<StatusReply<Long>>> request;
+  private final Consumer<ActorRef<StatusReply<Long>>> sender;
   private final Control control;
   private final Deque<Long> sentAt = new ArrayDeque<>();
 
   /** Reads the latencies of a running client, and stops it. */
   static final class Control {
-    private final Recorder nanos = new Recorder(3);
+    private final Recorder latencyRecorder = new Recorder(3);
     private final CompletableFuture<Done> ended = new CompletableFuture<>();
     private volatile boolean stopping;
 
     /** All latencies since the last call, in nanoseconds. */
     Histogram latencies() {
-      return nanos.getIntervalHistogram();
+      return latencyRecorder.getIntervalHistogram();
     }
 
     /**
-     * Sends no more requests. Completes when all replies have arrived, and fails if a request has
+     * Makes the client stop sending requests. The result completes when all replies have arrived, and fails if a request has
      * failed.
      */
     CompletableFuture<Done> stop() {
@@ -48,25 +48,25 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
 
   private ClosedLoop(
       ActorContext<StatusReply<Long>> context,
-      Consumer<ActorRef<StatusReply<Long>>> request,
+      Consumer<ActorRef<StatusReply<Long>>> sender,
       int inFlight,
       Control control) {
     super(context);
-    this.request = request;
+    this.sender = sender;
     this.control = control;
     for (var i = 0; i < inFlight; i++) {
-      ask();
+      sendRequest();
     }
   }
 
   static Behavior<StatusReply<Long>> create(
       ActorRef<ClientMessage> leader, Request request, int inFlight, Control control) {
-    return create(replyTo -> leader.tell(request.to(replyTo)), inFlight, control);
+    return create(replyTo -> leader.tell(request.create(replyTo)), inFlight, control);
   }
 
   static Behavior<StatusReply<Long>> create(
-      Consumer<ActorRef<StatusReply<Long>>> request, int inFlight, Control control) {
-    return Behaviors.setup(context -> new ClosedLoop(context, request, inFlight, control));
+      Consumer<ActorRef<StatusReply<Long>>> sender, int inFlight, Control control) {
+    return Behaviors.setup(context -> new ClosedLoop(context, sender, inFlight, control));
   }
 
   @Override
@@ -77,14 +77,15 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
         .build();
   }
 
+  /** Creates the message of one request. */
   @FunctionalInterface
   interface Request {
-    ClientMessage to(ActorRef<StatusReply<Long>> replyTo);
+    ClientMessage create(ActorRef<StatusReply<Long>> replyTo);
   }
 
-  private void ask() {
+  private void sendRequest() {
     sentAt.addLast(System.nanoTime());
-    request.accept(getContext().getSelf());
+    sender.accept(getContext().getSelf());
   }
 
   private Behavior<StatusReply<Long>> onReply(StatusReply<Long> reply) {
@@ -92,9 +93,9 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
       control.ended.completeExceptionally(reply.getError());
       return Behaviors.stopped();
     }
-    control.nanos.recordValue(System.nanoTime() - sentAt.removeFirst());
+    control.latencyRecorder.recordValue(System.nanoTime() - sentAt.removeFirst());
     if (!control.stopping) {
-      ask();
+      sendRequest();
     } else if (sentAt.isEmpty()) {
       control.ended.complete(Done.done());
       return Behaviors.stopped();

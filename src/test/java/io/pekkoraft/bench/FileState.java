@@ -17,13 +17,13 @@ import java.util.zip.CRC32C;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * A state that may be larger than the heap: the number of commands and, after {@link #FILL}, a
- * prepared file.
+ * A state machine whose state may be larger than the heap. The state is the number of commands and, after the command {@link #FILL}, the content of a file that {@link #prepare} has created.
  */
 final class FileState extends StateMachine<FileState.Contents> {
+  /** The command that adds the prepared file to the state. */
   static final Payload FILL = new Payload(new byte[] {1, 2, 3});
 
-  private static final int PIECE = 64 * 1024;
+  private static final int BUFFER_BYTES = 64 * 1024;
 
   private final Path prepared;
 
@@ -36,11 +36,11 @@ final class FileState extends StateMachine<FileState.Contents> {
   /** Creates a file of {@code size} bytes that can't be compressed. */
   static Path prepare(Path file, long size) throws IOException {
     var random = new SplittableRandom(1);
-    var piece = new byte[PIECE];
+    var buffer = new byte[BUFFER_BYTES];
     try (var out = Files.newOutputStream(file)) {
-      for (var left = size; left > 0; left -= piece.length) {
-        random.nextBytes(piece);
-        out.write(piece, 0, (int) Math.min(left, piece.length));
+      for (var left = size; left > 0; left -= buffer.length) {
+        random.nextBytes(buffer);
+        out.write(buffer, 0, (int) Math.min(left, buffer.length));
       }
     }
     return file;
@@ -93,7 +93,7 @@ final class FileState extends StateMachine<FileState.Contents> {
         return new Contents(count, Optional.of(copy));
       }
 
-      /** Compares the bytes without the copy of the file that {@code read} creates. */
+      /** Compares checksums directly, because {@code read} would create a copy of the file. */
       @Override
       public void verify(InputStream in) throws IOException {
         var data = new DataInputStream(in);
@@ -113,9 +113,9 @@ final class FileState extends StateMachine<FileState.Contents> {
 
   private static long checksum(InputStream in) throws IOException {
     var crc = new CRC32C();
-    var piece = new byte[PIECE];
-    for (var size = in.read(piece); size > 0; size = in.read(piece)) {
-      crc.update(piece, 0, size);
+    var buffer = new byte[BUFFER_BYTES];
+    for (var size = in.read(buffer); size > 0; size = in.read(buffer)) {
+      crc.update(buffer, 0, size);
     }
     return crc.getValue();
   }

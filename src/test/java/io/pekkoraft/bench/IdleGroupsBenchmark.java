@@ -32,17 +32,14 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures many idle groups of three peers in one JVM with one journal. Prints the time until all
- * groups have a leader, their heap and processor time when idle, and the time until all have a
- * leader again after a third of the peers have stopped at once.
+ * Measures many idle groups of three peers in one JVM with one journal. Prints the time until all groups have a leader, and the heap and processor time that the idle groups use. Then it stops one peer of every group at once, and prints the time until all groups have a leader again.
  *
  * <pre>
  *   mvn -q test-compile exec:java -Dexec.classpathScope=test \
  *     -Dexec.mainClass=io.pekkoraft.bench.IdleGroupsBenchmark -Dexec.args="1000 2s 20"
  * </pre>
  *
- * <p>Arguments: the number of groups, {@code pekko-raft.quiescence.after} ({@code off} for
- * permanent heartbeats), and the duration of the measurement in seconds.
+ * <p>Arguments: the number of groups, {@code pekko-raft.quiescence.after} ({@code off} disables quiescence), and the duration of the measurement in seconds.
  */
 public final class IdleGroupsBenchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -60,7 +57,7 @@ public final class IdleGroupsBenchmark {
   public static void main(String[] args) throws Exception {
     var groups = args.length > 0 ? Integer.parseInt(args[0]) : 1000;
     var quiescentAfter = args.length > 1 ? args[1] : "2s";
-    var measured = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
+    var duration = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
     var directory = Files.createTempDirectory(Path.of("target"), "idle");
     var system =
         ActorSystem.create(
@@ -74,47 +71,47 @@ public final class IdleGroupsBenchmark {
                         quiescentAfter))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
-      new IdleGroupsBenchmark().run(system, groups, measured);
+      new IdleGroupsBenchmark().run(system, groups, duration);
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
   }
 
-  private void run(ActorSystem<?> system, int groups, Duration measured) throws Exception {
-    listen(system);
+  private void run(ActorSystem<?> system, int groups, Duration duration) throws Exception {
+    trackLeaders(system);
     spawn(system, "warm-up");
     awaitLeaders(() -> 1 - leaders.size());
-    var before = heap();
+    var heapBefore = usedHeapBytes();
     var began = System.nanoTime();
     for (var i = 0; i < groups; i++) {
       spawn(system, "group-" + i);
     }
     awaitLeaders(() -> groups + 1 - leaders.size());
-    print("%d groups of three have leaders after      %8.1f s", groups, since(began));
+    print("%d groups of three have leaders after      %8.1f s", groups, secondsSince(began));
     TimeUnit.SECONDS.sleep(8); // Lets the groups become idle.
-    var after = heap();
+    var heapAfter = usedHeapBytes();
     print(
         "heap of an idle group, three peers          %8.1f KiB",
-        (after - before) / 1024.0 / groups);
-    var cpu = processorNanos();
+        (heapAfter - heapBefore) / 1024.0 / groups);
+    var processorNanosBefore = processorNanos();
     var measuredFrom = System.nanoTime();
-    TimeUnit.NANOSECONDS.sleep(measured.toNanos());
+    TimeUnit.NANOSECONDS.sleep(duration.toNanos());
     print(
         "processor time of all idle groups           %8.2f %% of a core",
-        (processorNanos() - cpu) * 100.0 / (System.nanoTime() - measuredFrom));
-    var ledGroups = groupsLedByStoppedPeers();
+        (processorNanos() - processorNanosBefore) * 100.0 / (System.nanoTime() - measuredFrom));
+    var affectedGroups = groupsLedByStoppedPeers();
     began = System.nanoTime();
     peersToStop.forEach(peer -> Adapter.toClassic(peer).tell(PoisonPill.getInstance(), null));
     awaitLeaders(this::groupsLedByStoppedPeers);
-    print("%4d groups have another leader after        %8.1f s", ledGroups, since(began));
+    print("%4d groups have another leader after        %8.1f s", affectedGroups, secondsSince(began));
   }
 
   private int groupsLedByStoppedPeers() {
     return Collections.frequency(leaders.values(), STOPPED);
   }
 
-  private void listen(ActorSystem<?> system) {
+  private void trackLeaders(ActorSystem<?> system) {
     var listener =
         system.systemActorOf(
             Behaviors.<RaftEvent.RoleChanged>receiveMessage(
@@ -157,7 +154,7 @@ public final class IdleGroupsBenchmark {
     }
   }
 
-  private static long heap() throws InterruptedException {
+  private static long usedHeapBytes() throws InterruptedException {
     for (var i = 0; i < 4; i++) {
       System.gc();
       TimeUnit.MILLISECONDS.sleep(200);
@@ -170,7 +167,7 @@ public final class IdleGroupsBenchmark {
         .getProcessCpuTime();
   }
 
-  private static double since(long began) {
+  private static double secondsSince(long began) {
     return (System.nanoTime() - began) / 1e9;
   }
 

@@ -23,8 +23,7 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Takes a snapshot, sends it to a follower that was stopped, and installs it there, while a client
- * writes. Prints the duration of each step.
+ * Measures snapshots of a state that may be larger than the heap. While a client writes, the leader takes a snapshot and sends it to a follower that was stopped, and the follower installs it. The program prints the duration of each step.
  *
  * <p>Arguments: a directory, and the size of the state in MiB.
  */
@@ -69,11 +68,11 @@ public final class LargeSnapshot {
                 .withFallback(ConfigFactory.parseString(SETTINGS))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
-      var large =
+      var benchmark =
           new LargeSnapshot(
               RaftGroup.spawn(
                   system, "large", PeerId.setOf("p1", "p2", "p3"), () -> new FileState(prepared)));
-      large.run(system);
+      benchmark.run(system);
       System.out.println(
           "done with a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB");
     } finally {
@@ -96,8 +95,8 @@ public final class LargeSnapshot {
         "snapshot sent to a follower that was stopped, and installed there",
         () -> {
           group.admin().startPeer(P3);
-          var goal = leader().commitIndex();
-          await(() -> status(P3).map(s -> s.lastApplied().isAtLeast(goal)).orElse(false));
+          var commitIndex = leader().commitIndex();
+          awaitCatchUp(() -> status(P3).map(s -> s.lastApplied().isAtLeast(commitIndex)).orElse(false));
           return null;
         });
     writing.set(false);
@@ -134,7 +133,7 @@ public final class LargeSnapshot {
       slowest = Math.max(slowest, System.nanoTime() - began);
       count++;
     }
-    System.out.printf("%d writes meanwhile, the slowest took %d ms%n", count, slowest / 1_000_000);
+    System.out.printf("%d writes completed during these steps; the slowest took %d ms%n", count, slowest / 1_000_000);
   }
 
   private RaftStatus leader() {
@@ -163,7 +162,7 @@ public final class LargeSnapshot {
     }
   }
 
-  private static void await(BooleanSupplier condition) throws Exception {
+  private static void awaitCatchUp(BooleanSupplier condition) throws Exception {
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
