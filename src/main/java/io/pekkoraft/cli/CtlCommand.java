@@ -75,9 +75,9 @@ final class CtlCommand implements Runnable {
       paramLabel = "SECONDS",
       scope = ScopeType.INHERIT,
       description =
-          "Timeout for each node, in seconds (10; 30 for snapshot, skip-entry and changes of the"
-              + " placement; 75 for membership changes).")
-  private Long timeout;
+          "Time to wait for each node, in seconds. Default: 10, but 30 for snapshot, skip-entry and"
+              + " changes of the placement, and 75 for membership changes.")
+  private Long timeoutSeconds;
 
   @Option(
       names = "--token",
@@ -86,8 +86,8 @@ final class CtlCommand implements Runnable {
       defaultValue = "${env:PEKKO_RAFT_ADMIN_TOKEN}",
       showDefaultValue = Visibility.NEVER,
       description =
-          "Admin token, for export-entity and all changes except put and delete."
-              + " PEKKO_RAFT_ADMIN_TOKEN is safer, because other users can see the command line.")
+          "Admin token, for export-entity and all changes except put and delete. Prefer the"
+              + " variable PEKKO_RAFT_ADMIN_TOKEN, because other users can see the command line.")
   private String token;
 
   @Option(
@@ -121,7 +121,7 @@ final class CtlCommand implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "Name a subcommand.");
+    throw new ParameterException(spec.commandLine(), "A subcommand is required.");
   }
 
   PrintWriter out() {
@@ -129,14 +129,13 @@ final class CtlCommand implements Runnable {
   }
 
   /**
-   * Prints a line without control characters, because text that comes from a server may contain
-   * them.
+   * Prints a line with its control characters escaped, because the text may come from a server.
    */
   void println(String line) {
     out().println(PrintableText.line(line));
   }
 
-  /** Prints bytes unchanged; on a terminal, as text without control characters. */
+  /** Prints bytes unchanged. On a terminal, prints them as text with control characters escaped. */
   void write(byte[] content) {
     if (StandardOutput.isTerminal()) {
       out().println(PrintableText.lines(new String(content, StandardCharsets.UTF_8)));
@@ -156,7 +155,7 @@ final class CtlCommand implements Runnable {
   /**
    * Prints a result, as JSON if the command line has {@code --json}.
    *
-   * @param printText prints the result for people
+   * @param printText prints the result as text
    */
   int show(JsonNode result, Runnable printText) {
     if (json) {
@@ -168,18 +167,18 @@ final class CtlCommand implements Runnable {
   }
 
   /**
-   * @param field a field that the JSON of a node's response must contain
+   * @param requiredField a field that the JSON of a node's response must contain
    */
-  JsonNode get(String path, String field) {
-    return Endpoints.requireOk(endpoints().get(path, field)).json();
+  JsonNode get(String path, String requiredField) {
+    return Endpoints.requireOk(endpoints().get(path, requiredField)).json();
   }
 
   /**
-   * @param defaultTimeout used if the command line has none
-   * @param field a field that the JSON of a node's response must contain
+   * @param defaultTimeout used if {@code --timeout} is not given
+   * @param requiredField a field that the JSON of a node's response must contain
    */
-  JsonNode post(Duration defaultTimeout, String path, JsonNode body, String field) {
-    return Endpoints.requireOk(endpoints(defaultTimeout).post(path, body, done -> done.has(field)))
+  JsonNode post(Duration defaultTimeout, String path, JsonNode body, String requiredField) {
+    return Endpoints.requireOk(endpoints(defaultTimeout).post(path, body, done -> done.has(requiredField)))
         .json();
   }
 
@@ -188,10 +187,10 @@ final class CtlCommand implements Runnable {
   }
 
   /**
-   * @param defaultTimeout used if the command line has none
+   * @param defaultTimeout used if {@code --timeout} is not given
    */
   Endpoints endpoints(Duration defaultTimeout) {
-    var requestTimeout = timeout == null ? defaultTimeout : validTimeout(timeout);
+    var requestTimeout = timeoutSeconds == null ? defaultTimeout : validTimeout(timeoutSeconds);
     var client = HttpClient.newBuilder().connectTimeout(min(requestTimeout, MAX_CONNECT_TIMEOUT));
     if (Stream.of(authority, certificate, privateKey).anyMatch(file -> file != null)) {
       client.sslContext(tls());
@@ -205,7 +204,7 @@ final class CtlCommand implements Runnable {
 
   private SSLContext tls() {
     if (Stream.of(authority, certificate, privateKey).anyMatch(file -> file == null)) {
-      throw usage("--cacert, --cert and --key must be given together.");
+      throw usageError("--cacert, --cert and --key must be given together.");
     }
     return new TlsFiles(certificate, privateKey, authority).context();
   }
@@ -216,7 +215,7 @@ final class CtlCommand implements Runnable {
 
   private Duration validTimeout(long seconds) {
     if (seconds < 1 || seconds > 86_400) {
-      throw usage("--timeout must be from 1 to 86400 seconds, but was " + seconds + ".");
+      throw usageError("--timeout must be from 1 to 86400 seconds, but was " + seconds + ".");
     }
     return Duration.ofSeconds(seconds);
   }
@@ -239,14 +238,14 @@ final class CtlCommand implements Runnable {
     } catch (IllegalArgumentException e) {
       // Reported below.
     }
-    throw usage(
+    throw usageError(
         "\""
             + text
             + "\" is not an endpoint. Endpoints look like http://127.0.0.1:8080 or"
             + " https://proxy.example/prefix, without user, query or fragment.");
   }
 
-  private ParameterException usage(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(spec.commandLine(), message);
   }
 }

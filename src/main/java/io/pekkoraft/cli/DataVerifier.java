@@ -30,15 +30,16 @@ final class DataVerifier {
   /**
    * The data of one peer.
    *
-   * @param found empty when its journal is damaged
-   * @param bytes the size of the events in its journal
+   * @param recovered the state that the peer would recover; empty when its journal is damaged
+   * @param events the number of events in its journal
+   * @param journalBytes the size of these events
    * @param snapshotBytes the size of all files in its snapshot directory
    */
   record Peer(
       PeerName name,
-      Optional<JournalVerifier.Found> found,
+      Optional<JournalVerifier.Found> recovered,
       long events,
-      long bytes,
+      long journalBytes,
       long snapshotBytes,
       List<String> damages) {}
 
@@ -60,16 +61,17 @@ final class DataVerifier {
 
   /**
    * @param snapshots the directory with the peers' snapshot directories
-   * @param then receives the report while the directory is still locked, so that no node can start
-   *     in it
+   * @param onReport receives the report while the directory is still locked, so that no node can start
+     *     in it
+   * @return the result of {@code onReport}
    * @throws JournalException.NotOpened when {@code directory} is not a data directory, or is in use
    */
   static int verify(
-      Path directory, Path snapshots, ProgressBar progress, ToIntFunction<Report> then) {
+      Path directory, Path snapshots, ProgressBar progress, ToIntFunction<Report> onReport) {
     var dataVerifier = new DataVerifier(snapshots, progress);
     try (var journal = ReadOnlyJournal.open(directory)) {
       dataVerifier.read(journal);
-      return then.applyAsInt(dataVerifier.report());
+      return onReport.applyAsInt(dataVerifier.report());
     } catch (IOException e) {
       throw new UncheckedIOException(
           "The snapshots in ["
@@ -103,27 +105,27 @@ final class DataVerifier {
   private Peer peer(ReadOnlyJournal journal, String id, PeerName name) throws IOException {
     var collector = new EventCollector();
     journal.read(id, collector);
-    var found = collector.found();
+    var recovered = collector.recovered();
     var files = SnapshotDirectory.list(directoryOf(name));
-    var inEffect = found.flatMap(JournalVerifier.Found::snapshot);
-    inEffect.ifPresent(meta -> check(name, meta.id(), meta.length(), collector));
+    var currentSnapshot = recovered.flatMap(JournalVerifier.Found::snapshot);
+    currentSnapshot.ifPresent(meta -> verifySnapshot(name, meta.id(), meta.length(), collector));
     // Only an intact journal shows which snapshot files are unused.
-    if (collector.damages.isEmpty() && found.isPresent()) {
+    if (collector.damages.isEmpty() && recovered.isPresent()) {
       files.stream()
-          .filter(item -> isUnused(item, inEffect.map(meta -> meta.id())))
+          .filter(item -> isUnused(item, currentSnapshot.map(meta -> meta.id())))
           .forEach(item -> unusedFiles.add(item.file()));
     }
     var snapshotBytes = files.stream().mapToLong(Item::bytes).sum();
     return new Peer(
-        name, found, collector.events, collector.bytes, snapshotBytes, collector.damages);
+        name, recovered, collector.events, collector.bytes, snapshotBytes, collector.damages);
   }
 
   private Path directoryOf(PeerName name) {
     return snapshots.resolve(name.group()).resolve(name.peer());
   }
 
-  private void check(PeerName name, SnapshotId id, long length, EventCollector collector) {
-    progress.expect(length);
+  private void verifySnapshot(PeerName name, SnapshotId id, long length, EventCollector collector) {
+    progress.addToTotal(length);
     try {
       SnapshotDirectory.check(directoryOf(name), id);
     } catch (SnapshotException e) {
@@ -132,20 +134,21 @@ final class DataVerifier {
     progress.completed(length, "snapshot of " + name);
   }
 
-  private static boolean isUnused(Item item, Optional<SnapshotId> inEffect) {
+  private static boolean isUnused(Item item, Optional<SnapshotId> currentSnapshot) {
     return switch (item.kind()) {
       case WRITING -> true;
-      case COMMITTED -> inEffect.isPresent() && !item.id().equals(inEffect);
+      case COMMITTED -> currentSnapshot.isPresent() && !item.id().equals(currentSnapshot);
       case RECEIVING ->
-          inEffect.isPresent()
+          currentSnapshot.isPresent()
               && item.id().isPresent()
-              && !item.id().get().position().index().isAfter(inEffect.get().position().index());
+              && !item.id().get().position().index().isAfter(currentSnapshot.get().position().index());
       case LOCK, OTHER -> false;
     };
   }
 
-  static Path snapshotsIn(Path directory, Path given) {
-    return given == null ? directory.resolve("snapshots") : given;
+  /** The value of {@code --snapshots}, or the default directory if that value is null. */
+  static Path snapshotsIn(Path directory, Path snapshotsOption) {
+    return snapshotsOption == null ? directory.resolve("snapshots") : snapshotsOption;
   }
 
   private static final class EventCollector implements ReadOnlyJournal.Listener {
@@ -172,7 +175,7 @@ final class DataVerifier {
       damages.add(reason);
     }
 
-    private Optional<JournalVerifier.Found> found() {
+    private Optional<JournalVerifier.Found> recovered() {
       if (!damages.isEmpty()) {
         return Optional.empty();
       }
@@ -185,7 +188,7 @@ final class DataVerifier {
     }
   }
 
-  /** The group and peer of a persistence id, which {@code RaftStore} has created. */
+  /** The group name and peer id that {@code RaftStore} encodes in a persistence id. */
   record PeerName(String group, String peer) {
     private static final String PREFIX = "raft|";
 

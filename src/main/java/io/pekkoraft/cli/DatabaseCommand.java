@@ -8,7 +8,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Starts the database of the ticket office with plain event-sourced entities. */
+/**
+ * Starts the database in which the ticket office demo stores its plain (not replicated) entities.
+ */
 @Command(
     name = "database",
     description = {
@@ -29,16 +31,16 @@ final class DatabaseCommand implements Runnable {
       names = {"-p", "--port"},
       defaultValue = "9092",
       paramLabel = "PORT",
-      description = "Port (9092); 0 selects a free one.")
+      description = "Port to listen on; 0 selects a free port. Default: 9092.")
   private int port;
 
   @Override
   public void run() {
     try {
-      var served = TicketDatabase.serve(data, port);
+      var database = TicketDatabase.serve(data, port);
       spec.commandLine()
           .getOut()
-          .println("The database has started. Start each node with --plain " + served.url());
+          .println("The database has started. Start each node with --plain " + database.url());
       spec.commandLine().getOut().flush();
     } catch (StartupException e) {
       throw new CommandException(ExitCode.FAILED, "The database can't start: " + e.getMessage());

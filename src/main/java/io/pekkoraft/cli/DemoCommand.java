@@ -26,20 +26,20 @@ final class DemoCommand implements Runnable {
       names = "--host",
       paramLabel = "HOST",
       description =
-          "Address (127.0.0.1). One that is not a loopback address requires an admin token in"
-              + " PEKKO_RAFT_ADMIN_TOKEN.")
+          "Address to listen on. Any address other than a loopback address requires an admin token"
+              + " in PEKKO_RAFT_ADMIN_TOKEN. Default: 127.0.0.1.")
   private String host;
 
   @Option(
       names = {"-p", "--port"},
       paramLabel = "PORT",
-      description = "Port (8080); 0 selects a free one.")
+      description = "Port to listen on; 0 selects a free port. Default: 8080.")
   private Integer port;
 
   @Option(
       names = {"-d", "--data"},
       paramLabel = "DIR",
-      description = "Data directory (./data).")
+      description = "Data directory. Default: ./data.")
   private Path data;
 
   @Option(
@@ -49,7 +49,7 @@ final class DemoCommand implements Runnable {
 
   @Override
   public void run() {
-    // Initializes the logging on this thread, because Pekko logs from many threads at once.
+    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
     LoggerFactory.getILoggerFactory();
     try {
       if (sharding) {
@@ -66,13 +66,13 @@ final class DemoCommand implements Runnable {
 
   private Config config() {
     Map<String, Object> settings = new HashMap<>();
-    put(settings, "pekko-raft.demo.host", host);
-    put(settings, "pekko-raft.demo.port", port);
-    put(settings, "pekko-raft.journal.dir", data == null ? null : data.toString());
+    putIfGiven(settings, "pekko-raft.demo.host", host);
+    putIfGiven(settings, "pekko-raft.demo.port", port);
+    putIfGiven(settings, "pekko-raft.journal.dir", data == null ? null : data.toString());
     return ConfigFactory.parseMap(settings, "the command line").withFallback(ConfigFactory.load());
   }
 
-  private static void put(Map<String, Object> settings, String key, Object value) {
+  private static void putIfGiven(Map<String, Object> settings, String key, Object value) {
     if (value != null) {
       settings.put(key, value);
     }

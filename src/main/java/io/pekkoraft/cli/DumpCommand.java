@@ -41,20 +41,20 @@ final class DumpCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "pekko-raft.journal.dir of the node.")
   private Path directory;
 
-  @Option(names = "--group", paramLabel = "GROUP", description = "Only this group.")
+  @Option(names = "--group", paramLabel = "GROUP", description = "Prints only this group.")
   private String group;
 
-  @Option(names = "--peer", paramLabel = "PEER", description = "Only this peer.")
+  @Option(names = "--peer", paramLabel = "PEER", description = "Prints only this peer.")
   private String peer;
 
-  @Option(names = "--from", paramLabel = "INDEX", defaultValue = "0", description = "First index.")
+  @Option(names = "--from", paramLabel = "INDEX", defaultValue = "0", description = "First log index to print.")
   private long from;
 
   @Option(
       names = "--to",
       paramLabel = "INDEX",
       defaultValue = "9223372036854775807",
-      description = "Last index.")
+      description = "Last log index to print.")
   private long to;
 
   @Option(
@@ -69,11 +69,11 @@ final class DumpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (var store = ReadOnlyJournal.open(directory)) {
-      for (var id : store.persistenceIds()) {
+    try (var readOnlyJournal = ReadOnlyJournal.open(directory)) {
+      for (var id : readOnlyJournal.persistenceIds()) {
         var name = PeerName.of(id);
         if (name.isPresent() && isSelected(name.get())) {
-          store.read(id, new Printer(name.get()));
+          readOnlyJournal.read(id, new Printer(name.get()));
         }
       }
     } catch (JournalException.NotOpened e) {
@@ -87,7 +87,7 @@ final class DumpCommand implements Callable<Integer> {
         && (peer == null || peer.equals(name.peer()));
   }
 
-  private boolean isRange() {
+  private boolean hasIndexRange() {
     return from > 0 || to < Long.MAX_VALUE;
   }
 
@@ -114,7 +114,7 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void print(StoreEvent event) {
-      if (isRange() && !(event instanceof StoreEvent.EntriesAppended)) {
+      if (hasIndexRange() && !(event instanceof StoreEvent.EntriesAppended)) {
         return;
       }
       if (event instanceof StoreEvent.PeerCreated created) {
@@ -126,7 +126,7 @@ final class DumpCommand implements Callable<Integer> {
         var id = incarnationMismatch.by().toString();
         print(
             "incarnation-mismatch",
-            "is not the incarnation that group " + id + " knows",
+            "incarnation mismatch: group " + id + " knows this peer under another incarnation",
             object().put("id", id));
       } else if (event instanceof StoreEvent.GroupJoined joined) {
         var id = joined.group().toString();
@@ -153,7 +153,7 @@ final class DumpCommand implements Callable<Integer> {
         var millis = promised.nanos() / 1_000_000;
         print(
             "lease",
-            "may have promised a leader a lease of " + millis + " ms",
+            "promises leases of up to " + millis + " ms to leaders",
             object().put("millis", millis));
       } else if (event instanceof StoreEvent.EntriesAppended appended) {
         print(appended);
@@ -237,12 +237,12 @@ final class DumpCommand implements Callable<Integer> {
   }
 
   /**
-   * A serialized command begins with the id of its serializer (4 bytes), the size of the manifest
+   * Returns the manifest of a command, and its content as JSON. A serialized command begins with the id of its serializer (4 bytes), the size of the manifest
    * (2 bytes) and the manifest.
    */
   private static String commandAsText(Bytes command) {
     var in = command.buffer();
-    in.getInt();
+    in.getInt(); // Skips the serializer id.
     var manifest = new byte[Short.toUnsignedInt(in.getShort())];
     in.get(manifest);
     var bytes = new byte[in.remaining()];

@@ -27,8 +27,8 @@ import java.util.function.Predicate;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Sends requests to the nodes of a group, one after the other until one can serve them. A request
- * that a node may have executed is sent to another one only if it is idempotent.
+ * Sends requests to the nodes of a group, trying the nodes in order until one serves the request. If
+ * a node may have executed a request, the request is sent to the next node only if it is idempotent.
  */
 final class Endpoints {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -91,21 +91,21 @@ final class Endpoints {
   }
 
   /**
-   * @param field a JSON field that a successful response must contain to count as coming from a
+   * @param requiredField a JSON field that a successful response must contain to count as coming from a
    *     Pekko Raft node
    */
-  Response get(String path, String field) {
+  Response get(String path, String requiredField) {
     return ask(
         new EndpointRequest(
-            Method.GET, path, new byte[0], Map.of(), response -> response.has(field)));
+            Method.GET, path, new byte[0], Map.of(), response -> response.has(requiredField)));
   }
 
   /**
-   * @param expected tests whether a successful response comes from a Pekko Raft node
+   * @param isFromNode tests whether a successful response comes from a Pekko Raft node
    */
-  Response post(String path, JsonNode body, Predicate<Response> expected) {
+  Response post(String path, JsonNode body, Predicate<Response> isFromNode) {
     var bytes = body.toString().getBytes(StandardCharsets.UTF_8);
-    return ask(new EndpointRequest(Method.POST, path, bytes, Map.of(), expected));
+    return ask(new EndpointRequest(Method.POST, path, bytes, Map.of(), isFromNode));
   }
 
   enum Method {
@@ -121,8 +121,8 @@ final class Endpoints {
   }
 
   /**
-   * @param headers values by name
-   * @param expected tests whether a successful response comes from a Pekko Raft node, and not from
+   * @param headers the values of the HTTP headers, by name
+   * @param isFromNode tests whether a successful response comes from a Pekko Raft node, and not from
    *     another server or a proxy
    */
   record EndpointRequest(
@@ -130,9 +130,9 @@ final class Endpoints {
       String path,
       byte[] body,
       Map<String, String> headers,
-      Predicate<Response> expected) {
+      Predicate<Response> isFromNode) {
     boolean isAnsweredBy(Response response) {
-      return response.isOk() ? expected.test(response) : response.isProblem();
+      return response.isOk() ? isFromNode.test(response) : response.isProblem();
     }
   }
 
@@ -233,7 +233,7 @@ final class Endpoints {
     if (failure instanceof SSLHandshakeException) {
       return "the TLS handshake failed ("
           + failure.getMessage()
-          + "); give the TLS files of the group with --cacert, --cert and --key";
+          + "); specify the TLS files of the group with --cacert, --cert and --key";
     }
     if (failure instanceof HttpConnectTimeoutException) {
       return "no connection within " + client.connectTimeout().orElse(timeout).toSeconds() + " s";

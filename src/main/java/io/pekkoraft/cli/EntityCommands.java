@@ -14,7 +14,7 @@ final class EntityCommands {
 
   private EntityCommands() {}
 
-  private static JsonNode export(CtlCommand ctl, String entity) {
+  private static JsonNode fetchExport(CtlCommand ctl, String entity) {
     var body = JsonNodeFactory.instance.objectNode().put("entity", entity);
     return ctl.post(CtlCommand.DEFAULT_TIMEOUT, PATH + "/export", body, "entity");
   }
@@ -32,20 +32,20 @@ final class EntityCommands {
   static final class SetAside extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var found = ctl.get(PATH, "setAside");
+      var response = ctl.get(PATH, "setAside");
       var table = new Table("ENTITY", "REASON");
-      found
+      response
           .path("setAside")
           .properties()
           .forEach(entity -> table.row(entity.getKey(), entity.getValue().asText()));
-      return ctl.show(found, () -> table.print(ctl.out()));
+      return ctl.show(response, () -> table.print(ctl.out()));
     }
   }
 
   @Command(
       name = "export-entity",
       description = {
-        "Prints the state of an entity and the events after it as JSON, with their bytes in"
+        "Prints the state of an entity and the events after it as JSON, with the serialized bytes in"
             + " base64.",
         "Save the output before you repair or delete the entity."
       })
@@ -55,7 +55,7 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      ctl.print(export(ctl, entity));
+      ctl.print(fetchExport(ctl, entity));
       return ExitCode.OK;
     }
   }
@@ -73,10 +73,10 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      return change(ctl, "replace", edited());
+      return change(ctl, "replace", readExport());
     }
 
-    private JsonNode edited() {
+    private JsonNode readExport() {
       try {
         return new ObjectMapper().readTree(file.toFile());
       } catch (IOException e) {
@@ -84,7 +84,7 @@ final class EntityCommands {
             ExitCode.FAILED,
             "["
                 + file
-                + "] can't be read as JSON. Name a file with the edited output of export-entity.\n"
+                + "] can't be read as JSON. Specify a file with the edited output of export-entity.\n"
                 + e);
       }
     }
@@ -99,7 +99,7 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      return change(ctl, "delete", export(ctl, entity));
+      return change(ctl, "delete", fetchExport(ctl, entity));
     }
   }
 }

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "force-new-group",
     description = {
-      "Makes each peer in a data directory the only member of a new group, with its data.",
+      "Makes each peer in a data directory the only member of a new group. The peer keeps its data.",
       "Use it when so many disks are permanently lost that no majority is left. Writes that this"
           + " node does not have are lost, including acknowledged ones. Without --yes it only"
           + " prints what it would do."
@@ -52,15 +52,16 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   @Override
   public Integer call() {
     var peers = new ArrayList<Peer>();
-    var exit = verify(Ansi.AUTO.enabled(), report -> checkReport(report, peers));
-    if (exit != ExitCode.OK || !yes) {
-      return exit;
+    var exitCode = verify(Ansi.AUTO.enabled(), report -> selectPeers(report, peers));
+    if (exitCode != ExitCode.OK || !yes) {
+      return exitCode;
     }
     force(peers);
     return ExitCode.OK;
   }
 
-  private int checkReport(DataVerifier.Report report, List<Peer> peers) {
+  /** Prints what {@code --yes} would do, and adds the affected peers to {@code peers}. */
+  private int selectPeers(DataVerifier.Report report, List<Peer> peers) {
     if (!report.isSound()) {
       VerifyCommand.print(journal.out(), report);
       return ExitCode.DAMAGED;
@@ -83,7 +84,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
                 + directory
                 + "] has several peers of group "
                 + peer.name().group()
-                + "; only a single one can start a new group. Nothing was changed.");
+                + ", but a new group must start from a single peer. Nothing was changed.");
       }
     }
     peers.forEach(this::describe);
@@ -91,35 +92,35 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
       journal
           .out()
           .println(
-              "Nothing was changed. First make sure that a majority of the other disks is"
-                  + " permanently lost, and that none of those nodes is running. Copy this"
+              "Nothing was changed. First make sure that the disks of a majority of the peers are"
+                  + " permanently lost, and that no other node of the group is running. Copy this"
                   + " directory. Then repeat the command with --yes.");
     }
     return ExitCode.OK;
   }
 
   private static boolean hasGroup(Peer peer) {
-    return peer.found()
-        .flatMap(found -> found.identity())
+    return peer.recovered()
+        .flatMap(state -> state.identity())
         .filter(PeerIdentity::hasGroup)
         .isPresent();
   }
 
   private void describe(Peer peer) {
-    var found = peer.found().orElseThrow();
+    var state = peer.recovered().orElseThrow();
     journal
         .out()
         .println(
             peer.name()
                 + " belongs to group "
-                + found.identity().orElseThrow().group()
+                + state.identity().orElseThrow().group()
                 + ". Its log ends at index "
-                + found.last().index()
+                + state.last().index()
                 + ", term "
-                + found.last().term()
-                + ". A new group would start with this data, and "
+                + state.last().term()
+                + ". A new group would start with this data and with "
                 + peer.name().peer()
-                + " as its only peer. Later entries of the other peers are lost, including"
+                + " as its only peer. Later entries of the other peers would be lost, including"
                 + " acknowledged ones.");
   }
 
@@ -155,17 +156,17 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     }
     journal
         .out()
-        .println("Start the node, and then add the others, each with an empty data directory.");
+        .println("Start the node, and then add the other nodes, each with an empty data directory.");
   }
 
   private static GroupId force(ActorSystem<?> system, Peer peer) {
     var forced = new CompletableFuture<GroupId>();
     system.systemActorOf(
-        forcing(peer.name(), forced), "force-" + peer.name().group(), Props.empty());
+        groupForcedWriter(peer.name(), forced), "force-" + peer.name().group(), Props.empty());
     return forced.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
-  private static Behavior<SelfMessage> forcing(PeerName peer, CompletableFuture<GroupId> forced) {
+  private static Behavior<SelfMessage> groupForcedWriter(PeerName peer, CompletableFuture<GroupId> forced) {
     return Behaviors.setup(
         context -> {
           // Setting the lowest bit avoids 0, which is GroupId.NONE.
@@ -178,8 +179,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
               .onMessage(
                   Recovered.class,
                   recovered -> {
-                    var before = recovered.identity().orElseThrow();
-                    var identity = PeerIdentity.forced(self, before, group);
+                    var formerIdentity = recovered.identity().orElseThrow();
+                    var identity = PeerIdentity.forced(self, formerIdentity, group);
                     store.tell(
                         new RaftStore.Write(1, List.of(new StoreEvent.GroupForced(identity))));
                     return Behaviors.same();

@@ -30,7 +30,7 @@ final class JournalCommand implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "Name a subcommand.");
+    throw new ParameterException(spec.commandLine(), "A subcommand is required.");
   }
 
   PrintWriter out() {
@@ -57,11 +57,11 @@ final class JournalCommand implements Runnable {
     /**
      * Verifies the directory.
      *
-     * @param then receives the report while the directory is still locked
-     * @return the result of {@code then}
+     * @param onReport receives the report while the directory is still locked
+     * @return the result of {@code onReport}
      * @throws CommandException when {@code directory} can't be opened
      */
-    final int verify(boolean showProgress, ToIntFunction<DataVerifier.Report> then) {
+    final int verify(boolean showProgress, ToIntFunction<DataVerifier.Report> onReport) {
       try (var progress = new ProgressBar(journal.err(), showProgress)) {
         return DataVerifier.verify(
             directory,
@@ -69,7 +69,7 @@ final class JournalCommand implements Runnable {
             progress,
             report -> {
               progress.clear();
-              return then.applyAsInt(report);
+              return onReport.applyAsInt(report);
             });
       } catch (JournalException.NotOpened e) {
         throw notOpened(directory, e);
@@ -91,13 +91,13 @@ final class JournalCommand implements Runnable {
   static final class ProgressBar implements AutoCloseable {
     private static final int WIDTH = 30;
 
-    /** The width of the bar, the percentage and the name. */
+    /** The width of the whole line in characters: the bar, the percentage and the name. */
     private static final int LINE_WIDTH = WIDTH + 34;
 
     private final PrintWriter out;
     private final boolean isShown;
-    private long total;
-    private long done;
+    private long totalBytes;
+    private long completedBytes;
     private int shownPercent = -1;
 
     ProgressBar(PrintWriter out, boolean isShown) {
@@ -106,18 +106,18 @@ final class JournalCommand implements Runnable {
     }
 
     /** Adds to the total amount of work, in bytes. */
-    void expect(long bytes) {
-      total += bytes;
+    void addToTotal(long bytes) {
+      totalBytes += bytes;
     }
 
     /**
      * Adds to the completed work.
      *
-     * @param name the name of the part that is complete
+     * @param name the name of the completed part, which is shown next to the bar
      */
     void completed(long bytes, String name) {
-      done += bytes;
-      var percent = (int) Math.min(100, total == 0 ? 100 : done * 100 / total);
+      completedBytes += bytes;
+      var percent = (int) Math.min(100, totalBytes == 0 ? 100 : completedBytes * 100 / totalBytes);
       if (isShown && percent != shownPercent) {
         shownPercent = percent;
         var filled = WIDTH * percent / 100;

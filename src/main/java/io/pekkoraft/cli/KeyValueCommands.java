@@ -23,8 +23,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Commands that read and write the key-value store. Writes are idempotent, so they can be sent to
- * several nodes until one answers.
+ * Commands that read and write the key-value store. Each write has an idempotency key, so it can
+ * be sent to several nodes until one answers.
  */
 final class KeyValueCommands {
   private static final int MAX_RETRIES = 3;
@@ -36,14 +36,15 @@ final class KeyValueCommands {
   private static final Pattern VERSION = Pattern.compile("\"[0-9]+\"");
 
   /**
-   * More than the maximum size of a value, so that the node rejects an oversized value instead of
+   * The maximum number of bytes that are read from a file or from standard input. It exceeds the
+   * maximum size of a value, so that the node rejects an oversized value instead of
    * storing a truncated one.
    */
-  private static final int MAX_READ_BYTES = 2 * 1024 * 1024;
+  private static final int MAX_INPUT_BYTES = 2 * 1024 * 1024;
 
   private KeyValueCommands() {}
 
-  static String encoded(String text) {
+  static String urlEncoded(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
@@ -53,7 +54,7 @@ final class KeyValueCommands {
           ExitCode.FAILED,
           "The keys \".\" and \"..\" can't be used, because they have a special meaning in URLs.");
     }
-    return "/kv/" + encoded(key);
+    return "/kv/" + urlEncoded(key);
   }
 
   private static String version(Endpoints.Response response) {
@@ -72,12 +73,12 @@ final class KeyValueCommands {
       CtlCommand ctl, Method method, String key, byte[] value, Map<String, String> conditions) {
     var headers = new HashMap<>(conditions);
     headers.put("Idempotency-Key", "\"" + UUID.randomUUID() + "\"");
-    Predicate<Endpoints.Response> expected =
+    Predicate<Endpoints.Response> isFromNode =
         method == Method.PUT
             ? KeyValueCommands::hasVersion
             : response -> response.status() == NO_CONTENT;
-    var endpointRequest = new EndpointRequest(method, path(key), value, headers, expected);
-    var response = Endpoints.requireOk(untilAnswered(ctl.endpoints(), endpointRequest));
+    var endpointRequest = new EndpointRequest(method, path(key), value, headers, isFromNode);
+    var response = Endpoints.requireOk(askWithRetries(ctl.endpoints(), endpointRequest));
     if (ctl.isJson()) {
       var json = JsonNodeFactory.instance.objectNode().put("key", key);
       ctl.print(version(response).isEmpty() ? json : json.put("version", version(response)));
@@ -88,10 +89,11 @@ final class KeyValueCommands {
   }
 
   /**
-   * Repeats the request while there is no leader or the outcome is unknown. Its idempotency key
-   * prevents a second execution. If the later attempts fail too, the outcome remains unknown.
+   * Repeats the request while there is no leader or the outcome is unknown. The idempotency key
+   * prevents a second execution. An unknown outcome remains unknown if the retries find no leader or
+   * no node.
    */
-  private static Endpoints.Response untilAnswered(
+  private static Endpoints.Response askWithRetries(
       Endpoints endpoints, EndpointRequest endpointRequest) {
     var response = endpoints.ask(endpointRequest);
     for (var retries = 0;
@@ -142,18 +144,18 @@ final class KeyValueCommands {
         "With --json, a value that is not UTF-8 is in the field base64."
       })
   static final class Get extends CtlCommand.Subcommand {
-    @Parameters(paramLabel = "KEY", description = "Up to 1024 bytes.")
+    @Parameters(paramLabel = "KEY", description = "The key, up to 1024 bytes.")
     private String key;
 
     @Option(
         names = "--read",
-        paramLabel = "HOW",
-        description = "Consistency: linearizable (default), lease, follower or stale.")
+        paramLabel = "CONSISTENCY",
+        description = "Read consistency: linearizable (default), lease, follower or stale.")
     private String read;
 
     @Override
     public Integer call() throws IOException {
-      var path = path(key) + (read == null ? "" : "?read=" + encoded(read));
+      var path = path(key) + (read == null ? "" : "?read=" + urlEncoded(read));
       var endpointRequest =
           new EndpointRequest(
               Method.GET, path, new byte[0], Map.of(), KeyValueCommands::hasVersion);
@@ -189,14 +191,14 @@ final class KeyValueCommands {
         "A value that begins with a dash goes after --, as in: put KEY -- -5"
       })
   static final class Put extends CtlCommand.Subcommand {
-    @Parameters(index = "0", paramLabel = "KEY", description = "Up to 1024 bytes.")
+    @Parameters(index = "0", paramLabel = "KEY", description = "The key, up to 1024 bytes.")
     private String key;
 
     @Parameters(
         index = "1",
         arity = "0..1",
         paramLabel = "VALUE",
-        description = "Up to 1 MiB; - reads standard input.")
+        description = "Up to 1 MiB. With -, the value is read from standard input.")
     private String value;
 
     @Option(names = "--file", paramLabel = "FILE", description = "Reads the value from a file.")
@@ -205,10 +207,10 @@ final class KeyValueCommands {
     @Option(
         names = "--if-version",
         paramLabel = "VERSION",
-        description = "Only if the key has this version.")
+        description = "Writes only if the key has this version.")
     private Long version;
 
-    @Option(names = "--if-absent", description = "Only if the key does not exist.")
+    @Option(names = "--if-absent", description = "Writes only if the key does not exist.")
     private boolean ifAbsent;
 
     @Override
@@ -225,26 +227,26 @@ final class KeyValueCommands {
       }
       if (file != null) {
         try (var in = Files.newInputStream(file)) {
-          return in.readNBytes(MAX_READ_BYTES);
+          return in.readNBytes(MAX_INPUT_BYTES);
         } catch (IOException e) {
           throw new CommandException(ExitCode.FAILED, "[" + file + "] can't be read: " + e);
         }
       }
       return value.equals("-")
-          ? System.in.readNBytes(MAX_READ_BYTES)
+          ? System.in.readNBytes(MAX_INPUT_BYTES)
           : value.getBytes(StandardCharsets.UTF_8);
     }
   }
 
   @Command(name = "delete", description = "Removes a key. The exit code is 1 if it does not exist.")
   static final class Delete extends CtlCommand.Subcommand {
-    @Parameters(paramLabel = "KEY", description = "Up to 1024 bytes.")
+    @Parameters(paramLabel = "KEY", description = "The key, up to 1024 bytes.")
     private String key;
 
     @Option(
         names = "--if-version",
         paramLabel = "VERSION",
-        description = "Only if the key has this version.")
+        description = "Removes the key only if it has this version.")
     private Long version;
 
     @Override

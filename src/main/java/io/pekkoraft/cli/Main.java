@@ -62,7 +62,7 @@ public final class Main implements Runnable {
 
   public static void main(String[] args) {
     var exitCode =
-        execute(commandLine().setOut(StandardOutput.standard()), args, Arguments::asTyped);
+        execute(commandLine().setOut(StandardOutput.ofProcess()), args, Arguments::restore);
     if (exitCode != ExitCode.OK) { // After a success, a started server must keep running.
       System.exit(exitCode);
     }
@@ -74,9 +74,9 @@ public final class Main implements Runnable {
   }
 
   private static int execute(
-      CommandLine commandLine, String[] args, UnaryOperator<String[]> asTyped) {
+      CommandLine commandLine, String[] args, UnaryOperator<String[]> restore) {
     try {
-      var exitCode = commandLine.execute(asTyped.apply(args));
+      var exitCode = commandLine.execute(restore.apply(args));
       commandLine.getOut().flush();
       return exitCode;
     } catch (CommandException failure) {
@@ -95,7 +95,7 @@ public final class Main implements Runnable {
         .setExecutionExceptionHandler(Main::printFailure);
   }
 
-  /** Runs the command, or prints the help, which can also fail with a {@link CommandException}. */
+  /** Runs the command or prints the help. Either can throw a {@link CommandException}. */
   private static int run(CommandLine.ParseResult parsed) {
     try {
       return new CommandLine.RunLast().execute(parsed);
@@ -124,7 +124,7 @@ public final class Main implements Runnable {
     defaultCommand.run();
   }
 
-  /** The version of this program, and of its environment. */
+  /** The versions of this program and of Java, and the name of the operating system. */
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
@@ -139,8 +139,8 @@ public final class Main implements Runnable {
   }
 
   /**
-   * Restores the process's arguments as they were typed. In a locale that lacks some of their
-   * characters, the JVM replaces these with {@code U+FFFD}.
+   * Restores the process's arguments as they were typed. The JVM replaces each character that the
+   * locale cannot decode with {@code U+FFFD}.
    */
   static final class Arguments {
     private static final char REPLACEMENT = '\uFFFD';
@@ -150,15 +150,15 @@ public final class Main implements Runnable {
     /**
      * @throws CommandException when an argument can't be restored
      */
-    static String[] asTyped(String[] arguments) {
-      return asTyped(arguments, Path.of("/proc/self/cmdline"));
+    static String[] restore(String[] arguments) {
+      return restore(arguments, Path.of("/proc/self/cmdline"));
     }
 
     /**
      * @param commandLine the Linux file that contains the process's arguments, each followed by a
      *     NUL
      */
-    static String[] asTyped(String[] arguments, Path commandLine) {
+    static String[] restore(String[] arguments, Path commandLine) {
       var typed = arguments.clone();
       for (var i = 0; i < typed.length; i++) {
         if (typed[i].indexOf(REPLACEMENT) >= 0) {
@@ -169,12 +169,13 @@ public final class Main implements Runnable {
     }
 
     /**
-     * @param fromEnd 1 for the last argument; the JVM's own arguments come first
+     * @param fromEnd the position of the argument, where 1 is the last; counted from the end
+     *     because the JVM's own arguments come first
      */
-    private static String decoded(List<byte[]> all, int fromEnd) {
+    private static String decoded(List<byte[]> rawArguments, int fromEnd) {
       try {
-        if (fromEnd <= all.size()) {
-          var bytes = ByteBuffer.wrap(all.get(all.size() - fromEnd));
+        if (fromEnd <= rawArguments.size()) {
+          var bytes = ByteBuffer.wrap(rawArguments.get(rawArguments.size() - fromEnd));
           return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
         }
       } catch (CharacterCodingException e) {
@@ -187,20 +188,20 @@ public final class Main implements Runnable {
     }
 
     private static List<byte[]> read(Path commandLine) {
-      var all = new ArrayList<byte[]>();
+      var rawArguments = new ArrayList<byte[]>();
       try {
         var bytes = Files.readAllBytes(commandLine);
         var start = 0;
         for (var i = 0; i < bytes.length; i++) {
           if (bytes[i] == 0) {
-            all.add(Arrays.copyOfRange(bytes, start, i));
+            rawArguments.add(Arrays.copyOfRange(bytes, start, i));
             start = i + 1;
           }
         }
       } catch (IOException e) {
-        all.clear(); // Only Linux has this file.
+        rawArguments.clear(); // Only Linux has this file.
       }
-      return all;
+      return rawArguments;
     }
   }
 }

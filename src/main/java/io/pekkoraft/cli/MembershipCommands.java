@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
  * send it with the change, so that a concurrent change is not undone.
  */
 final class MembershipCommands {
-  /** Longer than the default change timeout, so that the node reports the outcome. */
+  /** Longer than the node's default {@code change-timeout} of 60 s, so that the node replies first. */
   private static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   private static final int CONFLICT = 409;
@@ -23,8 +23,8 @@ final class MembershipCommands {
 
   private static int change(CtlCommand ctl, JsonNode current, String field, List<String> peers) {
     var body = JsonNodeFactory.instance.objectNode().put("from", current.path("version").asLong());
-    var list = body.putArray(field);
-    peers.forEach(list::add);
+    var ids = body.putArray(field);
+    peers.forEach(ids::add);
     var response = ctl.endpoints(TIMEOUT).post("/raft/members", body, done -> done.has("voters"));
     if (response.status() == CONFLICT) {
       throw new CommandException(
@@ -46,7 +46,7 @@ final class MembershipCommands {
       name = "add",
       description = {
         "Adds peers to the group. New voters must catch up first.",
-        "Start a peer on another node before you add it."
+        "Start the node of each new peer before you add the peer."
       })
   static final class Add extends CtlCommand.Subcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p4.")
@@ -54,7 +54,7 @@ final class MembershipCommands {
 
     @Option(
         names = "--learner",
-        description = "Adds them as learners, which receive the log and do not vote.")
+        description = "Adds the peers as learners, which receive the log and do not vote.")
     private boolean learner;
 
     @Override
@@ -63,7 +63,7 @@ final class MembershipCommands {
     }
   }
 
-  @Command(name = "remove", description = "Removes peers, whether they answer or not.")
+  @Command(name = "remove", description = "Removes peers from the group, even if they are unreachable.")
   static final class Remove extends CtlCommand.Subcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p1.")
     private List<String> peers;
@@ -74,7 +74,7 @@ final class MembershipCommands {
     }
   }
 
-  @Command(name = "promote", description = "Makes learners voters, after they have caught up.")
+  @Command(name = "promote", description = "Promotes learners to voters, after they have caught up.")
   static final class Promote extends CtlCommand.Subcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids of learners.")
     private List<String> peers;
@@ -88,9 +88,9 @@ final class MembershipCommands {
               ExitCode.FAILED,
               peer
                   + " is not a learner. The group has the voters ["
-                  + StatusCommands.list(current.path("voters"))
+                  + StatusCommands.commaSeparated(current.path("voters"))
                   + "] and the learners ["
-                  + StatusCommands.list(current.path("learners"))
+                  + StatusCommands.commaSeparated(current.path("learners"))
                   + "]. To add a new peer, use `ctl add`.");
         }
       }

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Runs one of several nodes, and returns when it has started. */
+/** Starts one node of a cluster, and returns when the node accepts requests. */
 @Command(
     name = "node",
     description = {
@@ -36,14 +36,14 @@ final class NodeCommand implements Runnable {
       names = "--http",
       defaultValue = "127.0.0.1:8080",
       paramLabel = "HOST:PORT",
-      description = "Address for clients (127.0.0.1:8080).")
+      description = "Address for clients. Default: 127.0.0.1:8080.")
   private String http;
 
   @Option(
       names = {"-d", "--data"},
       required = true,
       paramLabel = "DIR",
-      description = "Data directory of this node only. Use the same one at every start.")
+      description = "Data directory. Each node needs its own, and the same one at every start.")
   private Path data;
 
   @Option(names = "--config", paramLabel = "FILE", description = "Configuration file in HOCON.")
@@ -52,8 +52,8 @@ final class NodeCommand implements Runnable {
   @Option(
       names = "--join",
       description =
-          "Joins an existing group; add this node there with `ctl add`. Nodes whose --cluster does"
-              + " not list this node learn its address when it announces itself.")
+          "Joins an existing group; then add this node with `ctl add`. This node announces its"
+              + " address, so the --cluster of the other nodes need not list it.")
   private boolean joins;
 
   @Option(
@@ -65,13 +65,13 @@ final class NodeCommand implements Runnable {
       names = "--plain",
       paramLabel = "JDBC-URL",
       description =
-          "With --sharding: also runs the ticket office with plain event-sourced entities, with the"
-              + " database that `pekko-raft database` runs.")
-  private String plain;
+          "With --sharding: also runs the ticket office with plain (not replicated) entities, which"
+              + " are stored in this database. Start the database with `pekko-raft database`.")
+  private String plainJdbcUrl;
 
   @Override
   public void run() {
-    // Initializes the logging on this thread, because Pekko logs from many threads at once.
+    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
     LoggerFactory.getILoggerFactory();
     try {
       NodeProcess.start(
@@ -83,7 +83,7 @@ final class NodeCommand implements Runnable {
               Optional.ofNullable(config),
               joins,
               sharding,
-              Optional.ofNullable(plain)));
+              Optional.ofNullable(plainJdbcUrl)));
     } catch (StartupException | ConfigException | IllegalArgumentException e) {
       throw new CommandException(ExitCode.FAILED, "The node can't start: " + e.getMessage());
     }

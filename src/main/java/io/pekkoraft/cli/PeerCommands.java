@@ -19,7 +19,7 @@ final class PeerCommands {
     @Parameters(
         arity = "0..1",
         paramLabel = "PEER",
-        description = "New leader; by default a voter of the old leader's choice.")
+        description = "New leader. By default, the current leader chooses a voter.")
     private String newLeader;
 
     @Override
@@ -28,9 +28,9 @@ final class PeerCommands {
       if (newLeader != null) {
         body.put("to", newLeader);
       }
-      var done = ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/transfer", body, "to");
+      var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/transfer", body, "to");
       return ctl.show(
-          done, () -> ctl.println("Leadership transferred to " + done.path("to").asText() + "."));
+          response, () -> ctl.println("Leadership transferred to " + response.path("to").asText() + "."));
     }
   }
 
@@ -40,7 +40,7 @@ final class PeerCommands {
   static final class TakeSnapshot extends CtlCommand.Subcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static boolean isTaken(Endpoints.Response response) {
+    private static boolean hasIndexForEachPeer(Endpoints.Response response) {
       var json = response.json();
       return json.isObject() && json.findValues("index").size() == json.size();
     }
@@ -48,7 +48,7 @@ final class PeerCommands {
     @Parameters(
         arity = "0..1",
         paramLabel = "PEER",
-        description = "Only this peer; by default all.")
+        description = "The peer that takes a snapshot. Default: all peers.")
     private String peer;
 
     @Override
@@ -57,19 +57,19 @@ final class PeerCommands {
       if (peer != null) {
         body.put("peer", peer);
       }
-      var done =
+      var response =
           Endpoints.requireOk(
-                  ctl.endpoints(TIMEOUT).post("/raft/snapshot", body, TakeSnapshot::isTaken))
+                  ctl.endpoints(TIMEOUT).post("/raft/snapshot", body, TakeSnapshot::hasIndexForEachPeer))
               .json();
       var table = new Table("PEER", "INDEX", "TERM");
-      done.properties()
+      response.properties()
           .forEach(
               each ->
                   table.row(
                       each.getKey(),
                       each.getValue().path("index").asLong(),
                       each.getValue().path("term").asLong()));
-      return ctl.show(done, () -> table.print(ctl.out()));
+      return ctl.show(response, () -> table.print(ctl.out()));
     }
   }
 
@@ -77,8 +77,8 @@ final class PeerCommands {
       name = "skip-entry",
       description = {
         "Makes all peers skip a command that none of them can apply.",
-        "`ctl explain` prints its index. The command never takes effect. Without --yes nothing is"
-            + " changed."
+        "`ctl explain` prints the index of that command. The skipped command never takes effect."
+            + " Without --yes nothing is changed."
       })
   static final class SkipEntry extends CtlCommand.Subcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -94,8 +94,9 @@ final class PeerCommands {
         paramLabel = "PEER",
         split = ",",
         description =
-            "Permanently lost peers, which need not confirm that they have not applied the command."
-                + " If one of them has applied it and replied to the client, that write is lost.")
+            "Peers that are permanently lost. All other peers must confirm that they have not applied"
+                + " the command."
+                + " If a lost peer has applied it and replied to the client, that write is lost.")
     private List<String> without = new ArrayList<>();
 
     @Option(names = "--yes", description = "Makes the change.")

@@ -22,10 +22,10 @@ final class PlacementCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * After this many consecutive polls without a move in progress, the command prints possible
-   * reasons.
+   * After this many consecutive polls without a move in progress, the command prints the possible
+   * reasons why no replica moves.
    */
-  private static final int IDLE_POLLS = 20;
+  private static final int IDLE_POLLS_BEFORE_HINT = 20;
 
   private PlacementCommands() {}
 
@@ -35,7 +35,7 @@ final class PlacementCommands {
           ExitCode.FAILED,
           "The node at "
               + response.http().uri().getAuthority()
-              + " does not report the placement of entities. With --endpoint, name one that does.");
+              + " does not report the placement of entities. Use --endpoint to select a node that runs entities.");
     }
     return Endpoints.requireOk(response).json();
   }
@@ -89,8 +89,8 @@ final class PlacementCommands {
           + " resume`.";
     }
     return placement.path("balanced").asBoolean()
-        ? "All nodes have their share."
-        : "Not all nodes have their share yet.";
+        ? "The placement is balanced."
+        : "The placement is not balanced yet.";
   }
 
   /**
@@ -98,15 +98,15 @@ final class PlacementCommands {
    *
    * @param left counts the replicas that are left to move
    */
-  private static JsonNode await(CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> left)
+  private static JsonNode awaitMoves(CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> left)
       throws InterruptedException {
     var bar = new ProgressBar(ctl);
     var placement = first;
-    var idle = 0;
-    for (var now = left.applyAsInt(placement); now > 0; now = left.applyAsInt(placement)) {
-      bar.show(now);
-      idle = placement.path("moves").isEmpty() ? idle + 1 : 0;
-      if (idle == IDLE_POLLS) {
+    var idlePolls = 0;
+    for (var remaining = left.applyAsInt(placement); remaining > 0; remaining = left.applyAsInt(placement)) {
+      bar.show(remaining);
+      idlePolls = placement.path("moves").isEmpty() ? idlePolls + 1 : 0;
+      if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
         bar.explain(
             placement.path("paused").asBoolean()
                 ? "No replica is being moved, because the placement is paused. Continue with `ctl"
@@ -136,8 +136,7 @@ final class PlacementCommands {
   @Command(
       name = "placement",
       description =
-          "Prints how many replicas of entities each node has and leads, and which are being"
-              + " moved.",
+          "Prints the number of replicas and leaders on each node, and the moves in progress.",
       subcommands = {Pause.class, Resume.class})
   static final class Placement extends CtlCommand.Subcommand {
     @Option(
@@ -151,13 +150,13 @@ final class PlacementCommands {
     public Integer call() throws InterruptedException {
       var placement = get(ctl);
       if (waits) {
-        placement = await(ctl, placement, Placement::surplus);
+        placement = awaitMoves(ctl, placement, Placement::surplus);
       }
       var found = placement;
       return ctl.show(found, () -> print(ctl, found));
     }
 
-    /** About how many replicas still have to be moved. */
+    /** An estimate of the number of replicas that still have to be moved. */
     private static int surplus(JsonNode placement) {
       if (placement.path("balanced").asBoolean()) {
         return 0;
@@ -173,27 +172,27 @@ final class PlacementCommands {
     }
   }
 
-  @Command(name = "pause", description = "Moves no further replicas and leaders.")
-  static final class Pause extends Control {
+  @Command(name = "pause", description = "Pauses the moving of replicas and leaders.")
+  static final class Pause extends PlacementAction {
     Pause() {
       super("pause");
     }
   }
 
-  @Command(name = "resume", description = "Moves replicas and leaders again.")
-  static final class Resume extends Control {
+  @Command(name = "resume", description = "Resumes the moving of replicas and leaders.")
+  static final class Resume extends PlacementAction {
     Resume() {
       super("resume");
     }
   }
 
-  /** A subcommand of {@code placement}. */
-  abstract static class Control implements Callable<Integer> {
+  /** A subcommand of {@code placement} that posts an action and prints the resulting placement. */
+  abstract static class PlacementAction implements Callable<Integer> {
     private final String action;
 
     @ParentCommand private Placement placement;
 
-    private Control(String action) {
+    private PlacementAction(String action) {
       this.action = action;
     }
 
@@ -217,22 +216,22 @@ final class PlacementCommands {
     private String name;
 
     @Option(names = "--no-wait", description = "Returns before the replicas have moved.")
-    private boolean returnsAtOnce;
+    private boolean noWait;
 
     @Override
     public Integer call() throws InterruptedException {
       var placement = post(ctl, "drain", node(name));
-      if (returnsAtOnce) {
+      if (noWait) {
         return ctl.show(
             placement,
             () -> ctl.println(name + " is draining. `ctl placement` shows the progress."));
       }
-      var last = await(ctl, placement, this::replicas);
+      var last = awaitMoves(ctl, placement, this::replicasLeft);
       return ctl.show(last, () -> ctl.println(name + " can be stopped for good."));
     }
 
     /** The number of replicas left on the node; at least 1 until the node can be stopped. */
-    private int replicas(JsonNode placement) {
+    private int replicasLeft(JsonNode placement) {
       return StreamSupport.stream(placement.path(STORES).spliterator(), false)
           .filter(store -> store.path("node").asText().equals(name))
           .filter(store -> !Set.of("drained", "lost").contains(store.path("state").asText()))
@@ -262,22 +261,22 @@ final class PlacementCommands {
 
     private final CtlCommand ctl;
     private final boolean isTerminal = StandardOutput.isTerminal();
-    private int most;
-    private int last = -1;
+    private int maxLeft;
+    private int lastShown = -1;
 
     private ProgressBar(CtlCommand ctl) {
       this.ctl = ctl;
     }
 
     private void show(int left) {
-      most = Math.max(most, left);
-      if (ctl.isJson() || left == last) {
+      maxLeft = Math.max(maxLeft, left);
+      if (ctl.isJson() || left == lastShown) {
         return;
       }
-      last = left;
+      lastShown = left;
       var text = left + (left == 1 ? " replica" : " replicas") + " left to move";
       if (isTerminal) {
-        var filled = WIDTH * (most - left) / most;
+        var filled = WIDTH * (maxLeft - left) / maxLeft;
         ctl.out()
             .print("\r[" + "#".repeat(filled) + "-".repeat(WIDTH - filled) + "] " + text + "  ");
       } else {
@@ -295,7 +294,7 @@ final class PlacementCommands {
     }
 
     private void end() {
-      if (isTerminal && last >= 0 && !ctl.isJson()) {
+      if (isTerminal && lastShown >= 0 && !ctl.isJson()) {
         ctl.out().println();
       }
     }

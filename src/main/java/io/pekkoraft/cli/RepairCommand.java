@@ -20,21 +20,21 @@ import picocli.CommandLine.Option;
     name = "repair",
     description = {
       "Removes unused files from a sound directory.",
-      "These are snapshots that are incomplete or superseded. Damaged data is not changed; the"
-          + " command prints what is safe to do. Without --yes it only prints what it would do."
+      "Unused files are incomplete or superseded snapshots. If the directory is damaged, the command"
+          + " changes nothing and prints how to recover. Without --yes it only prints what it would do."
     })
 final class RepairCommand extends JournalCommand.DirectoryCommand {
-  static final String WHAT_TO_DO =
+  static final String DAMAGE_ADVICE =
       """
-      If a line above mentions a version, the data may be sound: check it with the newer version first.
+      If a line above mentions a version, a newer release may have written the data: verify it with that release first.
       Damaged data may have been acknowledged, so it can't be removed safely.
-      If the other peers of the group work, replace this one:
+      If the other peers of the group are healthy, replace this peer:
         1. Move this directory away, or copy it.
         2. pekko-raft ctl remove PEER      on a running node
         3. Start this node with an empty directory.
         4. pekko-raft ctl add PEER         the leader sends it all data
       A node with entities on a Pekko Cluster needs only steps 1 and 3.
-      Otherwise restore the whole directory from a backup.\
+      If the other peers are not healthy, restore the whole directory from a backup.\
       """;
 
   @Option(names = "--yes", description = "Makes the changes.")
@@ -76,7 +76,7 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
   }
 
   /** Removes the files after all of them were copied and the copies are on disk. */
-  private void remove(List<Path> files, Path root) {
+  private void remove(List<Path> files, Path snapshotsDirectory) {
     var copies = backup == null ? defaultBackup() : backup;
     if (Files.exists(copies)) {
       throw new CommandException(
@@ -87,7 +87,7 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
     }
     try {
       for (var file : files) {
-        copy(file, copies.resolve(root.relativize(file)));
+        copy(file, copies.resolve(snapshotsDirectory.relativize(file)));
       }
     } catch (IOException e) {
       throw new CommandException(

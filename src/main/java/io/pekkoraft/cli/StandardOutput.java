@@ -28,8 +28,8 @@ final class StandardOutput extends PrintWriter {
     return new StandardOutput(new ThrowingStream(out));
   }
 
-  /** The standard output of the process. {@code System.out} hides errors. */
-  static StandardOutput standard() {
+  /** The standard output of the process. It bypasses {@code System.out}, which hides errors. */
+  static StandardOutput ofProcess() {
     return to(new FileOutputStream(FileDescriptor.out));
   }
 
@@ -63,8 +63,8 @@ final class StandardOutput extends PrintWriter {
     }
 
     @Override
-    public void write(int one) {
-      write(new byte[] {(byte) one}, 0, 1);
+    public void write(int singleByte) {
+      write(new byte[] {(byte) singleByte}, 0, 1);
     }
 
     @Override

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 
 /** Commands that print the state of a group. */
 final class StatusCommands {
-  private static final String CLEAR = "\u001B[H\u001B[2J";
+  private static final String CLEAR_SCREEN = "\u001B[H\u001B[2J";
 
   private StatusCommands() {}
 
@@ -22,27 +22,27 @@ final class StatusCommands {
   static final class Status extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var found = find(ctl.endpoints());
-      return ctl.show(found, () -> print(ctl, found));
+      var report = fetch(ctl.endpoints());
+      return ctl.show(report, () -> print(ctl, report));
     }
 
-    /** The status of the leader and of each member; null for a member that does not answer. */
-    static ObjectNode find(Endpoints endpoints) {
+    /** Fetches the status of each member. The status of a member that does not answer is JSON null. */
+    static ObjectNode fetch(Endpoints endpoints) {
       var leader = Endpoints.requireOk(endpoints.get("/raft/status", "configuration")).json();
-      var found =
+      var report =
           JsonNodeFactory.instance
               .objectNode()
               .put("group", leader.path("group").asText())
               .put("leader", leader.path("leader").asText(null))
               .put("term", leader.path("term").asLong());
-      found.set("configuration", leader.path("configuration"));
-      var peers = found.putObject("peers");
+      report.set("configuration", leader.path("configuration"));
+      var peers = report.putObject("peers");
       for (var role : new String[] {"voters", "outgoing", "learners"}) {
         for (var id : leader.path("configuration").path(role)) {
           peers.set(id.asText(), peer(endpoints, leader, id.asText()));
         }
       }
-      return found;
+      return report;
     }
 
     private static JsonNode peer(Endpoints endpoints, JsonNode leader, String id) {
@@ -50,32 +50,32 @@ final class StatusCommands {
         return leader;
       }
       var response =
-          endpoints.get("/raft/status?peer=" + KeyValueCommands.encoded(id), "configuration");
-      var own = response.isOk() ? response.json() : JsonNodeFactory.instance.nullNode();
+          endpoints.get("/raft/status?peer=" + KeyValueCommands.urlEncoded(id), "configuration");
+      var peerStatus = response.isOk() ? response.json() : JsonNodeFactory.instance.nullNode();
       var progress = leader.path("peers").path(id);
-      if (own instanceof ObjectNode object && progress.isObject()) {
+      if (peerStatus instanceof ObjectNode object && progress.isObject()) {
         object.set("progress", progress);
       }
-      return own;
+      return peerStatus;
     }
 
-    static void print(CtlCommand ctl, ObjectNode found) {
+    static void print(CtlCommand ctl, ObjectNode report) {
       ctl.println(
           "Group "
-              + found.path("group").asText()
+              + report.path("group").asText()
               + ": "
-              + found.path("leader").asText("no peer")
+              + report.path("leader").asText("no peer")
               + " leads in term "
-              + found.path("term").asLong()
+              + report.path("term").asLong()
               + ".");
       var table =
           new Table("PEER", "ROLE", "TERM", "VOTE", "COMMIT", "APPLIED", "FIRST", "LAST", "MATCH");
-      found.path("peers").properties().forEach(peer -> row(table, peer.getKey(), peer.getValue()));
+      report.path("peers").properties().forEach(peer -> addRow(table, peer.getKey(), peer.getValue()));
       table.print(ctl.out());
     }
 
-    private static void row(Table table, String id, JsonNode peer) {
-      table.styled(
+    private static void addRow(Table table, String id, JsonNode peer) {
+      table.styledRow(
           peer.path("role").asText().equals("LEADER") ? "green" : "",
           id,
           peer.isNull() ? "no reply" : peer.path("role").asText().toLowerCase(Locale.ROOT),
@@ -100,9 +100,9 @@ final class StatusCommands {
 
     static int show(CtlCommand ctl, JsonNode members) {
       var table = new Table("PEER", "TYPE");
-      rows(table, members.path("voters"), "voter");
-      rows(table, members.path("outgoing"), "outgoing voter");
-      rows(table, members.path("learners"), "learner");
+      addRows(table, members.path("voters"), "voter");
+      addRows(table, members.path("outgoing"), "outgoing voter");
+      addRows(table, members.path("learners"), "learner");
       return ctl.show(
           members,
           () -> {
@@ -111,7 +111,7 @@ final class StatusCommands {
           });
     }
 
-    private static void rows(Table table, JsonNode peers, String type) {
+    private static void addRows(Table table, JsonNode peers, String type) {
       peers.forEach(peer -> table.row(peer.asText(), type));
     }
   }
@@ -120,17 +120,17 @@ final class StatusCommands {
       name = "explain",
       description = {
         "Explains why peers make no progress. The exit code is 1 if no leader makes progress, or if"
-            + " states differ."
+            + " the peers' states have diverged."
       })
   static final class Explain extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var found = ctl.get("/raft/explain", "progressing");
+      var report = ctl.get("/raft/explain", "progressing");
       ctl.show(
-          found,
+          report,
           () ->
-              found.path("peers").forEach(peer -> ctl.println(peer.path("description").asText())));
-      return found.path("progressing").asBoolean() ? ExitCode.OK : ExitCode.FAILED;
+              report.path("peers").forEach(peer -> ctl.println(peer.path("description").asText())));
+      return report.path("progressing").asBoolean() ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
@@ -144,8 +144,8 @@ final class StatusCommands {
         names = {"-i", "--interval"},
         paramLabel = "MS",
         defaultValue = "1000",
-        description = "Interval in milliseconds (1000).")
-    private long interval;
+        description = "Interval in milliseconds. Default: 1000.")
+    private long intervalMillis;
 
     @Option(
         names = {"-n", "--count"},
@@ -156,13 +156,13 @@ final class StatusCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      if (interval < MIN_INTERVAL_MILLIS || count < 0) {
+      if (intervalMillis < MIN_INTERVAL_MILLIS || count < 0) {
         throw new CommandException(
             ExitCode.USAGE,
             "--interval must be at least "
                 + MIN_INTERVAL_MILLIS
                 + " ms, and --count at least 0, but they were "
-                + interval
+                + intervalMillis
                 + " ms and "
                 + count
                 + ".");
@@ -173,24 +173,24 @@ final class StatusCommands {
         exitCode = printStatus(endpoints);
         ctl.out().flush();
         if (round != count) {
-          TimeUnit.MILLISECONDS.sleep(interval);
+          TimeUnit.MILLISECONDS.sleep(intervalMillis);
         }
       }
       return exitCode;
     }
 
     /**
-     * Prints the status or the failure. A failure does not end the command, because it is used to
-     * observe outages.
+     * Prints the status or the failure. A failure does not end the command, because operators use
+     * {@code watch} to observe outages.
      */
     private int printStatus(Endpoints endpoints) {
       try {
-        var found = Status.find(endpoints);
+        var report = Status.fetch(endpoints);
         if (ctl.isJson()) {
-          ctl.out().println(found);
+          ctl.out().println(report);
         } else {
-          ctl.out().print(Ansi.AUTO.enabled() ? CLEAR : "");
-          Status.print(ctl, found);
+          ctl.out().print(Ansi.AUTO.enabled() ? CLEAR_SCREEN : "");
+          Status.print(ctl, report);
         }
         return ExitCode.OK;
       } catch (CommandException failure) {
@@ -205,8 +205,8 @@ final class StatusCommands {
     }
   }
 
-  /** A list for people, such as {@code p1, p2}. */
-  static String list(JsonNode ids) {
+  /** Joins ids with commas, as in {@code p1, p2}. */
+  static String commaSeparated(JsonNode ids) {
     return StreamSupport.stream(ids.spliterator(), false)
         .map(JsonNode::asText)
         .collect(Collectors.joining(", "));

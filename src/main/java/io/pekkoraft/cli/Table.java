@@ -12,7 +12,7 @@ import picocli.CommandLine.Help.Ansi;
  * the right.
  */
 final class Table {
-  private static final String NOTHING = "-";
+  private static final String EMPTY_CELL = "-";
   private static final String GAP = "  ";
 
   private final List<String> headings;
@@ -28,15 +28,15 @@ final class Table {
 
   /** Adds a row. {@code null} and empty cells are printed as a dash. */
   Table row(Object... cells) {
-    return styled("", cells);
+    return styledRow("", cells);
   }
 
   /**
    * Adds a row with a style.
    *
-   * @param style a style of picocli, such as {@code bold}; empty for none
+   * @param style a picocli ANSI style, such as {@code bold}; empty for none
    */
-  Table styled(String style, Object... cells) {
+  Table styledRow(String style, Object... cells) {
     if (cells.length != headings.size()) {
       throw new IllegalArgumentException(
           "A row has " + cells.length + " cells, but the headings are " + headings + ".");
@@ -44,7 +44,7 @@ final class Table {
     var texts = new ArrayList<String>();
     for (var cell : cells) {
       var text = cell == null ? "" : PrintableText.line(cell.toString());
-      texts.add(text.isEmpty() ? NOTHING : text);
+      texts.add(text.isEmpty() ? EMPTY_CELL : text);
     }
     rows.add(new Row(texts, style));
     return this;
@@ -52,19 +52,19 @@ final class Table {
 
   void print(PrintWriter out) {
     var columns = IntStream.range(0, headings.size()).mapToObj(this::column).toList();
-    out.println(paint("bold", line(headings, columns)));
-    rows.forEach(row -> out.println(paint(row.style(), line(row.cells(), columns))));
+    out.println(applyStyle("bold", line(headings, columns)));
+    rows.forEach(row -> out.println(applyStyle(row.style(), line(row.cells(), columns))));
   }
 
-  private Column column(int number) {
-    var cells = rows.stream().map(row -> row.cells().get(number)).toList();
+  private Column column(int index) {
+    var cells = rows.stream().map(row -> row.cells().get(index)).toList();
     var widest = cells.stream().mapToInt(String::length).max().orElse(0);
     return new Column(
-        Math.max(widest, headings.get(number).length()),
-        cells.stream().allMatch(cell -> cell.equals(NOTHING) || isNumber(cell)));
+        Math.max(widest, headings.get(index).length()),
+        cells.stream().allMatch(cell -> cell.equals(EMPTY_CELL) || isNumber(cell)));
   }
 
-  private static String paint(String style, String text) {
+  private static String applyStyle(String style, String text) {
     return style.isEmpty() || !Ansi.AUTO.enabled()
         ? text
         : Ansi.Style.on(Ansi.Style.parse(style)) + text + Ansi.Style.off(Ansi.Style.parse(style));

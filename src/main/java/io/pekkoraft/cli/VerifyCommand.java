@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "verify",
     description = {
-      "Reads a data directory completely, changes nothing, and prints whether it is sound.",
+      "Checks a whole data directory for damage, and changes nothing.",
       "Each checksum must match, each peer's log must have no gap, and the snapshots in use must"
           + " exist. Damage to the very last write can't be detected: it looks like an unfinished"
           + " write."
@@ -45,15 +45,15 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     var table =
         new Table(
             "GROUP", "PEER", "TERM", "VOTE", "FIRST", "LAST", "SNAPSHOT", "EVENTS", "BYTES", "");
-    report.peers().forEach(peer -> row(table, peer));
+    report.peers().forEach(peer -> addRow(table, peer));
     if (!report.peers().isEmpty()) {
       table.print(out);
     }
     if (report.otherActors() > 0) {
       out.println(
-          "The journal also has events of actors that are not Raft peers ("
+          "The journal also has events of actors that are not Raft peers. Number of such actors: "
               + report.otherActors()
-              + ").");
+              + ".");
     }
     report.damages().forEach(damage -> out.println(PrintableText.line("DAMAGED: " + damage)));
     for (var peer : report.peers()) {
@@ -62,22 +62,22 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
               damage -> out.println(PrintableText.line("DAMAGED: " + peer.name() + ": " + damage)));
     }
     report.unusedFiles().forEach(file -> out.println(PrintableText.line("Unused: " + file)));
-    out.println(report.isSound() ? "Sound." : "Damaged. " + RepairCommand.WHAT_TO_DO);
+    out.println(report.isSound() ? "Sound." : "Damaged. " + RepairCommand.DAMAGE_ADVICE);
   }
 
-  private static void row(Table table, Peer peer) {
-    var found = peer.found();
-    table.styled(
+  private static void addRow(Table table, Peer peer) {
+    var recovered = peer.recovered();
+    table.styledRow(
         peer.damages().isEmpty() ? "" : "red",
         peer.name().group(),
         peer.name().peer(),
-        found.map(each -> each.term().toString()).orElse(null),
-        found.flatMap(Found::votedFor).map(PeerId::value).orElse(null),
-        found.map(each -> each.base().index().next().toString()).orElse(null),
-        found.map(each -> each.last().index().toString()).orElse(null),
-        found.flatMap(Found::snapshot).map(each -> each.position().toString()).orElse(null),
+        recovered.map(each -> each.term().toString()).orElse(null),
+        recovered.flatMap(Found::votedFor).map(PeerId::value).orElse(null),
+        recovered.map(each -> each.base().index().next().toString()).orElse(null),
+        recovered.map(each -> each.last().index().toString()).orElse(null),
+        recovered.flatMap(Found::snapshot).map(each -> each.position().toString()).orElse(null),
         peer.events(),
-        peer.bytes() + peer.snapshotBytes(),
+        peer.journalBytes() + peer.snapshotBytes(),
         peer.damages().isEmpty() ? "sound" : "damaged");
   }
 
@@ -91,9 +91,9 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
               .put("group", peer.name().group())
               .put("peer", peer.name().peer())
               .put("events", peer.events())
-              .put("journalBytes", peer.bytes())
+              .put("journalBytes", peer.journalBytes())
               .put("snapshotBytes", peer.snapshotBytes());
-      peer.found().ifPresent(found -> add(each, found));
+      peer.recovered().ifPresent(recovered -> putRecoveredState(each, recovered));
       var damages = each.putArray("damages");
       peer.damages().forEach(damages::add);
     }
@@ -104,13 +104,13 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     return json;
   }
 
-  private static void add(ObjectNode json, Found found) {
-    json.put("term", found.term().value())
-        .put("votedFor", found.votedFor().map(PeerId::value).orElse(null))
-        .put("firstIndex", found.base().index().next().value())
-        .put("lastIndex", found.last().index().value())
-        .put("lastTerm", found.last().term().value());
-    found
+  private static void putRecoveredState(ObjectNode json, Found recovered) {
+    json.put("term", recovered.term().value())
+        .put("votedFor", recovered.votedFor().map(PeerId::value).orElse(null))
+        .put("firstIndex", recovered.base().index().next().value())
+        .put("lastIndex", recovered.last().index().value())
+        .put("lastTerm", recovered.last().term().value());
+    recovered
         .snapshot()
         .ifPresent(
             meta ->

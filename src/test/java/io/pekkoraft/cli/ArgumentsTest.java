@@ -28,17 +28,17 @@ class ArgumentsTest {
   @Test
   @DisplayName(
       "arguments that the C locale made unreadable are restored from the process's command line")
-  void restores() throws IOException {
+  void restoresUnreadableArguments() throws IOException {
     var typed = commandLine("k\u00e9y".getBytes(StandardCharsets.UTF_8));
-    assertThat(Arguments.asTyped(IN_C_LOCALE, typed)).containsExactly("put", "k\u00e9y", "plain");
+    assertThat(Arguments.restore(IN_C_LOCALE, typed)).containsExactly("put", "k\u00e9y", "plain");
   }
 
   @Test
   @DisplayName("arguments that can't be restored are rejected")
-  void cannotRestore() throws IOException {
+  void rejectsUnrestorableArguments() throws IOException {
     var latin = commandLine("k\u00e9y".getBytes(StandardCharsets.ISO_8859_1));
     for (var file : new Path[] {latin, directory.resolve("none")}) {
-      assertThatThrownBy(() -> Arguments.asTyped(IN_C_LOCALE, file))
+      assertThatThrownBy(() -> Arguments.restore(IN_C_LOCALE, file))
           .isInstanceOfSatisfying(
               CommandException.class,
               refused -> assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE))
@@ -50,6 +50,6 @@ class ArgumentsTest {
   @DisplayName("readable arguments are kept, even if the process's command line is unknown")
   void keepsReadableArguments() {
     String[] plain = {"put", "key"};
-    assertThat(Arguments.asTyped(plain, directory.resolve("none"))).isEqualTo(plain);
+    assertThat(Arguments.restore(plain, directory.resolve("none"))).isEqualTo(plain);
   }
 }

@@ -26,7 +26,7 @@ class CannotStartTest {
   }
 
   /** Starts a node that fails, and returns its error. */
-  private String failure(String... more) {
+  private String startupError(String... extraArguments) {
     var node =
         new String[] {
           "node",
@@ -35,37 +35,37 @@ class CannotStartTest {
           "--http=127.0.0.1:" + httpPort,
           "--data=" + data
         };
-    var failed = Shell.run(node, more).exits(ExitCode.FAILED);
+    var failed = Shell.run(node, extraArguments).exits(ExitCode.FAILED);
     assertThat(failed.err().lines()).singleElement().asString().startsWith("The node can't start");
     return failed.err();
   }
 
   @Test
   @DisplayName("if the port for other nodes is in use, the error names the port and --cluster")
-  void portForNodes() throws IOException {
+  void reportsNodePortInUse() throws IOException {
     try (var taken = listen()) {
       nodePort = taken.getLocalPort();
-      assertThat(failure())
+      assertThat(startupError())
           .contains("127.0.0.1:" + taken.getLocalPort() + " for the other nodes", "--cluster");
     }
   }
 
   @Test
   @DisplayName("if the port for clients is in use, the error names the port and --http")
-  void portForClients() throws IOException {
+  void reportsHttpPortInUse() throws IOException {
     try (var taken = listen()) {
       httpPort = taken.getLocalPort();
-      assertThat(failure())
+      assertThat(startupError())
           .contains("127.0.0.1:" + taken.getLocalPort() + " for clients", "--http");
     }
   }
 
   @Test
   @DisplayName("if the data directory is in use, the error names the directory")
-  void directory() throws IOException {
+  void reportsDirectoryInUse() throws IOException {
     try (var lock = DirectoryLock.take(data).orElseThrow()) {
       assertThat(lock).isNotNull();
-      assertThat(failure()).contains(data.toString(), "is in use by another process");
+      assertThat(startupError()).contains(data.toString(), "is in use by another process");
       assertThat(
               Shell.run("demo", "--port=0", "--data=" + data).exits(ExitCode.FAILED).err().lines())
           .singleElement()
@@ -77,15 +77,15 @@ class CannotStartTest {
 
   @Test
   @DisplayName("if the data directory has lost its segments, the error names the directory")
-  void damagedDirectory() throws IOException {
+  void reportsDamagedDirectory() throws IOException {
     Files.createFile(data.resolve("journal.marker"));
-    assertThat(failure()).contains(data.toString(), "has no valid segment");
+    assertThat(startupError()).contains(data.toString(), "has no valid segment");
   }
 
   @Test
   @DisplayName("if the database of --plain can't be reached, the error says how to start it")
-  void database() {
-    assertThat(failure("--sharding", "--plain=jdbc:h2:tcp://127.0.0.1:1/./tickets"))
+  void reportsUnreachableDatabase() {
+    assertThat(startupError("--sharding", "--plain=jdbc:h2:tcp://127.0.0.1:1/./tickets"))
         .contains("pekko-raft database");
   }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the examples of docs/operations/command-line.md. */
 class CommandLineDocTest {
   private static final String PROMPT = "$ pekko-raft ";
-  private static final String END = "```";
+  private static final String CODE_FENCE = "```";
   private static final Pattern COMMAND =
       Pattern.compile(
           "(?m)(?:^ *|`)(?:pekko-raft|java -jar target/pekko-raft\\.jar) ([a-z][^`\n#>]*)");
@@ -48,7 +48,7 @@ class CommandLineDocTest {
         var output =
             lines.stream()
                 .skip(i + 1)
-                .takeWhile(line -> !line.startsWith(PROMPT) && !line.equals(END))
+                .takeWhile(line -> !line.startsWith(PROMPT) && !line.equals(CODE_FENCE))
                 .toList();
         examples.add(new Example(lines.get(i).substring(PROMPT.length()), output));
       }
@@ -57,7 +57,7 @@ class CommandLineDocTest {
     return examples;
   }
 
-  /** Replaces numbers, peers, dashes in empty cells, and roles, because they vary. */
+  /** Replaces the parts of a line that vary between runs: numbers, peer ids, empty cells and roles. */
   private static String withPlaceholders(String line) {
     return line.replaceAll("p?[0-9]+|(?<= )-(?= |$)", "VALUE")
         .replaceAll("\\b(leader|follower|LEADER|FOLLOWER)\\b", "ROLE")
@@ -73,7 +73,7 @@ class CommandLineDocTest {
 
   @Test
   @DisplayName("the examples of ctl and journal have the documented output")
-  void examples() throws IOException {
+  void examplesPrintDocumentedOutput() throws IOException {
     var config =
         ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()))
             .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
@@ -96,7 +96,7 @@ class CommandLineDocTest {
 
   @Test
   @DisplayName("every command in docs/ is valid")
-  void understood() throws IOException {
+  void documentedCommandsAreValid() throws IOException {
     var commands = new ArrayList<String>();
     try (var files = Files.walk(Path.of("docs"))) {
       for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {

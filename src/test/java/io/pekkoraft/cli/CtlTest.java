@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code ctl} with a server like that of the demo. */
+/** Runs {@code ctl} against an HTTP server with a key-value store of three peers. */
 class CtlTest {
   private ActorTestKit kit;
   private String endpoint;
@@ -66,7 +66,7 @@ class CtlTest {
 
   @Test
   @DisplayName("a value is written, read, replaced under a condition, and removed")
-  void keys() {
+  void writesReadsAndRemovesKey() {
     var first = ctl("put", "seat 12A/ü", "free", "--json").exits(ExitCode.OK).json();
     assertThat(ctl("get", "seat 12A/ü").exits(ExitCode.OK).out().strip()).isEqualTo("free");
 
@@ -121,7 +121,7 @@ class CtlTest {
 
   @Test
   @DisplayName("a node behind a proxy is reached under the path prefix of its endpoint")
-  void prefix() {
+  void usesPathPrefixOfEndpoint() {
     for (var prefix : List.of("/raft-a", "/raft-a/")) {
       Shell.run("ctl", "-e", endpoint + prefix, "put", "x", "y").exits(ExitCode.OK);
       Shell.run("ctl", "-e", endpoint + prefix, "status").exits(ExitCode.OK);
@@ -129,14 +129,14 @@ class CtlTest {
   }
 
   @ParameterizedTest
-  @DisplayName("a response of another server counts neither as success nor as a rejection")
+  @DisplayName("a response from a server that is not a Pekko Raft node counts as neither success nor rejection")
   @ValueSource(ints = {200, 204, 302, 404, 503})
-  void foreignServer(int status) throws IOException {
+  void distrustsOtherServer(int status) throws IOException {
     var page = status == 204 ? "" : "<html>Sign in, please</html>";
     try (var server = StubServer.start(() -> status, page)) {
       var otherEndpoint = server.endpoint();
-      for (var look : List.of("status", "members", "explain", "placement", "get a")) {
-        var outcome = Shell.run(new String[] {"ctl", "-e", otherEndpoint}, look.split(" "));
+      for (var read : List.of("status", "members", "explain", "placement", "get a")) {
+        var outcome = Shell.run(new String[] {"ctl", "-e", otherEndpoint}, read.split(" "));
         assertThat(outcome.exits(ExitCode.NOT_REACHABLE).err())
             .contains("does not come from a Pekko Raft");
       }
@@ -162,13 +162,13 @@ class CtlTest {
 
   @Test
   @DisplayName("a command fails when its output can't be written")
-  void fullDisk() {
+  void failsWhenOutputCannotBeWritten() {
     var fullDisk =
         new OutputStream() {
           private int left = 100;
 
           @Override
-          public void write(int one) throws IOException {
+          public void write(int singleByte) throws IOException {
             if (left-- <= 0) {
               throw new IOException("No space left on device");
             }
@@ -184,7 +184,7 @@ class CtlTest {
   @DisplayName(
       "the status has a line for each peer and names the leader; without a terminal it has no"
           + " colours")
-  void status() {
+  void printsStatusOfEachPeer() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     var table = ctl("status").exits(ExitCode.OK);
     assertThat(table.out().lines().toList()).hasSize(5);
@@ -199,22 +199,22 @@ class CtlTest {
 
   @Test
   @DisplayName("watch prints the status as often as --count says")
-  void watch() {
+  void watchRepeatsCountTimes() {
     assertThat(ctl("watch", "-n", "2", "-i", "50", "--json").exits(ExitCode.OK).out().lines())
         .hasSize(2);
   }
 
   @Test
   @DisplayName("members are added as learners, promoted, and removed")
-  void members() {
+  void changesMembers() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     assertThat(ctl("add", "p4", "--learner").exits(ExitCode.OK).out())
         .containsPattern("p4 +learner");
     assertThat(ctl("promote", "p4").exits(ExitCode.OK).out()).containsPattern("p4 +voter");
     assertThat(ctl("promote", "p4").exits(ExitCode.FAILED).err()).contains("p4 is not a learner");
     ctl("remove", "p4", "p1").exits(ExitCode.OK);
-    var now = ctl("members", "--json").exits(ExitCode.OK).json();
-    assertThat(now.get("voters").toString()).isEqualTo("[\"p2\",\"p3\"]");
+    var members = ctl("members", "--json").exits(ExitCode.OK).json();
+    assertThat(members.get("voters").toString()).isEqualTo("[\"p2\",\"p3\"]");
     assertThat(ctl("remove", "p9").exits(ExitCode.FAILED).err()).contains("p9");
   }
 
@@ -231,14 +231,14 @@ class CtlTest {
 
   @Test
   @DisplayName("a snapshot is taken of each peer, and its position is printed")
-  void snapshot() {
+  void takesSnapshots() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     assertThat(ctl("snapshot").exits(ExitCode.OK).out()).contains("INDEX", "p1", "p2", "p3");
   }
 
   @Test
   @DisplayName("explain names the leader of a group that makes progress")
-  void explain() {
+  void explainNamesLeader() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     assertThat(ctl("explain").exits(ExitCode.OK).out()).contains(" (LEADER)");
     assertThat(ctl("explain", "--json").exits(ExitCode.OK).json().get("progressing").asBoolean())
@@ -259,7 +259,7 @@ class CtlTest {
 
   @Test
   @DisplayName("if an endpoint is unreachable, the next one is tried")
-  void severalEndpoints() {
+  void triesNextEndpoint() {
     var unreachable = unusedEndpoint();
     Shell.run("ctl", "-e", unreachable + "," + endpoint, "put", "x", "y").exits(ExitCode.OK);
     Shell.run("ctl", "-e", unreachable, "-e", endpoint, "members").exits(ExitCode.OK);
@@ -267,17 +267,17 @@ class CtlTest {
 
   @Test
   @DisplayName("if no endpoint is reachable, the error names them, the cause, and --endpoint")
-  void noEndpoint() {
+  void reportsUnreachableEndpoints() {
     var unreachable = unusedEndpoint();
-    var lost = Shell.run("ctl", "-e", unreachable, "transfer").exits(ExitCode.NOT_REACHABLE);
-    assertThat(lost.err()).contains(unreachable, "connection refused", "--endpoint");
+    var refused = Shell.run("ctl", "-e", unreachable, "transfer").exits(ExitCode.NOT_REACHABLE);
+    assertThat(refused.err()).contains(unreachable, "connection refused", "--endpoint");
     var unresolved = Shell.run("ctl", "-e", "http://nowhere.invalid:1", "status");
     assertThat(unresolved.exits(ExitCode.NOT_REACHABLE).err()).contains("unknown host");
   }
 
   @Test
   @DisplayName("a group without a leader is distinguished from a missing key")
-  void noLeader() {
+  void distinguishesNoLeaderFromMissingKey() {
     ctl("get", "none").exits(ExitCode.FAILED);
     for (var peer : List.of("p1", "p2")) {
       group.admin().stopPeer(PeerId.of(peer)).toCompletableFuture().join();
@@ -287,8 +287,8 @@ class CtlTest {
 
   @Test
   @DisplayName(
-      "after a timeout the outcome of a change is unknown, and a read counts as unreachable")
-  void timeout() throws IOException {
+      "after a timeout the outcome of a change is unknown, and a read reports the node as unreachable")
+  void reportsTimeouts() throws IOException {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       var otherEndpoint = "http://127.0.0.1:" + silent.getLocalPort();
       var change = Shell.run("ctl", "-e", otherEndpoint, "--timeout", "1", "transfer");
@@ -300,7 +300,7 @@ class CtlTest {
 
   @Test
   @DisplayName("invalid, incomplete and contradictory options are usage errors")
-  void usage() {
+  void rejectsInvalidOptions() {
     Shell.run("ctl", "-e", "127.0.0.1:8080", "status").exits(ExitCode.USAGE);
     Shell.run("ctl", "--timeout", "0", "status").exits(ExitCode.USAGE);
     Shell.run("ctl", "--cert", "x.pem", "status").exits(ExitCode.USAGE);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code ctl} with a server that requires a client certificate, and a token for changes. */
+/** Runs {@code ctl} against a server that requires a client certificate, and a token for changes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CtlTlsTest {
   private static final String TOKEN = "a-token-of-more-than-thirty-two-characters";
@@ -36,12 +36,12 @@ class CtlTlsTest {
 
   @BeforeAll
   void serve() {
-    var made = Certificates.in(directory, "--node", "n1=127.0.0.1", "--client", "alice");
-    alice = made.of("alice");
+    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1", "--client", "alice");
+    alice = certificates.of("alice");
     kit =
         ActorTestKit.create(
             ConfigFactory.parseString(
-                    made.settings("n1") + ", pekko-raft.http.admin-token = " + TOKEN)
+                    certificates.settings("n1") + ", pekko-raft.http.admin-token = " + TOKEN)
                 .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
     RaftGroup group =
         RaftGroup.spawn(
@@ -80,7 +80,7 @@ class CtlTlsTest {
   }
 
   @Test
-  @DisplayName("without a certificate, the error names the options for it")
+  @DisplayName("without a certificate, the error names the TLS options")
   void withoutCertificate() {
     var outcome = Shell.run("ctl", "-e", endpoint, "status").exits(ExitCode.NOT_REACHABLE);
     assertThat(outcome.err()).contains("--cacert", "--cert", "--key");

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Test;
 
 class EndpointsTest {
   private static final String NO_LEADER = "{\"status\": 503, \"detail\": \"no leader\"}";
-  private static final String FOREIGN = "<html>Sign in, please</html>";
+  private static final String PROXY_PAGE = "<html>Sign in, please</html>";
 
   private final List<StubServer> servers = new ArrayList<>();
 
   /** The statuses of the responses, in the order of the requests. */
-  private final List<Integer> responses = new ArrayList<>();
+  private final List<Integer> sentStatuses = new ArrayList<>();
 
   @AfterEach
   void stopServers() {
@@ -36,7 +36,7 @@ class EndpointsTest {
     var server =
         StubServer.start(
             () -> {
-              responses.add(status);
+              sentStatuses.add(status);
               return status;
             },
             content);
@@ -62,11 +62,11 @@ class EndpointsTest {
   @Test
   @DisplayName("a POST request that may have taken effect is not sent to the next endpoint")
   void unknownOutcome() throws IOException {
-    var foreign = serve(200, FOREIGN);
+    var proxy = serve(200, PROXY_PAGE);
     var node = serve(201, "{\"done\": true}");
-    assertThat(exitCodeOf(Method.POST, foreign, node)).isEqualTo(ExitCode.UNKNOWN);
-    assertThat(responses).containsExactly(200);
-    assertThat(send(Method.PUT, foreign, node).status()).isEqualTo(201);
+    assertThat(exitCodeOf(Method.POST, proxy, node)).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(sentStatuses).containsExactly(200);
+    assertThat(send(Method.PUT, proxy, node).status()).isEqualTo(201);
   }
 
   @Test
@@ -79,14 +79,14 @@ class EndpointsTest {
 
   @Test
   @DisplayName(
-      "a change that one endpoint refused and another may have made has an unknown outcome")
+      "a change that one endpoint refused and another may have executed has an unknown outcome")
   void refusedAndUnknown() throws IOException {
     var follower = serve(503, NO_LEADER);
-    var foreign = serve(200, FOREIGN);
+    var proxy = serve(200, PROXY_PAGE);
     for (var method : List.of(Method.POST, Method.PUT)) {
-      assertThat(exitCodeOf(method, follower, foreign)).isEqualTo(ExitCode.UNKNOWN);
+      assertThat(exitCodeOf(method, follower, proxy)).isEqualTo(ExitCode.UNKNOWN);
     }
-    assertThat(exitCodeOf(Method.PUT, foreign, follower)).isEqualTo(ExitCode.UNKNOWN);
-    assertThat(send(Method.GET, foreign, follower).status()).isEqualTo(503);
+    assertThat(exitCodeOf(Method.PUT, proxy, follower)).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(send(Method.GET, proxy, follower).status()).isEqualTo(503);
   }
 }

@@ -65,7 +65,7 @@ class EntityCommandsTest {
 
   @Test
   @DisplayName("an entity is exported, replaced with the export, and deleted")
-  void repairs(@TempDir Path directory) throws Exception {
+  void exportsReplacesAndDeletes(@TempDir Path directory) throws Exception {
     var exported = ctl("export-entity", "hamlet").exits(ExitCode.OK);
     assertThat(exported.json().path("version").asLong()).isEqualTo(1);
     assertThat(exported.json().path("state").asText()).isNotEmpty();
@@ -75,7 +75,7 @@ class EntityCommandsTest {
 
     var file = Files.writeString(directory.resolve("hamlet.json"), exported.out()).toString();
     ctl("replace-entity", file).exits(ExitCode.OK);
-    // The replacement was a change, so the export is outdated.
+    // The replacement has increased the entity's version, so the export is outdated.
     assertThat(ctl("replace-entity", file).exits(ExitCode.FAILED).err())
         .contains("has changed since version 1");
 

@@ -37,7 +37,7 @@ class JournalTest {
   private Path data;
 
   @BeforeAll
-  static void run() throws Exception {
+  static void createDataDirectory() throws Exception {
     var config =
         ConfigFactory.parseMap(
                 Map.of(
@@ -75,7 +75,7 @@ class JournalTest {
   }
 
   @BeforeEach
-  void copy() throws IOException {
+  void copyDataDirectory() throws IOException {
     data = temporary.resolve("data");
     var from = original.resolve("data");
     try (var files = Files.walk(from)) {
@@ -85,8 +85,8 @@ class JournalTest {
     }
   }
 
-  private Outcome verify(String... more) {
-    return Shell.run(new String[] {"journal", "verify", data.toString()}, more);
+  private Outcome verify(String... extraArguments) {
+    return Shell.run(new String[] {"journal", "verify", data.toString()}, extraArguments);
   }
 
   private List<Path> files(String pattern) {
@@ -97,8 +97,8 @@ class JournalTest {
     }
   }
 
-  private static void change(Path file, UnaryOperator<byte[]> how) throws IOException {
-    Files.write(file, how.apply(Files.readAllBytes(file)));
+  private static void change(Path file, UnaryOperator<byte[]> modification) throws IOException {
+    Files.write(file, modification.apply(Files.readAllBytes(file)));
   }
 
   private static byte[] flipped(byte[] bytes, int at) {
@@ -110,7 +110,7 @@ class JournalTest {
     return Arrays.copyOf(bytes, bytes.length / 2);
   }
 
-  private Map<Path, String> contentOfFiles() {
+  private Map<Path, String> fileFingerprints() {
     var all = new TreeMap<Path, String>();
     for (var file : files(".*")) {
       try {
@@ -125,8 +125,8 @@ class JournalTest {
 
   @Test
   @DisplayName("a sound directory is reported as sound and not changed")
-  void sound() {
-    var before = contentOfFiles();
+  void reportsSoundDirectory() {
+    var before = fileFingerprints();
     var verified = verify().exits(ExitCode.OK);
     assertThat(verified.out()).contains("GROUP", "p1", "p2", "p3", "Sound.").doesNotContain("\r");
     var json = verify("--json").exits(ExitCode.OK).json();
@@ -138,7 +138,7 @@ class JournalTest {
       assertThat(peer.get("snapshot").get("index").asLong()).isGreaterThanOrEqualTo(81);
     }
     assertThat(verify("--progress").exits(ExitCode.OK).err()).contains("100 %");
-    assertThat(contentOfFiles()).isEqualTo(before);
+    assertThat(fileFingerprints()).isEqualTo(before);
   }
 
   @Test
@@ -148,12 +148,12 @@ class JournalTest {
     assertThat(segments).hasSizeGreaterThan(1);
     var newest = segments.get(segments.size() - 1);
     for (var file : files(SEGMENT + "|.*\\.snapshot")) {
-      var whole = Files.readAllBytes(file);
+      var intact = Files.readAllBytes(file);
       // The second half of the newest segment may be unused.
       change(file, bytes -> flipped(bytes, file.equals(newest) ? 100 : bytes.length / 2));
       assertThat(verify().exits(ExitCode.DAMAGED).out())
           .contains("DAMAGED", file.getFileName().toString());
-      Files.write(file, whole);
+      Files.write(file, intact);
     }
     verify().exits(ExitCode.OK);
   }
@@ -162,18 +162,18 @@ class JournalTest {
   @DisplayName("truncated and missing files are found")
   void truncatedAndMissing() throws IOException {
     var snapshot = files(".*\\.snapshot").get(0);
-    var whole = Files.readAllBytes(snapshot);
+    var intact = Files.readAllBytes(snapshot);
     change(snapshot, JournalTest::halved);
     assertThat(verify().exits(ExitCode.DAMAGED).out()).contains("kv/p1").contains("bytes");
     Files.delete(snapshot);
     var missing = verify().exits(ExitCode.DAMAGED);
     assertThat(missing.out()).contains("kv/p1: there is no snapshot");
     assertThat(missing.out()).contains("ctl remove", "ctl add");
-    Files.write(snapshot, whole);
+    Files.write(snapshot, intact);
     verify().exits(ExitCode.OK);
 
     var segment = files(SEGMENT).get(0);
-    whole = Files.readAllBytes(segment);
+    intact = Files.readAllBytes(segment);
     change(segment, JournalTest::halved);
     verify().exits(ExitCode.DAMAGED);
     Files.delete(segment);
@@ -188,19 +188,19 @@ class JournalTest {
     assertThat(refused.exits(ExitCode.FAILED).err()).contains("several peers of group kv");
 
     var directory = temporary.resolve("survivor");
-    var former = writeAlone(directory);
+    var former = writeWithSinglePeer(directory);
     var preview = Shell.run("journal", "force-new-group", directory.toString()).exits(ExitCode.OK);
     assertThat(preview.out()).contains("kv/n1", former.toString(), "Nothing was changed", "--yes");
-    assertThat(writeAlone(directory)).isEqualTo(former);
+    assertThat(writeWithSinglePeer(directory)).isEqualTo(former);
 
     var forced = Shell.run("journal", "force-new-group", directory.toString(), "--yes");
     assertThat(forced.exits(ExitCode.OK).out()).contains("the only peer of the new group");
-    assertThat(writeAlone(directory)).isNotEqualTo(former);
+    assertThat(writeWithSinglePeer(directory)).isNotEqualTo(former);
     Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
   }
 
   /** Starts a group with the single peer n1, writes a value, and returns the group's id. */
-  private static GroupId writeAlone(Path directory) throws Exception {
+  private static GroupId writeWithSinglePeer(Path directory) throws Exception {
     var config =
         ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.toString()))
             .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
@@ -218,7 +218,7 @@ class JournalTest {
 
   @Test
   @DisplayName("a directory without a journal is refused, and no file is created in it")
-  void noJournal() throws IOException {
+  void refusesDirectoryWithoutJournal() throws IOException {
     var empty = Files.createDirectory(temporary.resolve("empty"));
     assertThat(Shell.run("journal", "verify", empty.toString()).exits(ExitCode.FAILED).err())
         .contains("no journal in [" + empty + "]");
@@ -229,23 +229,23 @@ class JournalTest {
 
   @Test
   @DisplayName("a directory in use is refused, and the error names the process that uses it")
-  void inUse() throws IOException {
+  void refusesDirectoryInUse() throws IOException {
     try (var channel = FileChannel.open(data.resolve("in-use.lock"), StandardOpenOption.WRITE);
         var lock = channel.lock()) {
       assertThat(lock.isValid()).isTrue();
-      var used = verify().exits(ExitCode.FAILED);
-      assertThat(used.err()).contains("is in use", "process " + ProcessHandle.current().pid());
+      var refused = verify().exits(ExitCode.FAILED);
+      assertThat(refused.err()).contains("is in use", "process " + ProcessHandle.current().pid());
     }
   }
 
   @Test
   @DisplayName(
       "a dump prints entries with index, term and kind, for the selected peers and indexes")
-  void dumps() {
-    var some = Shell.run("journal", "dump", data.toString(), "--peer=p2", "--from=100", "--to=104");
-    assertThat(some.exits(ExitCode.OK).out()).doesNotContain("kv/p1").contains("kv/p2", "command");
+  void dumpsSelectedEntries() {
+    var range = Shell.run("journal", "dump", data.toString(), "--peer=p2", "--from=100", "--to=104");
+    assertThat(range.exits(ExitCode.OK).out()).doesNotContain("kv/p1").contains("kv/p2", "command");
     assertThat(
-            some.out()
+            range.out()
                 .lines()
                 .filter(line -> line.contains("bytes"))
                 .filter(line -> line.contains(" command ")))
@@ -257,18 +257,18 @@ class JournalTest {
 
   @Test
   @DisplayName("repair removes unused files only with --yes, and keeps a copy")
-  void repairs() throws IOException {
+  void removesUnusedFiles() throws IOException {
     var directory = files(".*\\.snapshot").get(0).getParent();
     var part =
         Files.writeString(directory.resolve("0000000000000000001-0000000000000000001.part"), "x");
-    var stray = Files.writeString(directory.resolve("notes.txt"), "mine");
-    var dry = Shell.run("journal", "repair", data.toString()).exits(ExitCode.OK);
-    assertThat(dry.out()).contains(part.toString(), "Nothing was changed");
+    var unrelatedFile = Files.writeString(directory.resolve("notes.txt"), "mine");
+    var dryRun = Shell.run("journal", "repair", data.toString()).exits(ExitCode.OK);
+    assertThat(dryRun.out()).contains(part.toString(), "Nothing was changed");
     assertThat(part).exists();
 
     Shell.run("journal", "repair", data.toString(), "--yes").exits(ExitCode.OK);
     assertThat(part).doesNotExist();
-    assertThat(stray).exists();
+    assertThat(unrelatedFile).exists();
     try (var copies = Files.walk(temporary.resolve("data.removed"))) {
       assertThat(copies.filter(Files::isRegularFile))
           .singleElement()
@@ -278,14 +278,14 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName("repair does not change damaged data, and prints what is safe to do")
+  @DisplayName("repair does not change damaged data, and prints how to recover")
   void keepsDamagedData() throws IOException {
     var snapshot = files(".*\\.snapshot").get(0);
     change(snapshot, bytes -> flipped(bytes, bytes.length / 2));
     Files.writeString(snapshot.resolveSibling("1-1.part"), "x");
-    var before = contentOfFiles();
+    var before = fileFingerprints();
     var refused = Shell.run("journal", "repair", data.toString(), "--yes").exits(ExitCode.DAMAGED);
     assertThat(refused.out()).contains("may have been acknowledged", "ctl remove");
-    assertThat(contentOfFiles()).isEqualTo(before);
+    assertThat(fileFingerprints()).isEqualTo(before);
   }
 }

@@ -23,8 +23,8 @@ class MainTest {
         "journal dump",
         "journal repair"
       })
-  @DisplayName("the help fits a terminal and lists the exit codes")
-  void help(String command) {
+  @DisplayName("the help fits in 80 columns and lists the exit codes")
+  void printsHelp(String command) {
     var help = command.isEmpty() ? Shell.run("--help") : Shell.run(command.split(" "), "--help");
     help.exits(ExitCode.OK);
     assertThat(help.out()).startsWith("Usage: pekko-raft").contains("Exit codes:");

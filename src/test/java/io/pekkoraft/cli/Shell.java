@@ -20,7 +20,7 @@ final class Shell {
 
   static Outcome run(String... arguments) {
     var out = new ByteArrayOutputStream();
-    return run(out, arguments).with(out.toByteArray());
+    return run(out, arguments).withOutput(out.toByteArray());
   }
 
   /** Runs a command that writes to {@code out}. The outcome does not contain the output. */
@@ -41,7 +41,7 @@ final class Shell {
    * @param err the standard error
    */
   record Outcome(int exitCode, byte[] bytes, String err) {
-    private Outcome with(byte[] written) {
+    private Outcome withOutput(byte[] written) {
       return new Outcome(exitCode, written, err);
     }
 

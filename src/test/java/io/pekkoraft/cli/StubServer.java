@@ -7,7 +7,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntSupplier;
 
-/** An HTTP server on this machine that gives prepared responses. */
+/** An HTTP server on the loopback address that returns canned responses. */
 final class StubServer implements AutoCloseable {
   private final HttpServer server;
 
@@ -17,7 +17,7 @@ final class StubServer implements AutoCloseable {
 
   /**
    * @param statuses returns the status of the next response
-   * @param content the content of each response, with the status in place of {@code STATUS}
+   * @param content the body of each response; the text {@code STATUS} in it is replaced by the status
    */
   static StubServer start(IntSupplier statuses, String content) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
