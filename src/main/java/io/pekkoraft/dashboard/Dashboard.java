@@ -24,11 +24,12 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The web page at {@code /}, with the routes {@code GET /raft/events} (server-sent events) and
+ * A web page that shows the peers of a group, their logs and their messages. The dashboard serves
+ * the page at {@code /}, and the page's data at {@code GET /raft/events} (server-sent events) and
  * {@code GET /raft/groups}.
  */
 public final class Dashboard {
-  private static final AtomicLong SPAWNED = new AtomicLong();
+  private static final AtomicLong OBSERVER_COUNT = new AtomicLong();
 
   private Dashboard() {}
 
@@ -53,8 +54,9 @@ public final class Dashboard {
    * Creates the route, which must be bound by {@code RaftHttp}.
    *
    * @param name the name of {@code group}
-   * @param label describes a command of the group in at most 48 characters, which are visible to
-   *     every user of the page; returns empty for commands that should not be shown
+   * @param features the other routes of the server that the page can use
+   * @param label returns the label of a command, or empty for no label. Every user of the page can
+   *     see the labels; they are cut after 48 characters
    * @throws IllegalArgumentException when a setting of {@code pekko-raft.dashboard} is out of range
    */
   public static Route of(
@@ -69,7 +71,7 @@ public final class Dashboard {
     var observer =
         system.systemActorOf(
             GroupObserver.create(setup, labels),
-            "raft-dashboard-" + SPAWNED.incrementAndGet(),
+            "raft-dashboard-" + OBSERVER_COUNT.incrementAndGet(),
             RaftDispatchers.PEERS);
     return Directives.concat(
         new PageRoute().route(),
@@ -83,20 +85,20 @@ public final class Dashboard {
    * {@link EventHistory}.
    */
   static final class EventsRoute extends AllDirectives {
-    /** The maximum length of an event id. Longer ones are ignored. */
+    /** The maximum length of an event id. Longer ids are ignored. */
     private static final int MAX_ID_CHARACTERS = 64;
 
     private final ActorRef<GroupObserver.Message> observer;
-    private final int buffer;
+    private final int bufferSize;
     private final Duration timeout;
 
     /**
-     * @param buffer the number of updates that are buffered for each client
+     * @param bufferSize the number of updates that are buffered for each client
      * @param timeout the time after which a client that reads nothing is disconnected
      */
-    EventsRoute(ActorRef<GroupObserver.Message> observer, int buffer, Duration timeout) {
+    EventsRoute(ActorRef<GroupObserver.Message> observer, int bufferSize, Duration timeout) {
       this.observer = observer;
-      this.buffer = buffer;
+      this.bufferSize = bufferSize;
       this.timeout = timeout;
     }
 
@@ -106,21 +108,21 @@ public final class Dashboard {
           () -> get(() -> optionalHeaderValueByName("Last-Event-ID", this::events)));
     }
 
-    private Route events(Optional<String> last) {
-      var after = last.filter(id -> id.length() <= MAX_ID_CHARACTERS);
+    private Route events(Optional<String> header) {
+      var lastEventId = header.filter(id -> id.length() <= MAX_ID_CHARACTERS);
       return respondWithHeaders(
           List.of(
               RawHeader.create("Cache-Control", "no-store"),
               RawHeader.create("X-Accel-Buffering", "no")),
-          () -> completeOK(source(after), EventStreamMarshalling.toEventStream()));
+          () -> completeOK(source(lastEventId), EventStreamMarshalling.toEventStream()));
     }
 
-    private Source<ServerSentEvent, NotUsed> source(Optional<String> after) {
+    private Source<ServerSentEvent, NotUsed> source(Optional<String> lastEventId) {
       var events =
-          Source.<List<ServerSentEvent>>queue(buffer)
+          Source.<List<ServerSentEvent>>queue(bufferSize)
               .mapMaterializedValue(
                   queue -> {
-                    observer.tell(new GroupObserver.Watch(queue, after));
+                    observer.tell(new GroupObserver.ConnectPage(queue, lastEventId));
                     return NotUsed.getInstance();
                   })
               .mapConcat(update -> update);

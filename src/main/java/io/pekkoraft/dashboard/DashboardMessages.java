@@ -12,13 +12,13 @@ import io.pekkoraft.http.RaftJson;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
-/** Messages to a page of the dashboard. */
+/** Creates the server-sent events that the dashboard sends to a browser page. */
 final class DashboardMessages {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   private DashboardMessages() {}
 
-  /** The first message to a page. */
+  /** The first message to a page: the group name, the features and the settings that the page needs. */
   static ServerSentEvent hello(
       String group, Dashboard.Features features, RaftSettings raft, DashboardSettings settings) {
     var json =
@@ -41,14 +41,14 @@ final class DashboardMessages {
   }
 
   /** Tells the page that too many pages are open. */
-  static ServerSentEvent full() {
+  static ServerSentEvent tooManyPages() {
     return message("full", JSON.objectNode());
   }
 
-  static ServerSentEvent messageSamples(MessageSampler.Samples taken, SortedSet<PeerId> isolated) {
-    var json = JSON.objectNode().put("total", taken.total());
+  static ServerSentEvent messageSamples(MessageSampler.Samples samples, SortedSet<PeerId> isolated) {
+    var json = JSON.objectNode().put("total", samples.total());
     var list = json.putArray("samples");
-    for (var messageSample : taken.messageSamples()) {
+    for (var messageSample : samples.messageSamples()) {
       list.add(
           messageSample.json(
               isolated.contains(messageSample.from()) || isolated.contains(messageSample.to())));
@@ -57,12 +57,12 @@ final class DashboardMessages {
   }
 
   /**
-   * @param at the time, in milliseconds since 1970
+   * @param epochMillis the time of the event, in milliseconds since 1970
    */
-  static ObjectNode event(RaftEvent event, long at) {
+  static ObjectNode event(RaftEvent event, long epochMillis) {
     var json =
         JSON.objectNode()
-            .put("at", at)
+            .put("at", epochMillis)
             .put("peer", event.peer().value())
             .put("kind", event.getClass().getSimpleName())
             .put("description", event.description())

@@ -15,10 +15,10 @@ import org.apache.pekko.serialization.Serialization;
 final class EntryLabels {
   static final int MAX_CHARACTERS = 48;
 
-  /** Larger commands are not deserialized and have no label. */
-  private static final int MAX_BYTES = 4096;
+  /** Commands with more bytes than this are not deserialized and have no label. */
+  private static final int MAX_COMMAND_BYTES = 4096;
 
-  private static final int MAX_CACHED = 1024;
+  private static final int MAX_CACHED_LABELS = 1024;
 
   private final PekkoCommandCodec codec;
   private final Function<Object, Optional<String>> labelOf;
@@ -29,7 +29,7 @@ final class EntryLabels {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<LogPosition, Optional<String>> eldest) {
-          return size() > MAX_CACHED;
+          return size() > MAX_CACHED_LABELS;
         }
       };
 
@@ -42,11 +42,11 @@ final class EntryLabels {
   }
 
   Optional<String> of(LogIndex index, LogEntry entry) {
-    return cache.computeIfAbsent(new LogPosition(entry.term(), index), first -> of(entry));
+    return cache.computeIfAbsent(new LogPosition(entry.term(), index), position -> of(entry));
   }
 
   private Optional<String> of(LogEntry entry) {
-    if (entry.kind() != LogEntry.Kind.COMMAND || entry.payload().size() > MAX_BYTES) {
+    if (entry.kind() != LogEntry.Kind.COMMAND || entry.payload().size() > MAX_COMMAND_BYTES) {
       return Optional.empty();
     }
     try {

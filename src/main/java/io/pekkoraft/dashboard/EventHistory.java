@@ -8,30 +8,30 @@ import java.util.OptionalInt;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
 /**
- * The last events of a group with their ids, so that a page that reconnects gets the events that it
+ * The most recent events of a group with their ids, so that a page that reconnects gets the events that it
  * has missed.
  */
 final class EventHistory {
-  private final String run;
+  private final String idPrefix;
   private final int capacity;
   private final Deque<ServerSentEvent> events = new ArrayDeque<>();
-  private long last;
+  private long lastSequenceNumber;
 
   /**
-   * @param run distinguishes the ids of this process from those of earlier ones
+   * @param idPrefix the prefix of all event ids; distinguishes them from the ids of an earlier process
    * @param capacity the maximum number of events that are kept
    */
-  EventHistory(String run, int capacity) {
-    this.run = run;
+  EventHistory(String idPrefix, int capacity) {
+    this.idPrefix = idPrefix;
     this.capacity = capacity;
   }
 
   /** Adds an event with the next id. */
   ServerSentEvent add(String data) {
-    last++;
+    lastSequenceNumber++;
     var event =
         ServerSentEvent.create(
-            data, Optional.of("event"), Optional.of(run + "-" + last), OptionalInt.empty());
+            data, Optional.of("event"), Optional.of(idPrefix + "-" + lastSequenceNumber), OptionalInt.empty());
     events.addLast(event);
     if (events.size() > capacity) {
       events.removeFirst();
@@ -40,30 +40,31 @@ final class EventHistory {
   }
 
   /**
-   * The events after a given one.
+   * The events that follow the last event that a page has received.
    *
-   * @param missed the number of such events that are no longer kept
+   * @param events the following events that are still kept
+   * @param missed the number of following events that are no longer kept
    */
-  record Since(List<ServerSentEvent> events, long missed) {}
+  record Replay(List<ServerSentEvent> events, long missed) {}
 
-  /** The events after the one with this id; all events if the id is unknown. */
-  Since since(Optional<String> id) {
+  /** The events after the one with this id; all kept events if the id is empty or unknown. */
+  Replay since(Optional<String> id) {
     var lastSeen =
-        id.filter(known -> known.startsWith(run + "-"))
-            .flatMap(this::number)
-            .filter(number -> number >= 0 && number <= last);
+        id.filter(known -> known.startsWith(idPrefix + "-"))
+            .flatMap(this::sequenceNumberOf)
+            .filter(number -> number >= 0 && number <= lastSequenceNumber);
     var all = List.copyOf(events);
     if (lastSeen.isEmpty()) {
-      return new Since(all, 0);
+      return new Replay(all, 0);
     }
-    var after = last - lastSeen.get();
-    var kept = (int) Math.min(after, all.size());
-    return new Since(all.subList(all.size() - kept, all.size()), after - kept);
+    var unseen = lastSequenceNumber - lastSeen.get();
+    var kept = (int) Math.min(unseen, all.size());
+    return new Replay(all.subList(all.size() - kept, all.size()), unseen - kept);
   }
 
-  private Optional<Long> number(String id) {
+  private Optional<Long> sequenceNumberOf(String id) {
     try {
-      return Optional.of(Long.parseLong(id.substring(run.length() + 1)));
+      return Optional.of(Long.parseLong(id.substring(idPrefix.length() + 1)));
     } catch (NumberFormatException e) {
       return Optional.empty();
     }

@@ -40,7 +40,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(1);
 
   private final RaftAdmin admin;
-  private final String name;
+  private final String groupName;
   private final DashboardSettings settings;
   private final TimerScheduler<Message> timers;
   private final EntryLabels labels;
@@ -49,16 +49,16 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   private final EventHistory history;
   private final List<ConnectedPage> pages = new ArrayList<>();
   private final SortedMap<PeerId, PeerView> peerViews = new TreeMap<>();
-  private final Set<PeerId> awaited = new HashSet<>();
+  private final Set<PeerId> pendingPolls = new HashSet<>();
 
   sealed interface Message {}
 
   /**
-   * Connects a page.
+   * Connects a browser page, which receives its updates through {@code queue}.
    *
-   * @param after the id of the last event that the page has received
+   * @param lastEventId the id of the last event that the page has received
    */
-  record Watch(BoundedSourceQueue<List<ServerSentEvent>> queue, Optional<String> after)
+  record ConnectPage(BoundedSourceQueue<List<ServerSentEvent>> queue, Optional<String> lastEventId)
       implements Message {}
 
   private record EventPublished(RaftEvent event) implements Message {}
@@ -77,11 +77,11 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
     super(context);
     this.timers = timers;
     this.admin = setup.group().admin();
-    this.name = setup.name();
+    this.groupName = setup.name();
     this.settings = setup.settings();
     this.labels = labels;
-    this.hello = DashboardMessages.hello(name, setup.features(), setup.raft(), settings);
-    this.messageSampler = new MessageSampler(name, settings.maxMessages());
+    this.hello = DashboardMessages.hello(groupName, setup.features(), setup.raft(), settings);
+    this.messageSampler = new MessageSampler(groupName, settings.maxMessages());
     this.history =
         new EventHistory(Long.toString(System.currentTimeMillis(), 36), settings.keptEvents());
     var events = context.messageAdapter(RaftEvent.class, EventPublished::new);
@@ -97,7 +97,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   @Override
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Watch.class, this::onWatch)
+        .onMessage(ConnectPage.class, this::onConnectPage)
         .onMessage(EventPublished.class, this::onEventPublished)
         .onMessage(Poll.class, poll -> onPoll())
         .onMessage(Polled.class, this::onPolled)
@@ -105,23 +105,23 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
         .build();
   }
 
-  private Behavior<Message> onWatch(Watch watch) {
-    var page = new ConnectedPage(watch.queue());
+  private Behavior<Message> onConnectPage(ConnectPage connect) {
+    var page = new ConnectedPage(connect.queue());
     if (pages.size() >= settings.maxPages()) {
-      tellAll(ServerSentEvent.heartbeat()); // Detects disconnected pages.
+      tellAll(ServerSentEvent.heartbeat()); // Removes the pages that have disconnected.
     }
     if (pages.size() >= settings.maxPages()) {
-      page.tell(DashboardMessages.full());
-      page.end();
+      page.tell(DashboardMessages.tooManyPages());
+      page.close();
       return this;
     }
-    var first = new ArrayList<>(List.of(hello));
-    var since = history.since(watch.after());
-    if (since.missed() > 0) {
-      first.add(DashboardMessages.lost(since.missed()));
+    var firstUpdate = new ArrayList<>(List.of(hello));
+    var replay = history.since(connect.lastEventId());
+    if (replay.missed() > 0) {
+      firstUpdate.add(DashboardMessages.lost(replay.missed()));
     }
-    first.addAll(since.events());
-    page.tell(first);
+    firstUpdate.addAll(replay.events());
+    page.tell(firstUpdate);
     pages.add(page);
     if (pages.size() == 1) {
       startObserving();
@@ -131,8 +131,9 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
 
   private void startObserving() {
     peerViews.clear();
+    // Discards the samples and latencies from the last time that a page was connected.
     messageSampler.take();
-    messageSampler.takeTimes();
+    messageSampler.takeLatencies();
     MessageListeners.get(getContext().getSystem()).add(messageSampler);
     timers.startTimerAtFixedRate(new Poll(), Duration.ZERO, settings.frameInterval());
     timers.startTimerAtFixedRate(new PublishSamples(), settings.messagesInterval());
@@ -152,7 +153,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private Behavior<Message> onEventPublished(EventPublished eventPublished) {
-    if (eventPublished.event().group().equals(name)) {
+    if (eventPublished.event().group().equals(groupName)) {
       var json = DashboardMessages.event(eventPublished.event(), System.currentTimeMillis());
       tellAll(history.add(json.toString()));
     }
@@ -160,15 +161,15 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private Behavior<Message> onPublishSamples() {
-    var taken = messageSampler.take();
-    if (taken.total() > 0) {
-      tellAll(DashboardMessages.messageSamples(taken, isolated()));
+    var samples = messageSampler.take();
+    if (samples.total() > 0) {
+      tellAll(DashboardMessages.messageSamples(samples, isolated()));
     }
     return this;
   }
 
   private TreeSet<PeerId> isolated() {
-    return new TreeSet<>(FaultInjection.get(getContext().getSystem()).isolated(name));
+    return new TreeSet<>(FaultInjection.get(getContext().getSystem()).isolated(groupName));
   }
 
   /**
@@ -176,13 +177,13 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
    * are published first, so that a slow peer does not delay the pages.
    */
   private Behavior<Message> onPoll() {
-    if (!awaited.isEmpty()) {
+    if (!pendingPolls.isEmpty()) {
       publishState();
     }
     var peers = admin.peers();
     peerViews.keySet().retainAll(peers); // A replica may have moved away.
     for (var peer : peers) {
-      if (awaited.add(peer)) {
+      if (pendingPolls.add(peer)) {
         getContext()
             .pipeToSelf(
                 view(peer),
@@ -206,9 +207,9 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private Behavior<Message> onPolled(Polled polled) {
-    awaited.remove(polled.peerView().peer());
+    pendingPolls.remove(polled.peerView().peer());
     peerViews.put(polled.peerView().peer(), polled.peerView());
-    if (awaited.isEmpty()) {
+    if (pendingPolls.isEmpty()) {
       publishState();
     }
     return this;
@@ -218,7 +219,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
     if (!pages.isEmpty() && !peerViews.isEmpty()) {
       var now = System.currentTimeMillis();
       var frame =
-          new GroupStateJson(name, now, peerViews.values(), isolated(), messageSampler.takeTimes());
+          new GroupStateJson(groupName, now, peerViews.values(), isolated(), messageSampler.takeLatencies());
       tellAll(DashboardMessages.message("frame", frame.json(labels)));
     }
   }
@@ -229,27 +230,29 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
    */
   static final class ConnectedPage {
     private final BoundedSourceQueue<List<ServerSentEvent>> queue;
-    private long lost;
+    private long droppedUpdates;
 
     ConnectedPage(BoundedSourceQueue<List<ServerSentEvent>> queue) {
       this.queue = queue;
     }
 
     /**
+     * Sends an event to the page, or drops the event if the buffer is full.
+     *
      * @return false when the page has disconnected
      */
     boolean tell(ServerSentEvent event) {
-      return tell(lost == 0 ? List.of(event) : List.of(DashboardMessages.lost(lost), event));
+      return tell(droppedUpdates == 0 ? List.of(event) : List.of(DashboardMessages.lost(droppedUpdates), event));
     }
 
     /** Sends several events as one update, which takes only one slot in the buffer. */
     private boolean tell(List<ServerSentEvent> events) {
       var result = queue.offer(events);
-      lost = result.isEnqueued() ? 0 : lost + 1;
+      droppedUpdates = result.isEnqueued() ? 0 : droppedUpdates + 1;
       return result.isEnqueued() || result.equals(QueueOfferResult.dropped());
     }
 
-    void end() {
+    void close() {
       queue.complete();
     }
   }

@@ -22,16 +22,16 @@ import java.util.SortedSet;
  * The states of the peers of a group, as JSON. Times are in milliseconds, except for the latencies
  * of batches, which are in microseconds.
  *
- * @param at the time, in milliseconds since 1970
+ * @param at the time of this update, in milliseconds since 1970
  * @param isolated the peers that fault injection has disconnected from the others
- * @param times the latencies of the batches of entries that were applied since the previous update
+ * @param batchLatencies the latencies of the batches of entries that were applied since the previous update
  */
 record GroupStateJson(
     String group,
     long at,
     Collection<PeerView> peerViews,
     SortedSet<PeerId> isolated,
-    MessageSampler.Times times) {
+    MessageSampler.BatchLatencies batchLatencies) {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   /** If two peers believe that they lead, the one with the higher term is the leader. */
@@ -52,7 +52,7 @@ record GroupStateJson(
     for (var peerView : peerViews) {
       var peer = peers.addObject().put("id", peerView.peer().value());
       peer.put("isolated", isolated.contains(peerView.peer()));
-      peerView.status().ifPresent(status -> put(peer, status));
+      peerView.status().ifPresent(status -> putStatus(peer, status));
       peerView
           .details()
           .ifPresent(
@@ -65,9 +65,9 @@ record GroupStateJson(
     leader.ifPresent(status -> putFollowers(json, status));
     configuration().ifPresent(known -> json.set("members", RaftJson.of(known)));
     json.putObject("batches")
-        .put("count", times.batches())
-        .put("median", times.median())
-        .put("p99", times.p99());
+        .put("count", batchLatencies.batches())
+        .put("median", batchLatencies.medianMicros())
+        .put("p99", batchLatencies.p99Micros());
     return json;
   }
 
@@ -82,7 +82,7 @@ record GroupStateJson(
                     .max(Comparator.comparing(VersionedConfiguration::version)));
   }
 
-  private static void put(ObjectNode peer, RaftStatus status) {
+  private static void putStatus(ObjectNode peer, RaftStatus status) {
     peer.put("role", status.role().name())
         .put("term", status.term().value())
         .put("leader", status.leader().map(PeerId::value).orElse(null))
@@ -151,8 +151,10 @@ record GroupStateJson(
   }
 
   /**
+   * The result of polling one peer.
+   *
    * @param status empty when the peer does not answer
-   * @param details its status and log; only for a peer in this process
+   * @param details the peer's status and log tail; present only for a peer in this process
    */
   record PeerView(PeerId peer, Optional<RaftStatus> status, Optional<PeerDetails> details) {
     static PeerView of(PeerId peer, PeerDetails details) {

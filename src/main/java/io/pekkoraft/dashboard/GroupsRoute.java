@@ -34,19 +34,19 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 final class GroupsRoute extends AllDirectives {
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration MAX_AGE = Duration.ofSeconds(1);
+  private static final Duration MAX_CACHE_AGE = Duration.ofSeconds(1);
 
   /** Finds gzip in an {@code Accept-Encoding} header, unless its quality value is 0. */
   private static final Pattern GZIP =
       Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
   private final ActorSystem<?> system;
-  private final AtomicReference<Answer> latest = new AtomicReference<>();
+  private final AtomicReference<CachedResponse> latest = new AtomicReference<>();
 
   /**
-   * @param asked the time at which the peers were asked, by {@link System#nanoTime}
+   * @param askedAtNanos the time at which the peers were asked, by {@link System#nanoTime}
    */
-  private record Answer(long asked, CompletionStage<String> json) {}
+  private record CachedResponse(long askedAtNanos, CompletionStage<String> json) {}
 
   GroupsRoute(ActorSystem<?> system) {
     this.system = system;
@@ -56,16 +56,16 @@ final class GroupsRoute extends AllDirectives {
     return path(
         PathMatchers.segment("raft").slash("groups"),
         () ->
-            get(() -> optionalHeaderValueByName("Accept-Encoding", accepted -> answer(accepted))));
+            get(() -> optionalHeaderValueByName("Accept-Encoding", acceptEncoding -> answer(acceptEncoding))));
   }
 
   /**
-   * {@code RaftHttp} turns off the parsing of headers, so Pekko HTTP can't negotiate the encoding
-   * itself.
+   * Compresses the response if the client accepts gzip. Pekko HTTP can't negotiate the encoding
+   * itself, because {@code RaftHttp} turns off the parsing of headers.
    */
-  private Route answer(Optional<String> accepted) {
+  private Route answer(Optional<String> acceptEncoding) {
     Supplier<Route> plain = () -> completeWithFuture(groups().thenApply(GroupsRoute::ok));
-    return accepted.filter(GZIP.asPredicate()).isPresent()
+    return acceptEncoding.filter(GZIP.asPredicate()).isPresent()
         ? encodeResponseWith(List.of(Coder.Gzip), plain)
         : plain.get();
   }
@@ -77,14 +77,14 @@ final class GroupsRoute extends AllDirectives {
   }
 
   private CompletionStage<String> groups() {
-    var known = latest.get();
+    var cached = latest.get();
     var now = System.nanoTime();
-    if (known == null || now - known.asked() > MAX_AGE.toNanos()) {
+    if (cached == null || now - cached.askedAtNanos() > MAX_CACHE_AGE.toNanos()) {
       var fresh = LocalPeerStatus.ask(system, PEER_TIMEOUT).thenApply(GroupsRoute::json);
-      var answer = new Answer(now, fresh);
-      return latest.compareAndSet(known, answer) ? fresh : latest.get().json();
+      var answer = new CachedResponse(now, fresh);
+      return latest.compareAndSet(cached, answer) ? fresh : latest.get().json();
     }
-    return known.json();
+    return cached.json();
   }
 
   private static String json(List<LocalPeerStatus.PeerReport> reports) {

@@ -25,11 +25,12 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
  * Samples the messages that the peers of a group send, and counts all of them. A sample has the
- * first few messages of each kind. The sampler also records how long each batch of entries takes
- * until the leader has applied it. Thread-safe, with limited memory.
+ * first few messages of each kind. The sampler also records the latency of each batch of entries,
+ * from the start of its replication until the leader has applied it. Thread-safe; its memory usage
+ * is bounded.
  */
 final class MessageSampler implements MessageListeners.Listener {
-  private static final int MAX_TIMES = 1024;
+  private static final int MAX_LATENCIES = 1024;
 
   private final String group;
   private final int maxSamples;
@@ -37,7 +38,7 @@ final class MessageSampler implements MessageListeners.Listener {
       new AtomicIntegerArray(MessageSample.Kind.values().length);
   private final Queue<MessageSample> sampled = new ConcurrentLinkedQueue<>();
   private final AtomicInteger batches = new AtomicInteger();
-  private final AtomicIntegerArray micros = new AtomicIntegerArray(MAX_TIMES);
+  private final AtomicIntegerArray latencyMicros = new AtomicIntegerArray(MAX_LATENCIES);
 
   /**
    * @param maxSamples the maximum number of messages of each kind that are sampled between two
@@ -60,8 +61,8 @@ final class MessageSampler implements MessageListeners.Listener {
   public void applied(String group, PeerId leader, int entries, long nanos) {
     if (this.group.equals(group)) {
       var next = batches.getAndIncrement();
-      if (next < MAX_TIMES) {
-        micros.set(next, (int) Math.min(Integer.MAX_VALUE, nanos / 1000));
+      if (next < MAX_LATENCIES) {
+        latencyMicros.set(next, (int) Math.min(Integer.MAX_VALUE, nanos / 1000));
       }
     }
   }
@@ -87,24 +88,24 @@ final class MessageSampler implements MessageListeners.Listener {
   }
 
   /**
-   * The times that batches took until they were applied, in microseconds.
+   * The latencies of batches of entries, from the start of replication until they were applied.
    *
-   * @param batches the number of batches; only the first 1024 count towards {@code median} and
-   *     {@code p99}
+   * @param batches the number of batches; only the first 1024 count towards {@code medianMicros} and
+   *     {@code p99Micros}
    */
-  record Times(int batches, int median, int p99) {}
+  record BatchLatencies(int batches, int medianMicros, int p99Micros) {}
 
-  /** Returns and removes the times since the last call. */
-  Times takeTimes() {
+  /** Returns and removes the latencies since the last call. */
+  BatchLatencies takeLatencies() {
     var count = batches.getAndSet(0);
-    var times = new int[Math.min(count, MAX_TIMES)];
-    for (var i = 0; i < times.length; i++) {
-      times[i] = micros.get(i);
+    var latencies = new int[Math.min(count, MAX_LATENCIES)];
+    for (var i = 0; i < latencies.length; i++) {
+      latencies[i] = latencyMicros.get(i);
     }
-    Arrays.sort(times);
-    return times.length == 0
-        ? new Times(0, 0, 0)
-        : new Times(count, times[times.length / 2], times[times.length * 99 / 100]);
+    Arrays.sort(latencies);
+    return latencies.length == 0
+        ? new BatchLatencies(0, 0, 0)
+        : new BatchLatencies(count, latencies[latencies.length / 2], latencies[latencies.length * 99 / 100]);
   }
 
   /** A message that one peer has sent to another. */

@@ -40,9 +40,10 @@ public final class Demo {
   }
 
   /**
-   * Starts the demo, and returns when it accepts requests. It stops when the process ends.
+   * Starts the demo, and returns when it accepts requests. The demo runs until the process ends.
    *
-   * @throws StartupException with a message that says what to do; nothing is left running
+   * @throws StartupException when the journal can't be opened or the HTTP server can't listen; the
+   *     actor system is then terminated
    */
   public static void start(Config config) throws StartupException {
     new Demo(config).start();
@@ -121,11 +122,11 @@ public final class Demo {
           """
 
           Pekko Raft demo: the peers p1, p2 and p3 replicate a key-value store.
-          Their journals are in %2$s; Ctrl-C stops the demo and keeps them.
+          Their journals are in %2$s; Ctrl-C stops the demo and keeps the journals.
 
             %1$s/                    the dashboard, in a browser
             %1$s/kv/{key}            PUT, GET, DELETE; with If-Match, If-None-Match, Idempotency-Key
-            %1$s/raft/status         the leader's status; with ?peer=p2, that of another peer
+            %1$s/raft/status         the leader's status; with ?peer=p2, the status of p2
             %1$s/raft/explain        why a peer makes no progress
             %1$s/raft/members        the members of the group; POST changes them
             %1$s/raft/transfer       POST transfers leadership to another peer

@@ -11,13 +11,14 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** An application that a node can run. */
+/** An application that a {@link NodeProcess} runs: the key-value store or the ticket office. */
 interface DemoService {
   /**
    * Starts the parts of the application that run on this node.
    *
    * @param nodes the addresses of the nodes, including this one
-   * @throws StartupException with a message that says what to do
+   * @throws StartupException when the application can't start; the message tells the operator what
+   *     to do
    */
   Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes)
       throws StartupException;
@@ -30,7 +31,7 @@ interface DemoService {
    *
    * @param route the routes of its HTTP server
    * @param maxBodyBytes the maximum size of a request body
-   * @param usage lines for the banner, in which {@code %1$s} stands for the node's URL
+   * @param usage the lines that the node prints after its start, in which {@code %1$s} stands for the node's URL
    * @param stop called at shutdown, after the HTTP server has stopped
    */
   record Running(

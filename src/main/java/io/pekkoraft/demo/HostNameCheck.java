@@ -14,20 +14,20 @@ final class HostNameCheck {
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private final Resolver resolver;
-  private final Pause pause;
+  private final Sleeper sleeper;
   private final Consumer<String> log;
 
   interface Resolver {
     void resolve(String host) throws UnknownHostException;
   }
 
-  interface Pause {
+  interface Sleeper {
     void sleep(Duration duration) throws InterruptedException;
   }
 
-  HostNameCheck(Resolver resolver, Pause pause, Consumer<String> log) {
+  HostNameCheck(Resolver resolver, Sleeper sleeper, Consumer<String> log) {
     this.resolver = resolver;
-    this.pause = pause;
+    this.sleeper = sleeper;
     this.log = log;
   }
 
@@ -37,15 +37,15 @@ final class HostNameCheck {
   }
 
   /**
-   * @throws StartupException when {@code host} still does not resolve, or the wait is interrupted
+   * @throws StartupException when {@code host} does not resolve within {@link #TIMEOUT}, or the wait is interrupted
    */
   void await(String host) throws StartupException {
-    for (var left = TIMEOUT; ; left = left.minus(RETRY_INTERVAL)) {
+    for (var remaining = TIMEOUT; ; remaining = remaining.minus(RETRY_INTERVAL)) {
       try {
         resolver.resolve(host);
         return;
       } catch (UnknownHostException e) {
-        if (left.isZero()) {
+        if (remaining.isZero()) {
           throw new StartupException(
               "the host name "
                   + host
@@ -55,16 +55,18 @@ final class HostNameCheck {
                   + " machine with pekko.remote.artery.bind.hostname in the file of --config.",
               e);
         }
-        if (left.equals(TIMEOUT)) {
+        if (remaining.equals(TIMEOUT)) {
           log.accept(
               "The host name "
                   + host
                   + " for connections from other nodes does not resolve yet. This node waits for"
-                  + " it.");
+                  + " it for up to "
+                  + TIMEOUT.toSeconds()
+                  + " s.");
         }
       }
       try {
-        pause.sleep(RETRY_INTERVAL);
+        sleeper.sleep(RETRY_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new StartupException(

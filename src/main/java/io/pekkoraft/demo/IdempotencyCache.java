@@ -17,13 +17,13 @@ import org.pcollections.TreePMap;
  * The results of the last {@link #CAPACITY} writes with an idempotency key. Results are evicted in
  * log order and not by a clock, so that all peers keep the same results. Immutable.
  *
- * @param byKey the results, by idempotency key
- * @param byAge the keys, by the log index of the write
+ * @param resultsByKey the results, by idempotency key
+ * @param keysByIndex the keys, by the log index of the write
  */
-record IdempotencyCache(TreePMap<String, CachedResult> byKey, TreePMap<Long, String> byAge) {
+record IdempotencyCache(TreePMap<String, CachedResult> resultsByKey, TreePMap<Long, String> keysByIndex) {
   static final int CAPACITY = 10_000;
 
-  static final IdempotencyCache NONE = new IdempotencyCache(TreePMap.empty(), TreePMap.empty());
+  static final IdempotencyCache EMPTY = new IdempotencyCache(TreePMap.empty(), TreePMap.empty());
 
   /**
    * @param fingerprint the hash of the request that had this result
@@ -31,30 +31,31 @@ record IdempotencyCache(TreePMap<String, CachedResult> byKey, TreePMap<Long, Str
   record CachedResult(String fingerprint, Result result) {}
 
   Optional<CachedResult> get(String key) {
-    return Optional.ofNullable(byKey.get(key));
+    return Optional.ofNullable(resultsByKey.get(key));
   }
 
   /**
    * @param key must not be in the cache yet
-   * @param index the log index of the command; must be higher than all earlier ones
+   * @param index the log index of the command; must be higher than all indexes in the cache
    */
   IdempotencyCache plus(String key, CachedResult cached, long index) {
-    var kept = byKey.size() < CAPACITY ? this : withoutOldest();
-    return new IdempotencyCache(kept.byKey.plus(key, cached), kept.byAge.plus(index, key));
+    var kept = resultsByKey.size() < CAPACITY ? this : withoutOldest();
+    return new IdempotencyCache(kept.resultsByKey.plus(key, cached), kept.keysByIndex.plus(index, key));
   }
 
   private IdempotencyCache withoutOldest() {
-    var oldest = byAge.firstEntry();
-    return new IdempotencyCache(byKey.minus(oldest.getValue()), byAge.minus(oldest.getKey()));
+    var oldest = keysByIndex.firstEntry();
+    return new IdempotencyCache(resultsByKey.minus(oldest.getValue()), keysByIndex.minus(oldest.getKey()));
   }
 
-  // Snapshot format: number of results (4 bytes); for each, by age: index (8), key, fingerprint,
-  // result.
-
+  /**
+   * Writes the cache to a snapshot: the number of results (4 bytes), and then for each result,
+   * oldest first, its log index (8 bytes), idempotency key, fingerprint and the result itself.
+   */
   void write(DataOutputStream out) throws IOException {
-    out.writeInt(byAge.size());
-    for (var each : byAge.entrySet()) {
-      var cached = byKey.get(each.getValue());
+    out.writeInt(keysByIndex.size());
+    for (var each : keysByIndex.entrySet()) {
+      var cached = resultsByKey.get(each.getValue());
       out.writeLong(each.getKey());
       out.writeUTF(each.getValue());
       out.writeUTF(cached.fingerprint());
@@ -63,7 +64,7 @@ record IdempotencyCache(TreePMap<String, CachedResult> byKey, TreePMap<Long, Str
   }
 
   static IdempotencyCache read(DataInputStream in) throws IOException {
-    var results = NONE;
+    var results = EMPTY;
     for (var left = in.readInt(); left > 0; left--) {
       var index = in.readLong();
       var key = in.readUTF();

@@ -32,21 +32,27 @@ import org.pcollections.TreePMap;
 public final class IdempotentKeyValue extends StateMachine<State> {
   private final KeyValue keyValue = new KeyValue();
 
+  /**
+   * The replicated state.
+   *
+   * @param keys the values and their versions, by key
+   * @param results the results of the most recent writes that had an idempotency key
+   */
   public record State(TreePMap<String, Versioned> keys, IdempotencyCache results) {}
 
   @Override
   public State emptyState() {
-    return new State(keyValue.emptyState(), IdempotencyCache.NONE);
+    return new State(keyValue.emptyState(), IdempotencyCache.EMPTY);
   }
 
   @Override
   public CommandHandler<State> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Once.class, this::once)
+        .onCommand(Once.class, this::applyOnce)
         .onCommand(
             Write.class,
             (context, state, write) ->
-                withResults(state, state.results(), apply(context, state, write)))
+                toEffect(state, state.results(), apply(context, state, write)))
         .build();
   }
 
@@ -64,19 +70,19 @@ public final class IdempotentKeyValue extends StateMachine<State> {
         : keyValue.remove(context, state.keys(), (Remove) write);
   }
 
-  private Effect<Result, State> once(CommandContext context, State state, Once once) {
+  private Effect<Result, State> applyOnce(CommandContext context, State state, Once once) {
     var earlier = state.results().get(once.idempotencyKey());
     if (earlier.isPresent()) {
-      var same = earlier.get().fingerprint().equals(once.fingerprint());
-      return Effect().reply(same ? earlier.get().result() : new KeyReused());
+      var isSameRequest = earlier.get().fingerprint().equals(once.fingerprint());
+      return Effect().reply(isSameRequest ? earlier.get().result() : new KeyReused());
     }
     var effect = apply(context, state, once.command());
     var cached = new IdempotencyCache.CachedResult(once.fingerprint(), effect.result());
     var results = state.results().plus(once.idempotencyKey(), cached, context.index().value());
-    return withResults(state, results, effect);
+    return toEffect(state, results, effect);
   }
 
-  private Effect<Result, State> withResults(
+  private Effect<Result, State> toEffect(
       State state, IdempotencyCache results, Effect<Result, TreePMap<String, Versioned>> effect) {
     var unchanged = effect.newState().isEmpty() && results == state.results();
     return unchanged

@@ -105,7 +105,7 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
   /** The idempotency key was used for another request. Nothing was changed. */
   public record KeyReused() implements Result {}
 
-  /** A value and the log index of its write. */
+  /** A value and its version, which is the log index of its write. */
   public record Versioned(byte[] value, long version) {}
 
   @Override
@@ -132,10 +132,10 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
     if (!VersionCondition.allHold(put.conditions(), version)) {
       return Effect().reply(new PreconditionFailed(version));
     }
-    var written = context.index().value();
+    var newVersion = context.index().value();
     return Effect()
-        .persist(state.plus(put.key(), new Versioned(put.value(), written)))
-        .thenReply(version.isEmpty() ? new Created(written) : new Replaced(written));
+        .persist(state.plus(put.key(), new Versioned(put.value(), newVersion)))
+        .thenReply(version.isEmpty() ? new Created(newVersion) : new Replaced(newVersion));
   }
 
   Effect<Result, TreePMap<String, Versioned>> remove(
@@ -213,9 +213,9 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
       var bytes = size < 0 ? new byte[0] : data.readNBytes(size);
       if (bytes.length != size) {
         throw new IOException(
-            "The snapshot is damaged: a key or value has the size "
+            "The snapshot is damaged: a key or value should have "
                 + size
-                + ", but only "
+                + " bytes, but only "
                 + bytes.length
                 + " bytes could be read.");
       }

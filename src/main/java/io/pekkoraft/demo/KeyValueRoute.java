@@ -61,7 +61,7 @@ public final class KeyValueRoute extends AllDirectives {
 
   /**
    * The character that replaces invalid UTF-8 in a decoded path. Keys with it are refused, because
-   * different invalid keys would become the same one.
+   * different invalid keys would be decoded to the same key.
    */
   private static final char REPLACEMENT = '\uFFFD';
 
@@ -75,7 +75,11 @@ public final class KeyValueRoute extends AllDirectives {
     this.read = read;
   }
 
-  /** Creates the route, which must be bound by {@code RaftHttp}. */
+  /**
+   * Creates the route, which must be bound by {@code RaftHttp}.
+   *
+   * @param group a group whose state machine is {@link IdempotentKeyValue}
+   */
   public static Route of(RaftGroup group) {
     return new KeyValueRoute(group::propose, group::read).route();
   }
@@ -101,25 +105,25 @@ public final class KeyValueRoute extends AllDirectives {
     return concat(
         get(
             () ->
-                answer(
+                respond(
                     request -> {
-                      var get = new Get(valid(key));
+                      var get = new Get(requireValidKey(key));
                       var preconditions = Preconditions.of(request);
                       return read.apply(get, ConsistencyParameters.of(request))
-                          .thenApply(found -> KeyValueResponses.toRead(preconditions, found));
+                          .thenApply(found -> KeyValueResponses.forRead(preconditions, found));
                     })),
         put(
             () ->
-                answer(
+                respond(
                     request -> {
-                      var put = new Put(valid(key), bodyOf(request), conditionsOf(request));
+                      var put = new Put(requireValidKey(key), bodyOf(request), conditionsOf(request));
                       return write(request, put);
                     })),
         delete(
             () ->
-                answer(
+                respond(
                     request -> {
-                      var remove = new Remove(valid(key), conditionsOf(request));
+                      var remove = new Remove(requireValidKey(key), conditionsOf(request));
                       return write(request, remove);
                     })));
   }
@@ -129,14 +133,14 @@ public final class KeyValueRoute extends AllDirectives {
         IdempotencyKey.of(request)
             .<Write>map(key -> new Once(key, RequestFingerprint.of(command), command))
             .orElse(command);
-    return propose.apply(proposed).thenApply(KeyValueResponses::toWrite);
+    return propose.apply(proposed).thenApply(KeyValueResponses::forWrite);
   }
 
-  private Route answer(Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
+  private Route respond(Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
     return extractRequest(request -> completeWithFuture(handler.apply(request)));
   }
 
-  private static String valid(String key) {
+  private static String requireValidKey(String key) {
     var bytes = key.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > MAX_KEY_BYTES) {
       throw new ProblemException(
@@ -162,7 +166,7 @@ public final class KeyValueRoute extends AllDirectives {
     return ETags.conditions(Preconditions.of(request));
   }
 
-  /** {@code RaftHttp} has read the body into memory. */
+  /** The cast is safe, because {@code RaftHttp} has read the whole body into memory. */
   private static byte[] bodyOf(HttpRequest request) {
     return ((HttpEntity.Strict) request.entity()).getData().toArray();
   }
@@ -171,32 +175,32 @@ public final class KeyValueRoute extends AllDirectives {
   static final class KeyValueResponses {
     private KeyValueResponses() {}
 
-    static HttpResponse toWrite(Result result) {
+    static HttpResponse forWrite(Result result) {
       if (result instanceof Created created) {
-        return tagged(StatusCodes.CREATED, created.version());
+        return withETag(StatusCodes.CREATED, created.version());
       }
       if (result instanceof Replaced replaced) {
-        return tagged(StatusCodes.NO_CONTENT, replaced.version());
+        return withETag(StatusCodes.NO_CONTENT, replaced.version());
       }
       if (result instanceof Removed) {
         return HttpResponse.create().withStatus(StatusCodes.NO_CONTENT);
       }
-      return toError(result);
+      return forError(result);
     }
 
     /** Checks the preconditions of a read against the version that was read. */
-    static HttpResponse toRead(Preconditions preconditions, Result result) {
+    static HttpResponse forRead(Preconditions preconditions, Result result) {
       if (!(result instanceof Found found)) {
-        return toError(result);
+        return forError(result);
       }
       var version = OptionalLong.of(found.version());
       if (!holds(preconditions.ifMatch().map(ETags::ifMatch), version)) {
         return preconditionFailed(version).response();
       }
       if (!holds(preconditions.ifNoneMatch().map(ETags::ifNoneMatch), version)) {
-        return tagged(StatusCodes.NOT_MODIFIED, found.version());
+        return withETag(StatusCodes.NOT_MODIFIED, found.version());
       }
-      return tagged(StatusCodes.OK, found.version())
+      return withETag(StatusCodes.OK, found.version())
           .withEntity(
               HttpEntities.create(
                   ContentTypes.APPLICATION_OCTET_STREAM,
@@ -207,7 +211,7 @@ public final class KeyValueRoute extends AllDirectives {
       return condition.isEmpty() || condition.get().holdsFor(version);
     }
 
-    private static HttpResponse toError(Result result) {
+    private static HttpResponse forError(Result result) {
       if (result instanceof Missing) {
         return Problem.of(StatusCodes.NOT_FOUND, "The key does not exist.").response();
       }
@@ -222,9 +226,10 @@ public final class KeyValueRoute extends AllDirectives {
             .response();
       }
       throw new IllegalStateException(
-          "The request returned "
+          "The result "
               + result
-              + ", but only reads return Found, and only writes Created, Replaced or Removed.");
+              + " does not match the request: Found is a result of reads only, and Created, Replaced"
+              + " and Removed are results of writes only.");
     }
 
     private static Problem preconditionFailed(OptionalLong version) {
@@ -235,7 +240,7 @@ public final class KeyValueRoute extends AllDirectives {
               : "The key does not exist.");
     }
 
-    private static HttpResponse tagged(StatusCode status, long version) {
+    private static HttpResponse withETag(StatusCode status, long version) {
       return HttpResponse.create()
           .withStatus(status)
           .addHeader(RawHeader.create("ETag", ETags.tag(version).toString()));

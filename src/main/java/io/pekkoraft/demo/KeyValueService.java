@@ -18,7 +18,7 @@ final class KeyValueService implements DemoService {
   private static final String USAGE =
       """
         %1$s/kv/{key}      PUT, GET, DELETE, on any node
-        %1$s/raft/status   the leader's status; /raft/members, /raft/explain, /raft/transfer
+        %1$s/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
       """;
 
   @Override

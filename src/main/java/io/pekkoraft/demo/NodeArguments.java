@@ -10,17 +10,18 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The arguments of a node.
+ * The command-line arguments of {@code pekko-raft node}.
  *
  * @param id the id of the peer on this node
- * @param cluster the addresses of the peers for messages between nodes, including {@code id}, in
- *     the same order on all nodes
+ * @param cluster the address of each node for messages between nodes, by peer id. It must contain
+ *     {@code id}, and have the same order on all nodes
  * @param http the address for clients
  * @param data the data directory
  * @param config an optional configuration file
  * @param joins whether this node is added to an existing group
  * @param sharding whether to run the ticket office instead of the key-value store
- * @param plain the JDBC URL of the database for the plain ticket office; empty if it should not run
+ * @param plain the JDBC URL of the database for the ticket office's plain (not replicated)
+ *     entities; empty if the node runs no such entities
  */
 public record NodeArguments(
     PeerId id,
@@ -37,8 +38,10 @@ public record NodeArguments(
     private static final Pattern HOST = Pattern.compile("[\\p{L}\\p{N}._:%\\[\\]-]+");
 
     /**
+     * Parses {@code host:port}.
+     *
      * @param option the name of the option, for the error message
-     * @param lowestPort 0 if port 0, which means any free port, is allowed; otherwise 1
+     * @param lowestPort the lowest valid port: 1, or 0 to also allow "any free port"
      * @throws IllegalArgumentException when the text is invalid
      */
     public static HostPort parse(String option, String text, int lowestPort) {
@@ -67,6 +70,10 @@ public record NodeArguments(
     }
   }
 
+  /**
+   * @throws IllegalArgumentException when {@code cluster} lacks {@code id}, when both {@code joins}
+   *     and {@code sharding} are set, or when {@code plain} is given without {@code sharding}
+   */
   public NodeArguments {
     cluster = Collections.unmodifiableMap(new LinkedHashMap<>(cluster));
     if (!cluster.containsKey(id)) {

@@ -45,17 +45,18 @@ public final class NodeProcess {
   /**
    * Starts the node, and returns when it accepts requests.
    *
-   * @throws StartupException with a message that says what to do; nothing is left running
+   * @throws StartupException when the node can't start, for example because a port is in use. The
+   *     message tells the operator what to do, and no actor system is left running
    */
   public static void start(NodeArguments arguments) throws StartupException {
-    new NodeProcess(arguments, systemOf(arguments)).start();
+    new NodeProcess(arguments, createSystem(arguments)).start();
   }
 
-  private static ActorSystem<Void> systemOf(NodeArguments arguments) throws StartupException {
-    var here = arguments.cluster().get(arguments.id());
+  private static ActorSystem<Void> createSystem(NodeArguments arguments) throws StartupException {
+    var ownAddress = arguments.cluster().get(arguments.id());
     var config = configOf(arguments);
     var bindHost = config.getString("pekko.remote.artery.bind.hostname");
-    HostNameCheck.create().await(bindHost.isEmpty() ? here.host() : bindHost);
+    HostNameCheck.create().await(bindHost.isEmpty() ? ownAddress.host() : bindHost);
     try {
       return ActorSystem.create(Behaviors.empty(), SYSTEM, config);
     } catch (RuntimeException e) {
@@ -64,11 +65,11 @@ public final class NodeProcess {
       }
       throw new StartupException(
           "it can't listen on "
-              + here
+              + ownAddress
               + " for the other nodes ("
               + StartupException.reason(e)
               + "). If another program uses the port, stop it. If "
-              + here.host()
+              + ownAddress.host()
               + " is not an address of this machine, for example behind a load balancer, set"
               + " pekko.remote.artery.bind.hostname = \"0.0.0.0\" in the file of --config."
               + " Otherwise choose another address for "
@@ -84,10 +85,10 @@ public final class NodeProcess {
   }
 
   private static Config configOf(NodeArguments arguments) throws StartupException {
-    var here = arguments.cluster().get(arguments.id());
+    var ownAddress = arguments.cluster().get(arguments.id());
     Map<String, Object> fromArguments = new HashMap<>();
-    fromArguments.put("pekko.remote.artery.canonical.hostname", here.host());
-    fromArguments.put("pekko.remote.artery.canonical.port", here.port());
+    fromArguments.put("pekko.remote.artery.canonical.hostname", ownAddress.host());
+    fromArguments.put("pekko.remote.artery.canonical.port", ownAddress.port());
     fromArguments.put("pekko-raft.journal.dir", arguments.data().toString());
     var defaults =
         arguments.sharding()
@@ -219,7 +220,7 @@ public final class NodeProcess {
         .getWhenTerminated()
         .toCompletableFuture()
         .orTimeout(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .exceptionally(late -> null)
+        .exceptionally(timeout -> null)
         .join();
   }
 }

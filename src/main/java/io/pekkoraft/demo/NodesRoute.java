@@ -24,10 +24,17 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * {@code GET /demo/nodes} returns the nodes in this process, and {@code POST} adds one. {@code POST
- * /demo/nodes/{id}/kill} stops a node like a crash, and {@code /start} restarts it with the same
- * address and data; {@code /remove} moves its replicas to other nodes and removes it. {@code GET
- * /demo/outages} returns how long shows were unavailable after each kill, the latest first.
+ * Controls the nodes that the ticket office demo runs in this process. Each show of the
+ * ticket office is an entity.
+ *
+ * <ul>
+ *   <li>{@code GET /demo/nodes} returns the nodes, and {@code POST /demo/nodes} adds a node.
+ *   <li>{@code POST /demo/nodes/{id}/kill} stops a node as if it had crashed.
+ *   <li>{@code POST /demo/nodes/{id}/start} restarts a node with the same address and data.
+ *   <li>{@code POST /demo/nodes/{id}/remove} drains a node and then removes it.
+ *   <li>{@code GET /demo/outages} returns how long shows were unavailable after each kill, the
+ *       latest kill first.
+ * </ul>
  */
 final class NodesRoute extends AdminDirectives {
   private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
@@ -71,7 +78,7 @@ final class NodesRoute extends AdminDirectives {
   }
 
   private CompletionStage<HttpResponse> kill(String id) {
-    var consequence = ifKilled(id);
+    var consequence = consequenceOfKill(id);
     return outageMeasurements
         .kill(id)
         .thenApply(
@@ -86,7 +93,7 @@ final class NodesRoute extends AdminDirectives {
   private CompletionStage<HttpResponse> start(String id) {
     return nodes
         .start(id)
-        .thenApply(begun -> HttpResponse.create().withStatus(StatusCodes.NO_CONTENT));
+        .thenApply(started -> HttpResponse.create().withStatus(StatusCodes.NO_CONTENT));
   }
 
   private HttpResponse remove(String id) {
@@ -94,25 +101,25 @@ final class NodesRoute extends AdminDirectives {
     return HttpResponse.create().withStatus(StatusCodes.ACCEPTED);
   }
 
-  /** The node that is asked about the cluster; empty when all are down. */
+  /** The node whose view of the cluster is reported; empty when all nodes are down. */
   private Optional<TicketOfficeNode> observer() {
     return nodes.available().stream().findFirst();
   }
 
   private CompletionStage<HttpResponse> nodes() {
     var observer = observer();
-    var found = new ArrayList<CompletableFuture<ObjectNode>>();
+    var nodeStates = new ArrayList<CompletableFuture<ObjectNode>>();
     for (var slot : nodes.all()) {
-      found.add(node(slot, observer).toCompletableFuture());
+      nodeStates.add(node(slot, observer).toCompletableFuture());
     }
     var placement = placement(observer);
-    return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(nodeStates.toArray(CompletableFuture<?>[]::new))
         .thenCombine(
             placement,
             (done, replicas) -> {
               var json = RaftJson.object();
               var list = json.putArray("nodes");
-              found.forEach(node -> list.add(node.join()));
+              nodeStates.forEach(node -> list.add(node.join()));
               replicas.ifPresent(
                   known ->
                       json.put("moving", known.moves().size()).put("balanced", known.balanced()));
@@ -120,7 +127,7 @@ final class NodesRoute extends AdminDirectives {
             });
   }
 
-  /** Empty when the placement is not known in time. */
+  /** The placement; empty unless the observer is ready and replies within {@link #STATUS_TIMEOUT}. */
   private static CompletionStage<Optional<PlacementStatus>> placement(
       Optional<TicketOfficeNode> observer) {
     return observer
@@ -144,7 +151,7 @@ final class NodesRoute extends AdminDirectives {
             .put(
                 "member",
                 observer
-                    .map(node -> member(node.cluster().state(), slot.address()))
+                    .map(node -> memberStatus(node.cluster().state(), slot.address()))
                     .orElse("unknown"));
     slot.node().flatMap(TicketOfficeNode::adminUrl).ifPresent(url -> json.put("console", url));
     return slot.node()
@@ -161,12 +168,12 @@ final class NodesRoute extends AdminDirectives {
               }
               return json.put("replicas", peers.all())
                   .put("leads", peers.leading())
-                  .put("ifKilled", ifKilled(id));
+                  .put("ifKilled", consequenceOfKill(id));
             });
   }
 
   /** The state of a node in the cluster, as the observer sees it. */
-  private static String member(CurrentClusterState view, Address address) {
+  private static String memberStatus(CurrentClusterState view, Address address) {
     return StreamSupport.stream(view.getMembers().spliterator(), false)
         .filter(member -> member.address().equals(address))
         .findFirst()
@@ -177,7 +184,8 @@ final class NodesRoute extends AdminDirectives {
         .orElse("none");
   }
 
-  private String ifKilled(String id) {
+  /** Describes for the user what happens to the shows if this node is killed. */
+  private String consequenceOfKill(String id) {
     var others = nodes.all().stream().filter(other -> !other.id().equals(id)).toList();
     var running = others.stream().filter(other -> other.phase() == Phase.UP).count();
     if (running == others.size()) {

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ConnectedPageTest {
-  /** A page may begin to read at any time. */
-  private static final String NO_TIMEOUT =
+  /** Turns off the subscription timeout, so that a page may begin to read at any time. */
+  private static final String NO_SUBSCRIPTION_TIMEOUT =
       "pekko.stream.materializer.subscription-timeout.mode = noop";
 
   private final ActorTestKit kit =
       ActorTestKit.create(
           "page",
-          ConfigFactory.parseString(NO_TIMEOUT).withFallback(ConfigFactory.load("in-memory.conf")));
+          ConfigFactory.parseString(NO_SUBSCRIPTION_TIMEOUT).withFallback(ConfigFactory.load("in-memory.conf")));
 
   @AfterEach
   void shutdown() {
@@ -45,13 +45,13 @@ class ConnectedPageTest {
       assertThat(page.tell(event(i))).isTrue();
     }
 
-    // When: it has read both, and another update follows.
+    // When: the page has read the two buffered updates, and another update follows.
     var reader = Source.fromPublisher(stream.second()).runWith(Sink.queue(), kit.system());
     assertThat(next(reader)).containsExactly(event(0));
     assertThat(next(reader)).containsExactly(event(1));
     page.tell(event(5));
 
-    // Then: it first receives the number of dropped updates.
+    // Then: the page first receives the number of dropped updates.
     assertThat(next(reader)).containsExactly(DashboardMessages.lost(3), event(5));
   }
 

@@ -22,7 +22,7 @@ class DashboardSettingsTest {
         "page-buffer = 1",
         "kept-events = 0"
       })
-  void settings(String setting) {
+  void rejectsSettingOutOfRange(String setting) {
     var config =
         ConfigFactory.parseString("pekko-raft.dashboard." + setting)
             .withFallback(ConfigFactory.load());

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class EntryLabelsTest {
   @Test
   @DisplayName("a label is cut after 48 characters, and invisible characters are escaped")
-  void labels() {
+  void cutsAndEscapesLabel() {
     assertThat(EntryLabels.printable("put a\nb\u0000")).isEqualTo("put a\\nb\\u0000");
     assertThat(EntryLabels.printable("\uD83D\uDE00".repeat(48)))
         .isEqualTo("\uD83D\uDE00".repeat(48));

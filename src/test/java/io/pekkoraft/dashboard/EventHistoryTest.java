@@ -15,7 +15,7 @@ class EventHistoryTest {
   @DisplayName(
       "a page that reconnects gets the events that it has missed, and is told how many of them are"
           + " no longer kept")
-  void resumes() {
+  void replaysMissedEvents() {
     var history = new EventHistory("run", 3);
     for (var i = 1; i <= 5; i++) {
       history.add("event " + i);
@@ -29,7 +29,7 @@ class EventHistoryTest {
   }
 
   @ParameterizedTest
-  @DisplayName("for an unknown event id a page gets all events that are kept, without a gap")
+  @DisplayName("for an unknown event id a page gets all events that are kept, and none counts as missed")
   @ValueSource(strings = {"other-4", "run-x", "", "run-", "run-99", "run--1"})
   void unknownId(String id) {
     var history = new EventHistory("run", 3);
@@ -40,7 +40,7 @@ class EventHistoryTest {
     assertThat(data(history.since(Optional.empty()))).containsExactly("event");
   }
 
-  private static List<String> data(EventHistory.Since since) {
+  private static List<String> data(EventHistory.Replay since) {
     return since.events().stream().map(ServerSentEvent::getData).toList();
   }
 }

@@ -61,7 +61,7 @@ class GroupObserverTest {
   private SinkQueueWithCancel<List<ServerSentEvent>> openPage() {
     var stream =
         Source.<List<ServerSentEvent>>queue(64).toMat(Sink.queue(), Keep.both()).run(system);
-    observer.tell(new GroupObserver.Watch(stream.first(), Optional.empty()));
+    observer.tell(new GroupObserver.ConnectPage(stream.first(), Optional.empty()));
     return stream.second();
   }
 
@@ -77,26 +77,26 @@ class GroupObserverTest {
     }
   }
 
-  private void publish(int term) {
+  private void publishEventInTerm(int term) {
     var event = new RaftEvent.QuorumRegained("kv", P1, Term.of(term), P1, Duration.ZERO);
     system.eventStream().tell(new EventStream.Publish<>(event));
   }
 
   @Test
-  @DisplayName("a new page gets all events that are kept, also if they exceed its buffer")
+  @DisplayName("a new page gets all events that are kept, even if they exceed its buffer")
   void pastEvents() throws Exception {
-    // Given: more than 100 events, the last of which another page has received.
+    // Given: the observer has kept more than 100 events. A first page confirms each of them.
     var page = openPage();
     next(page);
     var first = page.pull().toCompletableFuture();
     kit.createTestProbe()
         .awaitAssert(
             () -> {
-              publish(1); // The observer may not have subscribed to the events yet.
+              publishEventInTerm(1); // The observer may not have subscribed to the events yet.
               return assertThat(first).isDone();
             });
     for (var term = 2; term <= 101; term++) {
-      publish(term);
+      publishEventInTerm(term);
       awaitTerm(page, term); // One at a time, because the page has a small buffer.
     }
 
@@ -110,7 +110,7 @@ class GroupObserverTest {
     var group = RaftGroup.spawn(system, "kv", PeerId.setOf("p1", "p2"), KeyValue::new);
     var page = openPage();
     awaitPeers(page, 2);
-    group.admin().stopPeer(P2); // As when the replica moves away.
+    group.admin().stopPeer(P2); // A move also stops the peer on this node.
     awaitPeers(page, 1);
   }
 

@@ -45,22 +45,22 @@ class GroupsRouteTest {
   @Test
   @DisplayName(
       "a group is shown with the status of its leader, or else of a peer that knows the leader")
-  void groups() {
+  void prefersStatusOfLeader() {
     var leader = status("g1", P1, P1);
     var follower = status("g1", P2, P1);
     var group = GroupsRoute.json(List.of(follower, leader)).get("groups").get(0);
     assertThat(group.get("leads").booleanValue()).isTrue();
     assertThat(group.get("lag").longValue()).isEqualTo(7);
     assertThat(group.get("here")).hasSize(2);
-    var alone = GroupsRoute.json(List.of(follower)).get("groups").get(0);
-    assertThat(alone.get("leads").booleanValue()).isFalse();
-    assertThat(alone.get("leader").textValue()).isEqualTo("p1");
-    assertThat(alone.get("lag").isNull()).isTrue();
+    var withoutLeader = GroupsRoute.json(List.of(follower)).get("groups").get(0);
+    assertThat(withoutLeader.get("leads").booleanValue()).isFalse();
+    assertThat(withoutLeader.get("leader").textValue()).isEqualTo("p1");
+    assertThat(withoutLeader.get("lag").isNull()).isTrue();
   }
 
   @Test
   @DisplayName(
-      "a thousand groups with short names have a status of at most 150 kB, or 15 kB compressed")
+      "the response for 1000 groups with short names is smaller than 150 kB, or 15 kB compressed")
   void thousandGroups() throws IOException {
     var peers = new ArrayList<RaftStatus>();
     for (var i = 0; i < 1000; i++) {
@@ -73,10 +73,10 @@ class GroupsRouteTest {
     assertThat(json.get("groups")).hasSize(1000);
     var bytes = json.toString().getBytes(StandardCharsets.UTF_8);
     assertThat(bytes).hasSizeLessThan(150_000);
-    var packed = new ByteArrayOutputStream();
-    try (var gzip = new GZIPOutputStream(packed)) {
+    var compressed = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(compressed)) {
       gzip.write(bytes);
     }
-    assertThat(packed.size()).isLessThan(15_000);
+    assertThat(compressed.size()).isLessThan(15_000);
   }
 }

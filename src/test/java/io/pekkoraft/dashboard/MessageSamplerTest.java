@@ -34,7 +34,7 @@ class MessageSamplerTest {
 
   @Test
   @DisplayName(
-      "no more than the maximum of each kind is sampled, and all messages of the group are counted")
+      "the samples of each kind of message are limited, but all messages of the group are counted")
   void isBounded() {
     for (var i = 0; i < 1000; i++) {
       messageSampler.sent("kv", P1, P2, append());
@@ -59,24 +59,24 @@ class MessageSamplerTest {
   }
 
   @Test
-  @DisplayName("batch times are reported once, as median and 99th percentile in microseconds")
-  void times() {
+  @DisplayName("batch latencies are reported once, as median and 99th percentile in microseconds")
+  void reportsBatchLatencies() {
     for (var i = 1; i <= 100; i++) {
       messageSampler.applied("kv", P1, 1, i * 1_000_000L);
     }
     messageSampler.applied("other", P1, 1, 9_000_000_000L);
-    assertThat(messageSampler.takeTimes())
-        .isEqualTo(new MessageSampler.Times(100, 51_000, 100_000));
-    assertThat(messageSampler.takeTimes()).isEqualTo(new MessageSampler.Times(0, 0, 0));
+    assertThat(messageSampler.takeLatencies())
+        .isEqualTo(new MessageSampler.BatchLatencies(100, 51_000, 100_000));
+    assertThat(messageSampler.takeLatencies()).isEqualTo(new MessageSampler.BatchLatencies(0, 0, 0));
     for (var i = 0; i < 5000; i++) {
       messageSampler.applied("kv", P1, 1, 7_000);
     }
-    assertThat(messageSampler.takeTimes()).isEqualTo(new MessageSampler.Times(5000, 7, 7));
+    assertThat(messageSampler.takeLatencies()).isEqualTo(new MessageSampler.BatchLatencies(5000, 7, 7));
   }
 
   @Test
-  @DisplayName("a message to a disconnected peer is reported as lost")
-  void lost() {
+  @DisplayName("a message to an isolated peer is reported as lost")
+  void marksLostMessages() {
     messageSampler.sent("kv", P1, P2, append());
     var isolated = new TreeSet<>(Set.of(P2));
     var message = DashboardMessages.messageSamples(messageSampler.take(), isolated);

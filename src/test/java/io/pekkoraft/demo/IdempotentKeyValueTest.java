@@ -75,8 +75,8 @@ class IdempotentKeyValueTest {
     for (var index = 1; index <= IdempotencyCache.CAPACITY + 1; index++) {
       apply(index, once("key-" + index, put("k", "v")));
     }
-    assertThat(state.results().byKey()).hasSize(IdempotencyCache.CAPACITY);
-    assertThat(state.results().byAge()).hasSize(IdempotencyCache.CAPACITY);
+    assertThat(state.results().resultsByKey()).hasSize(IdempotencyCache.CAPACITY);
+    assertThat(state.results().keysByIndex()).hasSize(IdempotencyCache.CAPACITY);
     assertThat(state.results().get("key-1")).isEmpty();
     assertThat(state.results().get("key-2")).isPresent();
   }
@@ -95,7 +95,7 @@ class IdempotentKeyValueTest {
     format.write(state, out);
     var read = format.read(new ByteArrayInputStream(out.toByteArray()));
     assertThat(read.results()).isEqualTo(state.results());
-    assertThat(read.results().byKey().values().stream().map(IdempotencyCache.CachedResult::result))
+    assertThat(read.results().resultsByKey().values().stream().map(IdempotencyCache.CachedResult::result))
         .containsExactly(
             new Created(1),
             new Replaced(2),
