@@ -20,7 +20,7 @@ class LargeSnapshotTest {
   @DisplayName(
       "with a heap of 64 MiB, a snapshot of 128 MiB is taken, sent and installed"
           + " without an election")
-  void largerThanTheHeap() throws IOException, InterruptedException {
+  void installsSnapshotLargerThanHeap() throws IOException, InterruptedException {
     var output = directory.resolve("output.txt").toFile();
     var process =
         new ProcessBuilder(

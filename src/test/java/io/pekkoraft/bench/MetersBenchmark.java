@@ -19,25 +19,25 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Measures the cost of Micrometer's meters. It runs the writes of {@link OneJvmBenchmark}
- * alternately on a group with meters and one without, in one JVM, and prints the median ratios of
- * writes per second and of CPU time per write. With {@code none} as fourth argument, it compares
- * two groups without meters, which shows the random variation.
+ * alternately on a group with meters and on a group without, in one JVM. It prints the median
+ * ratios of writes per second and of processor time per write.
  *
  * <pre>
  *   mvn -q test-compile exec:java -Dexec.classpathScope=test \
  *     -Dexec.mainClass=io.pekkoraft.bench.MetersBenchmark -Dexec.args="2 9 256"
  * </pre>
  *
- * <p>Arguments: the duration of each measurement in seconds, which is also that of its warm-up; the
- * number of pairs; and the number of commands in flight.
+ * <p>Arguments: the duration in seconds of each measurement and of its warm-up; the number of pairs
+ * of measurements; and the number of commands in flight. With {@code none} as fourth argument,
+ * neither group has meters, so the ratios show the random variation.
  */
 public final class MetersBenchmark {
   private MetersBenchmark() {}
 
-  private record Cost(double writesPerSecond, double cpuNanosPerWrite) {
+  private record Measurement(double writesPerSecond, double cpuNanosPerWrite) {
     @Override
     public String toString() {
-      return String.format("%,9.0f writes/s, %,7.0f ns each", writesPerSecond, cpuNanosPerWrite);
+      return String.format("%,9.0f writes/s, %,7.0f ns of processor time per write", writesPerSecond, cpuNanosPerWrite);
     }
   }
 
@@ -47,16 +47,16 @@ public final class MetersBenchmark {
   }
 
   private record Node(ActorSystem<?> system, ActorRef<ClientMessage> leader) {
-    Cost writes(int inFlight, Duration duration) throws Exception {
-      var began = cpuNanos();
+    Measurement measureWrites(int inFlight, Duration duration) throws Exception {
+      var cpuNanosBefore = cpuNanos();
       var rate =
           OneJvmBenchmark.measure(system, leader, OneJvmBenchmark.Load.WRITES, inFlight, duration)
               .requestsPerSecond();
-      // The warm-up takes as long as the measurement.
-      return new Cost(rate, (cpuNanos() - began) / (rate * 2 * duration.toNanos() / 1e9));
+      // The processor time includes the warm-up, which is as long as the measurement.
+      return new Measurement(rate, (cpuNanos() - cpuNanosBefore) / (rate * 2 * duration.toNanos() / 1e9));
     }
 
-    void end() throws Exception {
+    void terminate() throws Exception {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
     }
@@ -70,23 +70,23 @@ public final class MetersBenchmark {
     var without = start("without", false);
     var with = start("with", !comparesWithItself);
     try {
-      var rates = new ArrayList<Double>();
-      var costs = new ArrayList<Double>();
+      var throughputRatios = new ArrayList<Double>();
+      var cpuRatios = new ArrayList<Double>();
       for (var pair = 0; pair < pairs; pair++) {
         var withFirst = pair % 2 == 0;
-        var first = (withFirst ? with : without).writes(inFlight, duration);
-        var second = (withFirst ? without : with).writes(inFlight, duration);
-        var on = withFirst ? first : second;
-        var off = withFirst ? second : first;
-        rates.add(on.writesPerSecond() / off.writesPerSecond());
-        costs.add(on.cpuNanosPerWrite() / off.cpuNanosPerWrite());
-        System.out.printf("with meters: %s   without: %s%n", on, off);
+        var first = (withFirst ? with : without).measureWrites(inFlight, duration);
+        var second = (withFirst ? without : with).measureWrites(inFlight, duration);
+        var withMeters = withFirst ? first : second;
+        var withoutMeters = withFirst ? second : first;
+        throughputRatios.add(withMeters.writesPerSecond() / withoutMeters.writesPerSecond());
+        cpuRatios.add(withMeters.cpuNanosPerWrite() / withoutMeters.cpuNanosPerWrite());
+        System.out.printf("with meters: %s   without: %s%n", withMeters, withoutMeters);
       }
-      print("writes per second", rates);
-      print("CPU time per write", costs);
+      print("writes per second", throughputRatios);
+      print("processor time per write", cpuRatios);
     } finally {
-      with.end();
-      without.end();
+      with.terminate();
+      without.terminate();
     }
   }
 

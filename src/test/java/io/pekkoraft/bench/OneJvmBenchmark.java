@@ -44,8 +44,8 @@ import org.apache.pekko.pattern.StatusReply;
  * </pre>
  *
  * <p>Arguments: the kind of requests ({@code writes}, {@code reads}, {@code leases}, {@code
- * sessions}, {@code groups}), the duration of each measurement in seconds, and the numbers of
- * requests in flight, each of which is a row.
+ * sessions}, {@code groups}), the duration of each measurement in seconds, and one or more numbers of
+ * requests in flight. The output has a row for each of these numbers.
  */
 public final class OneJvmBenchmark {
   private static final Payload COMMAND = Payload.OF_256_BYTES;
@@ -59,9 +59,9 @@ public final class OneJvmBenchmark {
     WRITES(replyTo -> new Propose<>(COMMAND, replyTo)),
     READS(replyTo -> new Read<>(new Get(), ReadConsistency.linearizable(), replyTo)),
     LEASES(replyTo -> new Read<>(new Get(), ReadConsistency.lease(), replyTo)),
-    /** The same writes through a {@link RaftClient}. */
+    /** Writes through a {@link RaftClient}. */
     SESSIONS(replyTo -> new Propose<>(COMMAND, replyTo)),
-    /** The same writes through a {@link RaftGroup}. */
+    /** Writes through a {@link RaftGroup}. */
     GROUPS(replyTo -> new Propose<>(COMMAND, replyTo));
 
     private final ClosedLoop.Request request;
@@ -74,7 +74,7 @@ public final class OneJvmBenchmark {
   public static void main(String[] args) throws Exception {
     var load = args.length > 0 ? Load.valueOf(args[0].toUpperCase(Locale.ROOT)) : Load.WRITES;
     var duration = Duration.ofSeconds(args.length > 1 ? Long.parseLong(args[1]) : 5);
-    var rows =
+    var inFlightCounts =
         args.length > 2
             ? Arrays.stream(args).skip(2).map(Integer::valueOf).toList()
             : List.of(1, 16, 64, 256, 1024);
@@ -89,14 +89,14 @@ public final class OneJvmBenchmark {
       var leader = startGroup(system);
       var runs = new HashMap<Integer, List<Run>>();
       for (var repeat = 0; repeat < REPEATS; repeat++) {
-        for (var inFlight : rows) {
+        for (var inFlight : inFlightCounts) {
           var run = measure(system, leader, load, inFlight, duration);
           runs.computeIfAbsent(inFlight, key -> new ArrayList<>()).add(run);
         }
       }
       System.out.println(
           "  in flight   requests/s (min to max)            p50 us   p99 us  p99.9 us");
-      rows.forEach(inFlight -> print(inFlight, runs.get(inFlight)));
+      inFlightCounts.forEach(inFlight -> print(inFlight, runs.get(inFlight)));
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
@@ -108,6 +108,7 @@ public final class OneJvmBenchmark {
    */
   record Run(double requestsPerSecond, Histogram latencies) {}
 
+  /** Starts a group of three peers, and returns its leader. */
   static ActorRef<ClientMessage> startGroup(ActorSystem<?> system) throws Exception {
     var settings = RaftSettings.create(system);
     var ids = PeerId.setOf("p1", "p2", "p3");
@@ -137,14 +138,14 @@ public final class OneJvmBenchmark {
     var control = new ClosedLoop.Control();
     system.systemActorOf(
         switch (load) {
-          case SESSIONS -> ClosedLoop.create(askingClient(system), inFlight, control);
-          case GROUPS -> ClosedLoop.create(askingGroup(system), inFlight, control);
+          case SESSIONS -> ClosedLoop.create(proposerViaClient(system), inFlight, control);
+          case GROUPS -> ClosedLoop.create(proposerViaGroup(system), inFlight, control);
           default -> ClosedLoop.create(leader, load.request, inFlight, control);
         },
         "load-" + inFlight + "-" + System.nanoTime(),
         Props.empty());
     TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-    control.latencies(); // Discards those of the warm-up.
+    control.latencies(); // Discards the latencies of the warm-up.
     var began = System.nanoTime();
     TimeUnit.NANOSECONDS.sleep(duration.toNanos());
     var latencies = control.latencies();
@@ -153,7 +154,7 @@ public final class OneJvmBenchmark {
     return new Run(latencies.getTotalCount() / seconds, latencies);
   }
 
-  private static Consumer<ActorRef<StatusReply<Long>>> askingClient(ActorSystem<?> system) {
+  private static Consumer<ActorRef<StatusReply<Long>>> proposerViaClient(ActorSystem<?> system) {
     var client =
         system.systemActorOf(
             RaftClient.create("bench", PeerId.setOf("p1", "p2", "p3")),
@@ -162,7 +163,7 @@ public final class OneJvmBenchmark {
     return replyTo -> client.tell(new RaftClientRequest.Propose<>(COMMAND, replyTo));
   }
 
-  private static Consumer<ActorRef<StatusReply<Long>>> askingGroup(ActorSystem<?> system) {
+  private static Consumer<ActorRef<StatusReply<Long>>> proposerViaGroup(ActorSystem<?> system) {
     var group = RaftGroup.of(system, "bench", PeerId.setOf("p1", "p2", "p3"));
     return replyTo ->
         group

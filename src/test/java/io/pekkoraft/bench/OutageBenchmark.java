@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Measures for how long the shows of the ticket office accept no writes after a node was killed, as
- * replicated entities and as plain sharded entities with a database.
+ * Measures for how long the ticket office demo accepts no writes after a node was killed. Each show
+ * of the ticket office is an entity. The benchmark compares two variants: entities that Raft
+ * replicates, and plain entities of Pekko Cluster Sharding with a database.
  *
  * <pre>
  *   mvn -q test-compile exec:exec -Dexec.classpathScope=test -Dexec.executable=java \
@@ -33,40 +34,40 @@ import java.util.concurrent.TimeoutException;
  */
 public final class OutageBenchmark {
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final int LIMIT_SECONDS = 180;
+  private static final int TIMEOUT_SECONDS = 180;
 
   private final HttpClient client = HttpClient.newHttpClient();
 
   private OutageBenchmark() {}
 
   public static void main(String[] args) throws Exception {
-    var processes = args.length == 0 || args[0].equals("processes");
+    var usesProcesses = args.length == 0 || args[0].equals("processes");
     var rounds = args.length > 1 ? Integer.parseInt(args[1]) : 6;
     var stableAfter = args.length > 2 ? args[2] : "20s";
     var setting = "pekko.cluster.split-brain-resolver.stable-after";
     System.setProperty(setting, stableAfter);
     ConfigFactory.invalidateCaches();
     var benchmark = new OutageBenchmark();
-    var all = new TreeMap<String, List<Double>>();
+    var outagesByVariant = new TreeMap<String, List<Double>>();
     for (var round = 0; round < rounds; round++) {
       var killed = "n" + (round % 3 + 1);
       var data = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "outage");
       var outages =
-          processes
+          usesProcesses
               ? TicketOfficeProcesses.measureOutages(
                   data, killed, List.of("-D" + setting + "=" + stableAfter))
               : benchmark.measureOutages(data, killed);
       print("%s is killed; outages in seconds: %s", killed, outages);
       outages.forEach(
           (variant, seconds) -> {
-            // n1 has the coordinator of the plain shards.
+            // Kills of n1 are reported separately, because n1 runs the shard coordinator.
             var suffix =
                 variant.equals("replicated") ? "" : killed.equals("n1") ? ", n1" : ", others";
-            all.computeIfAbsent(variant + suffix, none -> new ArrayList<>()).add(seconds);
+            outagesByVariant.computeIfAbsent(variant + suffix, none -> new ArrayList<>()).add(seconds);
           });
     }
-    print("%s, stable-after = %s", processes ? "kill -9" : "one JVM", stableAfter);
-    all.forEach(OutageBenchmark::printMedian);
+    print("%s, stable-after = %s", usesProcesses ? "kill -9" : "one JVM", stableAfter);
+    outagesByVariant.forEach(OutageBenchmark::printMedian);
     System.exit(0);
   }
 
@@ -78,7 +79,7 @@ public final class OutageBenchmark {
             ? seconds.get(middle)
             : (seconds.get(middle - 1) + seconds.get(middle)) / 2;
     print(
-        "%-14s median %6.2f s (%.2f to %.2f), %d times",
+        "%-14s median %6.2f s (%.2f to %.2f), %d rounds",
         label, median, seconds.get(0), seconds.get(seconds.size() - 1), seconds.size());
   }
 
@@ -92,28 +93,28 @@ public final class OutageBenchmark {
             HttpRequest.newBuilder(URI.create(url + "nodes/" + node + "/kill"))
                 .POST(BodyPublishers.noBody()));
     System.out.print("(" + node + " led " + response.path("led").asInt() + " groups) ");
-    var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+    var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     for (; ; ) {
-      var newest = send(HttpRequest.newBuilder(URI.create(url + "outages"))).at("/outages/0");
-      if (isOver(newest, "replicated") && isOver(newest, "plain")) {
-        demo.stop().toCompletableFuture().get(LIMIT_SECONDS, TimeUnit.SECONDS);
+      var latestOutage = send(HttpRequest.newBuilder(URI.create(url + "outages"))).at("/outages/0");
+      if (isOver(latestOutage, "replicated") && isOver(latestOutage, "plain")) {
+        demo.stop().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return Map.of(
-            "replicated", seconds(newest, "replicated"), "plain", seconds(newest, "plain"));
+            "replicated", seconds(latestOutage, "replicated"), "plain", seconds(latestOutage, "plain"));
       }
       if (System.nanoTime() - deadline > 0) {
         throw new TimeoutException(
-            "The outage has not ended within " + LIMIT_SECONDS + " s: " + newest);
+            "The outage has not ended within " + TIMEOUT_SECONDS + " s: " + latestOutage);
       }
       TimeUnit.MILLISECONDS.sleep(200);
     }
   }
 
-  private static boolean isOver(JsonNode newest, String variant) {
-    return newest.path(variant).path("state").asText().equals("over");
+  private static boolean isOver(JsonNode latestOutage, String variant) {
+    return latestOutage.path(variant).path("state").asText().equals("over");
   }
 
-  private static double seconds(JsonNode newest, String variant) {
-    return newest.path(variant).path("seconds").doubleValue();
+  private static double seconds(JsonNode latestOutage, String variant) {
+    return latestOutage.path(variant).path("seconds").doubleValue();
   }
 
   private JsonNode send(HttpRequest.Builder request) throws Exception {

@@ -7,7 +7,7 @@ import org.apache.pekko.serialization.JSerializer;
 record Payload(byte[] bytes) implements Command<Long> {
   static final Payload OF_256_BYTES = new Payload(new byte[256]);
 
-  /** Bound in {@code bench.conf}. */
+  /** {@code bench.conf} binds this serializer to {@link Payload}. */
   static final class Serializer extends JSerializer {
     @Override
     public int identifier() {

@@ -10,7 +10,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Measures groups with many entities on three nodes in separate processes.
+ * Measures the start time, heap usage, idle processor time and failover time of many groups of entities,
+ * on three nodes in separate processes.
  *
  * <pre>
  *   mvn -q test-compile exec:exec -Dexec.classpathScope=test -Dexec.executable=java \
@@ -28,69 +29,69 @@ public final class ShardingBenchmark {
   public static void main(String[] args) throws Exception {
     var groups = args.length > 0 ? Integer.parseInt(args[0]) : 1000;
     var entities = args.length > 1 ? Integer.parseInt(args[1]) : 100_000;
-    var measured = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
+    var idleDuration = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
     var benchmark = new ShardingBenchmark();
     try {
-      benchmark.run(groups, entities, measured);
+      benchmark.run(groups, entities, idleDuration);
     } finally {
       benchmark.nodes.forEach(ShardingNode.Remote::kill);
     }
   }
 
-  private void run(int groups, int entities, Duration measured) throws Exception {
+  private void run(int groups, int entities, Duration idleDuration) throws Exception {
     var directory = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "shards");
     for (var number = 1; number <= ShardingNode.COUNT; number++) {
       nodes.add(ShardingNode.start(number, directory.resolve("n" + number), groups));
     }
     TimeUnit.SECONDS.sleep(10); // Lets the processes finish their start.
-    var empty = onEach(ShardingNode.Remote::heapKiB);
+    var heapWithoutGroups = onEach(ShardingNode.Remote::heapKiB);
     var began = System.nanoTime();
-    nodes.forEach(ShardingNode.Remote::begin);
+    nodes.forEach(ShardingNode.Remote::startGroups);
     awaitLeaders(groups);
-    print("%d groups of three have leaders after          %8.1f s", groups, since(began));
+    print("%d groups of three have leaders after          %8.1f s", groups, secondsSince(began));
 
     TimeUnit.SECONDS.sleep(10); // Lets the groups become quiescent.
-    var idle = onEach(ShardingNode.Remote::heapKiB);
+    var heapWithoutEntities = onEach(ShardingNode.Remote::heapKiB);
     for (var i = 0; i < ShardingNode.COUNT; i++) {
       print(
           "n%d: heap of a group without entities          %8.1f KiB",
-          i + 1, (idle.get(i) - empty.get(i)) / groups);
+          i + 1, (heapWithoutEntities.get(i) - heapWithoutGroups.get(i)) / groups);
     }
 
     began = System.nanoTime();
-    var share = entities / ShardingNode.COUNT;
+    var entitiesPerNode = entities / ShardingNode.COUNT;
     for (var i = 0; i < ShardingNode.COUNT; i++) {
-      nodes.get(i).fill(i * share, i == ShardingNode.COUNT - 1 ? entities : (i + 1) * share);
+      nodes.get(i).createEntities(i * entitiesPerNode, i == ShardingNode.COUNT - 1 ? entities : (i + 1) * entitiesPerNode);
     }
-    var retries = nodes.stream().mapToInt(ShardingNode.Remote::awaitFilled).sum();
-    var took = since(began);
+    var retries = nodes.stream().mapToInt(ShardingNode.Remote::awaitEntitiesCreated).sum();
+    var elapsedSeconds = secondsSince(began);
     print(
         "%d entities are created in                  %8.1f s, %.0f/s, %d retries",
-        entities, took, entities / took, retries);
+        entities, elapsedSeconds, entities / elapsedSeconds, retries);
 
     TimeUnit.SECONDS.sleep(10); // Lets the groups become quiescent.
-    var full = onEach(ShardingNode.Remote::heapKiB);
+    var heapWithEntities = onEach(ShardingNode.Remote::heapKiB);
     for (var i = 0; i < ShardingNode.COUNT; i++) {
       print(
           "n%d: heap of a group with its entities          %8.1f KiB",
-          i + 1, (full.get(i) - empty.get(i)) / groups);
+          i + 1, (heapWithEntities.get(i) - heapWithoutGroups.get(i)) / groups);
     }
     TimeUnit.SECONDS.sleep(30); // Lets the JIT compiler finish.
-    var processor = onEach(ShardingNode.Remote::processorSeconds);
+    var processorSecondsBefore = onEach(ShardingNode.Remote::processorSeconds);
     began = System.nanoTime();
-    TimeUnit.NANOSECONDS.sleep(measured.toNanos());
-    var later = onEach(ShardingNode.Remote::processorSeconds);
-    took = since(began);
+    TimeUnit.NANOSECONDS.sleep(idleDuration.toNanos());
+    var processorSecondsAfter = onEach(ShardingNode.Remote::processorSeconds);
+    elapsedSeconds = secondsSince(began);
     for (var i = 0; i < ShardingNode.COUNT; i++) {
       print(
           "n%d: processor time, idle                       %8.2f %% of a core",
-          i + 1, (later.get(i) - processor.get(i)) * 100 / took);
+          i + 1, (processorSecondsAfter.get(i) - processorSecondsBefore.get(i)) * 100 / elapsedSeconds);
     }
     var ledGroups = nodes.get(0).ledGroups();
     began = System.nanoTime();
     nodes.remove(0).kill();
     awaitLeaders(groups);
-    print("n1 is killed: its %d groups have another leader after %8.1f s", ledGroups, since(began));
+    print("n1 is killed: its %d groups have another leader after %8.1f s", ledGroups, secondsSince(began));
   }
 
   private List<Double> onEach(ToDoubleFunction<ShardingNode.Remote> measure) {
@@ -110,7 +111,7 @@ public final class ShardingBenchmark {
     }
   }
 
-  private static double since(long began) {
+  private static double secondsSince(long began) {
     return (System.nanoTime() - began) / 1e9;
   }
 

@@ -47,7 +47,7 @@ final class ShardingNode {
 
   private final ActorSystem<Void> system;
   private final int groups;
-  private final Set<String> led = ConcurrentHashMap.newKeySet();
+  private final Set<String> ledGroups = ConcurrentHashMap.newKeySet();
 
   private ShardingNode(ActorSystem<Void> system, int groups) {
     this.system = system;
@@ -57,7 +57,9 @@ final class ShardingNode {
   /** Sends commands to the process of a node, and reads their results. */
   static final class Remote {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
-    private static final String ENDED = "";
+
+    /** Marks the end of the output in {@code results}. */
+    private static final String END_OF_OUTPUT = "";
 
     private final Process process;
     private final PrintStream commands;
@@ -66,13 +68,13 @@ final class ShardingNode {
     private Remote(Process process) {
       this.process = process;
       commands = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
-      var listener = new Thread(this::listen, "results of " + process.pid());
+      var listener = new Thread(this::readOutput, "results of " + process.pid());
       listener.setDaemon(true);
       listener.start();
     }
 
-    void begin() {
-      ask("begin");
+    void startGroups() {
+      ask("start-groups");
     }
 
     int ledGroups() {
@@ -87,13 +89,16 @@ final class ShardingNode {
       return Double.parseDouble(ask("processor"));
     }
 
-    /** Starts to sell a seat of each show with a number in this range; {@code to} is excluded. */
-    void fill(int from, int to) {
-      commands.println("fill " + from + " " + to);
+    /**
+     * Starts to create the entities with the numbers from {@code from} to {@code to - 1}. Each
+     * entity is a show of the ticket office, and is created by the sale of one seat.
+     */
+    void createEntities(int from, int to) {
+      commands.println("create-entities " + from + " " + to);
     }
 
-    /** Waits until {@link #fill} has sold all seats, and returns the number of retries. */
-    int awaitFilled() {
+    /** Waits until {@link #createEntities} has finished, and returns the number of retries. */
+    int awaitEntitiesCreated() {
       return Integer.parseInt(result());
     }
 
@@ -117,7 +122,7 @@ final class ShardingNode {
                   + TIMEOUT.toMinutes()
                   + " min.");
         }
-        if (result.equals(ENDED)) {
+        if (result.equals(END_OF_OUTPUT)) {
           throw new IllegalStateException(
               "Process " + process.pid() + " has ended; its output says why.");
         }
@@ -128,7 +133,7 @@ final class ShardingNode {
     }
 
     /** Reads output as soon as it is written, because a full pipe would block the node. */
-    private void listen() {
+    private void readOutput() {
       var output = process.inputReader(StandardCharsets.UTF_8);
       output
           .lines()
@@ -140,7 +145,7 @@ final class ShardingNode {
                   System.err.println(line);
                 }
               });
-      results.add(ENDED);
+      results.add(END_OF_OUTPUT);
     }
   }
 
@@ -155,7 +160,7 @@ final class ShardingNode {
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
   }
 
-  /** Arguments: the number of the node from 1, the number of groups, and the data directory. */
+  /** Arguments: the number of the node (1 to 3), the number of groups, and the data directory. */
   public static void main(String[] args) throws IOException {
     var number = Integer.parseInt(args[0]);
     var settings =
@@ -193,15 +198,15 @@ final class ShardingNode {
   }
 
   private void serve() throws IOException {
-    listen();
+    subscribeToRoleChanges();
     var commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (var line = commands.readLine(); line != null; line = commands.readLine()) {
       var words = line.split(" ");
       var result =
           switch (words[0]) {
-            case "begin" -> begin();
-            case "fill" -> fill(Integer.parseInt(words[1]), Integer.parseInt(words[2]));
-            case "led" -> led.size();
+            case "start-groups" -> startGroups();
+            case "create-entities" -> createEntities(Integer.parseInt(words[1]), Integer.parseInt(words[2]));
+            case "led" -> ledGroups.size();
             case "heap" -> heapKiB();
             case "processor" -> processorSeconds();
             default -> throw new IllegalArgumentException("Unknown command: " + line);
@@ -211,15 +216,15 @@ final class ShardingNode {
     system.terminate();
   }
 
-  private void listen() {
+  private void subscribeToRoleChanges() {
     var listener =
         system.systemActorOf(
             Behaviors.<RaftEvent.RoleChanged>receiveMessage(
                 changed -> {
                   if (changed.role() == RaftStatus.Role.LEADER) {
-                    led.add(changed.group());
+                    ledGroups.add(changed.group());
                   } else {
-                    led.remove(changed.group());
+                    ledGroups.remove(changed.group());
                   }
                   return Behaviors.same();
                 }),
@@ -228,14 +233,17 @@ final class ShardingNode {
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.RoleChanged.class, listener));
   }
 
-  private String begin() {
+  private String startGroups() {
     var sharding = ShardingSettings.create(system).withReplicas(COUNT).withGroups(groups);
     RaftSharding.get(system).init(TicketOffice.entity(), sharding, RaftSettings.create(system));
     return "started";
   }
 
-  /** Repeats commands that fail: selling a seat again to the same customer changes nothing. */
-  private String fill(int from, int to) {
+  /**
+   * Returns the number of retries. A failed command can be retried safely, because selling a seat
+   * again to the same customer changes nothing.
+   */
+  private String createEntities(int from, int to) {
     var permits = new Semaphore(IN_FLIGHT);
     var retries = new AtomicInteger();
     for (var number = from; number < to; number++) {

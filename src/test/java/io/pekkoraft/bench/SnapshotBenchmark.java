@@ -39,25 +39,25 @@ public final class SnapshotBenchmark {
 
   private SnapshotBenchmark() {}
 
-  private record Writes(double seconds, Histogram nanos) {
+  private record Measurement(double seconds, Histogram latencyNanos) {
     double p99Millis() {
-      return nanos.getValueAtPercentile(99) / 1e6;
+      return latencyNanos.getValueAtPercentile(99) / 1e6;
     }
 
     @Override
     public String toString() {
       return String.format(
           "%,8.0f writes/s during %5.1f s; latency: p50 %.2f ms, p99 %.2f ms, slowest %.1f ms",
-          nanos.getTotalCount() / seconds,
+          latencyNanos.getTotalCount() / seconds,
           seconds,
-          nanos.getValueAtPercentile(50) / 1e6,
+          latencyNanos.getValueAtPercentile(50) / 1e6,
           p99Millis(),
-          nanos.getMaxValue() / 1e6);
+          latencyNanos.getMaxValue() / 1e6);
     }
   }
 
   public static void main(String[] arguments) throws Exception {
-    var size = arguments.length > 0 ? Long.parseLong(arguments[0]) << 20 : 1L << 30;
+    var stateBytes = arguments.length > 0 ? Long.parseLong(arguments[0]) << 20 : 1L << 30;
     var inFlight = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 16;
     var directory = Files.createTempDirectory(Path.of("target"), "bench");
     var system =
@@ -68,7 +68,7 @@ public final class SnapshotBenchmark {
                     Map.of(
                         "pekko-raft.journal.dir",
                         directory.toString(),
-                        // To avoid other snapshots than the measured ones.
+                        // Prevents automatic snapshots, so that only the measured ones are taken.
                         "pekko-raft.snapshots.max-entries",
                         Long.MAX_VALUE,
                         "pekko-raft.snapshots.max-size",
@@ -77,7 +77,7 @@ public final class SnapshotBenchmark {
                         "4 GiB"))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
-      var prepared = FileState.prepare(directory.resolve("prepared.bin"), size);
+      var prepared = FileState.prepare(directory.resolve("prepared.bin"), stateBytes);
       measure(system, new FileState(prepared), inFlight);
     } finally {
       system.terminate();
@@ -110,9 +110,9 @@ public final class SnapshotBenchmark {
     TimeUnit.SECONDS.sleep(5);
     var ratios = new ArrayList<Double>();
     for (var repeat = 0; repeat < REPEATS; repeat++) {
-      var without = writes(control, () -> TimeUnit.SECONDS.sleep(5));
+      var without = measureWritesDuring(control, () -> TimeUnit.SECONDS.sleep(5));
       var with =
-          writes(
+          measureWritesDuring(
               control,
               () ->
                   group
@@ -135,10 +135,10 @@ public final class SnapshotBenchmark {
     void run() throws Exception;
   }
 
-  private static Writes writes(ClosedLoop.Control control, Step step) throws Exception {
-    control.latencies(); // Discards the earlier ones.
+  private static Measurement measureWritesDuring(ClosedLoop.Control control, Step step) throws Exception {
+    control.latencies(); // Discards the latencies of earlier writes.
     var began = System.nanoTime();
     step.run();
-    return new Writes((System.nanoTime() - began) / 1e9, control.latencies());
+    return new Measurement((System.nanoTime() - began) / 1e9, control.latencies());
   }
 }

@@ -28,23 +28,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three nodes of the ticket office in separate processes, one of which is killed. */
+/**
+ * Runs three nodes of the ticket office demo in separate processes, kills one, and measures the
+ * outage. It measures two variants: replicated entities, and plain entities with a database.
+ */
 final class TicketOfficeProcesses implements AutoCloseable {
-  private static final Map<String, String> VARIANTS = Map.of("replicated", "", "plain", "/plain");
-  private static final Pattern LEADS =
+  private static final Map<String, String> PATH_PREFIX_BY_VARIANT = Map.of("replicated", "", "plain", "/plain");
+  private static final Pattern LEADER_LINE =
       Pattern.compile("(?<time>[0-9:.]+)  (?<peer>\\S+) leads (?<group>Show-\\d+), term \\d+");
   private static final int SHOWS = 20;
   private static final int SEATS = 100;
-  private static final Duration TIMEOUT = Duration.ofSeconds(1);
-  private static final long PAUSE_MILLIS = 50;
-  private static final int LIMIT_SECONDS = 180;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
+  private static final long RETRY_INTERVAL_MILLIS = 50;
+  private static final int TIMEOUT_SECONDS = 180;
 
-  private final HttpClient client = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
+  private final HttpClient client = HttpClient.newBuilder().connectTimeout(REQUEST_TIMEOUT).build();
   private final Map<String, Integer> httpPorts = new LinkedHashMap<>();
   private final Map<String, Process> nodes = new LinkedHashMap<>();
   private final TicketDatabase database;
 
-  private TicketOfficeProcesses(Path data, List<String> options) throws Exception {
+  private TicketOfficeProcesses(Path data, List<String> jvmOptions) throws Exception {
     database = TicketDatabase.serve(data.resolve("database"), 0);
     var ports = IntStream.range(0, 3).mapToObj(i -> FreePorts.next()).toList();
     var cluster =
@@ -55,7 +58,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
       var id = "n" + i;
       httpPorts.put(id, FreePorts.next());
       var command = new ArrayList<>(List.of("java", "-Xmx512m", "-XX:+UseSerialGC"));
-      command.addAll(options);
+      command.addAll(jvmOptions);
       var classes =
           List.of(System.getProperty("java.class.path").split(File.pathSeparator)).stream()
               .filter(each -> !each.endsWith("test-classes"))
@@ -76,12 +79,12 @@ final class TicketOfficeProcesses implements AutoCloseable {
   /**
    * Starts a new ticket office, kills a node, and waits until all shows have sold a seat again.
    *
-   * @param options for the JVM of each node
-   * @return the outages in seconds, by variant
+   * @param jvmOptions the JVM options of each node
+   * @return the duration of the outage in seconds, by variant
    */
-  static Map<String, Double> measureOutages(Path data, String node, List<String> options)
+  static Map<String, Double> measureOutages(Path data, String node, List<String> jvmOptions)
       throws Exception {
-    try (var office = new TicketOfficeProcesses(data, options)) {
+    try (var office = new TicketOfficeProcesses(data, jvmOptions)) {
       var all = Set.copyOf(office.httpPorts.values());
       office.awaitSales(all); // Waits until the peers are placed.
       TimeUnit.SECONDS.sleep(3); // Lets the nodes finish their start.
@@ -95,7 +98,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
   }
 
   /**
-   * Sells a seat of each show and cancels it, and repeats this until it succeeds.
+   * Sells a seat of each show and cancels the sale. Retries each show until both steps succeed.
    *
    * @return by variant, the time in seconds until the last show has sold a seat
    */
@@ -103,17 +106,17 @@ final class TicketOfficeProcesses implements AutoCloseable {
     var began = System.nanoTime();
     var all = new ArrayList<CompletableFuture<?>>();
     var longest = new ConcurrentHashMap<String, Double>();
-    VARIANTS.forEach(
+    PATH_PREFIX_BY_VARIANT.forEach(
         (variant, prefix) -> {
           for (var i = 0; i < SHOWS; i++) {
             var port = List.copyOf(ports).get(i % ports.size());
             all.add(
                 sellWithRetries(port, prefix + "/shows/probe-" + i, 0)
-                    .thenRun(() -> longest.merge(variant, since(began), Math::max)));
+                    .thenRun(() -> longest.merge(variant, secondsSince(began), Math::max)));
           }
         });
     CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
-        .get(LIMIT_SECONDS, TimeUnit.SECONDS);
+        .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     return new TreeMap<>(longest);
   }
 
@@ -125,20 +128,20 @@ final class TicketOfficeProcesses implements AutoCloseable {
       lines.addAll(Files.readAllLines(data.resolve(node + ".log")));
     }
     lines.stream()
-        .map(LEADS::matcher)
+        .map(LEADER_LINE::matcher)
         .filter(Matcher::matches)
         .sorted(Comparator.comparing(line -> line.group("time")))
         .forEach(line -> leaders.put(line.group("group"), line.group("peer")));
     return leaders.values().stream().filter(peer::equals).count();
   }
 
-  private static double since(long began) {
+  private static double secondsSince(long began) {
     return (System.nanoTime() - began) / 1e9;
   }
 
   private CompletableFuture<?> sellWithRetries(int port, String show, int seat) {
-    var afterPause = CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-    return sell(port, show + "/seats/" + (char) ('A' + seat / 10) + (seat % 10 + 1))
+    var afterPause = CompletableFuture.delayedExecutor(RETRY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    return sellAndCancel(port, show + "/seats/" + (char) ('A' + seat / 10) + (seat % 10 + 1))
         .<CompletableFuture<?>>handle(
             (sold, failure) ->
                 failure == null
@@ -148,14 +151,14 @@ final class TicketOfficeProcesses implements AutoCloseable {
         .thenCompose(last -> last);
   }
 
-  private CompletableFuture<?> sell(int port, String seat) {
+  private CompletableFuture<?> sellAndCancel(int port, String seat) {
     return send(port, "POST", seat).thenCompose(sold -> send(port, "DELETE", seat));
   }
 
   private CompletableFuture<?> send(int port, String method, String seat) {
     var request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + seat + "?customer=prober"))
-            .timeout(TIMEOUT)
+            .timeout(REQUEST_TIMEOUT)
             .method(method, BodyPublishers.noBody())
             .build();
     return client
