@@ -439,7 +439,7 @@ class ArchitectureTest {
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.demo.KeyValueRoute")
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.demo.TicketOfficeRoute")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.demo.ShowsRoute")
           .should()
           .callMethodWhere(
               DescribedPredicate.describe(

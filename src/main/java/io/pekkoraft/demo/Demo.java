@@ -93,7 +93,7 @@ public final class Demo {
     try {
       return RaftHttp.bind(system, host, port, route, maxBodyBytes).toCompletableFuture().join();
     } catch (CompletionException e) {
-      throw StartupException.ofHttpServer(
+      throw StartupException.ofBindFailure(
           "it can't listen on "
               + host
               + ":"

@@ -179,7 +179,7 @@ public final class NodeProcess {
           .toCompletableFuture()
           .join();
     } catch (CompletionException e) {
-      throw StartupException.ofHttpServer(
+      throw StartupException.ofBindFailure(
           "it can't start the HTTP server on "
               + http
               + " for clients ("

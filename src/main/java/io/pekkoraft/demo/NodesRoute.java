@@ -86,7 +86,7 @@ final class NodesRoute extends AdminDirectives {
                 RaftJson.ok(
                     RaftJson.object()
                         .put("killed", id)
-                        .put("led", killed.led())
+                        .put("led", killed.groupsLed())
                         .put("then", consequence)));
   }
 
@@ -166,7 +166,7 @@ final class NodesRoute extends AdminDirectives {
               if (!node.isReady() || !peers.areServing()) {
                 json.put("state", Phase.STARTING.name().toLowerCase(Locale.ROOT));
               }
-              return json.put("replicas", peers.all())
+              return json.put("replicas", peers.expected())
                   .put("leads", peers.leading())
                   .put("ifKilled", consequenceOfKill(id));
             });
@@ -215,9 +215,9 @@ final class NodesRoute extends AdminDirectives {
     var json =
         RaftJson.object()
             .put("node", measurement.node())
-            .put("killed", measurement.when().toString())
-            .put("led", measurement.led())
-            .put("down", measurement.down());
+            .put("killed", measurement.killedAt().toString())
+            .put("led", measurement.groupsLed())
+            .put("down", measurement.nodesDown());
     var now = measurement.sinceKill();
     measurement
         .outages()
@@ -228,7 +228,7 @@ final class NodesRoute extends AdminDirectives {
                     .put("state", outage.state().name().toLowerCase(Locale.ROOT))
                     .put("shows", outage.probed())
                     .put("waiting", outage.waiting().size())
-                    .put("failed", outage.failed()));
+                    .put("failed", outage.failedWrites()));
     return json;
   }
 }

@@ -6,21 +6,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * How long shows accepted no writes after a node was killed. Times are measured from the kill.
+ * How long the shows (the entities of the ticket office demo) accepted no writes after a node was killed, as measured by an {@link OutageProbe}. Durations are measured from the kill.
  *
- * @param probed the number of shows that are tested
+ * @param probed the number of shows that the probe writes to
  * @param waiting the shows that have not accepted a write yet
- * @param longest the longest time until a show accepted its first write, or until the test was
- *     stopped
- * @param failed the number of writes that failed before their show accepted one
+ * @param longest the longest time until a show accepted its first write, or until the probe was stopped
+ * @param failedWrites the number of writes that failed before their show accepted one
  */
-record Outage(State state, int probed, SortedSet<String> waiting, Duration longest, int failed) {
+record Outage(State state, int probed, SortedSet<String> waiting, Duration longest, int failedWrites) {
   enum State {
     /** At least one show has not accepted a write yet. */
     OUT,
     /** All shows have accepted a write. */
     OVER,
-    /** The test was stopped before all shows had accepted a write. */
+    /** The probe was stopped before all shows had accepted a write. */
     UNFINISHED
   }
 
@@ -36,35 +35,34 @@ record Outage(State state, int probed, SortedSet<String> waiting, Duration longe
    * Records that a show has accepted a write that was sent after the kill. Only the first such
    * write of each show counts.
    */
-  Outage answered(String show, Duration when) {
+  Outage writeAccepted(String show, Duration sinceKill) {
     if (state != State.OUT || !waiting.contains(show)) {
       return this;
     }
-    var left = new TreeSet<>(waiting);
-    left.remove(show);
+    var stillWaiting = new TreeSet<>(waiting);
+    stillWaiting.remove(show);
     return new Outage(
-        left.isEmpty() ? State.OVER : State.OUT,
+        stillWaiting.isEmpty() ? State.OVER : State.OUT,
         probed,
-        left,
-        when.compareTo(longest) > 0 ? when : longest,
-        failed);
+        stillWaiting,
+        sinceKill.compareTo(longest) > 0 ? sinceKill : longest,
+        failedWrites);
   }
 
   /** Counts a failed write, unless its show has accepted a write since the kill. */
-  Outage failed(String show) {
+  Outage writeFailed(String show) {
     return state == State.OUT && waiting.contains(show)
-        ? new Outage(state, probed, waiting, longest, failed + 1)
+        ? new Outage(state, probed, waiting, longest, failedWrites + 1)
         : this;
   }
 
-  Outage givenUp(Duration when) {
-    return state == State.OUT ? new Outage(State.UNFINISHED, probed, waiting, when, failed) : this;
+  /** Marks the outage as unfinished, unless it is over already. */
+  Outage probeStopped(Duration sinceKill) {
+    return state == State.OUT ? new Outage(State.UNFINISHED, probed, waiting, sinceKill, failedWrites) : this;
   }
 
-  /**
-   * @param now the time since the kill
-   */
-  Duration duration(Duration now) {
-    return state == State.OUT ? now : longest;
+  /** The duration of the outage, which is {@code sinceKill} while the outage continues. */
+  Duration duration(Duration sinceKill) {
+    return state == State.OUT ? sinceKill : longest;
   }
 }

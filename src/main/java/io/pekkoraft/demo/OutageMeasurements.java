@@ -20,30 +20,30 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 
-/** Kills nodes, and measures how long both variants of the shows are unavailable. */
+/** Kills nodes of the ticket office demo, and measures how long its entities, the shows, then accept no writes. Each {@link Variant} (replicated or plain) is measured separately. */
 final class OutageMeasurements {
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_MEASUREMENTS = 20;
 
   private final ActorSystem<?> system;
   private final TicketOfficeNodes nodes;
-  private final ConcurrentLinkedDeque<Measurement> measured = new ConcurrentLinkedDeque<>();
+  private final ConcurrentLinkedDeque<Measurement> measurements = new ConcurrentLinkedDeque<>();
   private final List<ActorRef<OutageProbe.Message>> probes = new CopyOnWriteArrayList<>();
-  private final AtomicLong spawned = new AtomicLong();
+  private final AtomicLong probeCount = new AtomicLong();
 
   /**
    * The result of a kill.
    *
-   * @param nanos the time of the kill, by {@link System#nanoTime}
-   * @param led the number of groups that the node led
-   * @param down the number of nodes that were down after the kill, including this one
+   * @param killedAtNanos the time of the kill, by {@link System#nanoTime}
+   * @param groupsLed the number of groups that the node led
+   * @param nodesDown the number of nodes that were down after the kill, including this one
    * @param outages the outage of each variant, updated until it is over. A variant is missing if
    *     none of its shows accepted a write before the kill
    */
   record Measurement(
-      String node, Instant when, long nanos, int led, int down, Map<Variant, Outage> outages) {
+      String node, Instant killedAt, long killedAtNanos, int groupsLed, int nodesDown, Map<Variant, Outage> outages) {
     Duration sinceKill() {
-      return Duration.ofNanos(System.nanoTime() - nanos);
+      return Duration.ofNanos(System.nanoTime() - killedAtNanos);
     }
   }
 
@@ -55,9 +55,9 @@ final class OutageMeasurements {
     this.nodes = nodes;
   }
 
-  /** The last measurements, the latest first. */
+  /** The last {@value #MAX_MEASUREMENTS} measurements, the newest first. */
   Collection<Measurement> latest() {
-    return List.copyOf(measured);
+    return List.copyOf(measurements);
   }
 
   /**
@@ -66,23 +66,23 @@ final class OutageMeasurements {
    * @return completes when the node has been killed
    */
   CompletionStage<Measurement> kill(String id) {
-    var led = nodes.require(id).peers(TIMEOUT).thenApply(TicketOfficeNode.Peers::leading);
-    var answering = new EnumMap<Variant, CompletableFuture<Set<String>>>(Variant.class);
+    var groupsLed = nodes.requireRunning(id).peers(TIMEOUT).thenApply(TicketOfficeNode.Peers::leading);
+    var writableBeforeKill = new EnumMap<Variant, CompletableFuture<Set<String>>>(Variant.class);
     for (var variant : Variant.values()) {
-      answering.put(variant, answering(variant, TIMEOUT));
+      writableBeforeKill.put(variant, writableShows(variant, TIMEOUT));
     }
-    return CompletableFuture.allOf(answering.values().toArray(CompletableFuture<?>[]::new))
-        .thenCombine(led, (ready, groups) -> groups)
-        .thenApply(groups -> kill(id, groups, answering));
+    return CompletableFuture.allOf(writableBeforeKill.values().toArray(CompletableFuture<?>[]::new))
+        .thenCombine(groupsLed, (ready, groups) -> groups)
+        .thenApply(groups -> kill(id, groups, writableBeforeKill));
   }
 
   private Measurement kill(
-      String id, int led, Map<Variant, CompletableFuture<Set<String>>> answering) {
-    var nanos = System.nanoTime();
+      String id, int groupsLed, Map<Variant, CompletableFuture<Set<String>>> writableBeforeKill) {
+    var killedAtNanos = System.nanoTime();
     nodes.kill(id);
     stopMeasuring();
     var outages = new ConcurrentHashMap<Variant, Outage>();
-    answering.forEach(
+    writableBeforeKill.forEach(
         (variant, shows) -> {
           if (!shows.join().isEmpty()) {
             outages.put(variant, Outage.of(shows.join()));
@@ -92,53 +92,53 @@ final class OutageMeasurements {
         new Measurement(
             id,
             Instant.now(),
-            nanos,
-            led,
+            killedAtNanos,
+            groupsLed,
             nodes.ids().size() - (int) nodes.running().count(),
             outages);
-    measured.addFirst(measurement);
-    while (measured.size() > MAX_MEASUREMENTS) {
-      measured.pollLast();
+    measurements.addFirst(measurement);
+    while (measurements.size() > MAX_MEASUREMENTS) {
+      measurements.pollLast();
     }
     outages.forEach(
         (variant, outage) ->
             probes.add(
                 system.systemActorOf(
                     OutageProbe.create(
-                        new TicketOfficeShows(nodes, variant),
-                        nanos,
+                        new RetryingShows(nodes, variant),
+                        killedAtNanos,
                         outage,
                         change -> outages.put(variant, change)),
-                    "outage-" + spawned.incrementAndGet(),
+                    "outage-" + probeCount.incrementAndGet(),
                     Props.empty())));
     return measurement;
   }
 
   /**
-   * Sends a request to each plain show, so that the cluster places the show on a node.
+   * Writes to each plain show that the probes use, so that the cluster places the show on a node.
    *
    * @return the shows that have accepted a write
    */
   CompletionStage<Set<String>> warmUp(Duration timeout) {
-    return answering(Variant.PLAIN, timeout);
+    return writableShows(Variant.PLAIN, timeout);
   }
 
-  /** The shows that accept a write now. */
-  private CompletableFuture<Set<String>> answering(Variant variant, Duration timeout) {
-    var shows = new TicketOfficeShows(nodes, variant);
+  /** Writes to each show that the probes use, and returns those that accept the write. */
+  private CompletableFuture<Set<String>> writableShows(Variant variant, Duration timeout) {
+    var shows = new RetryingShows(nodes, variant);
     var answers = new ArrayList<CompletableFuture<?>>();
-    var answering = ConcurrentHashMap.<String>newKeySet();
+    var writable = ConcurrentHashMap.<String>newKeySet();
     for (var show : OutageProbe.SHOWS) {
       answers.add(
           OutageProbe.sellAndCancel(shows, show, 0, timeout)
-              .handle((answer, failure) -> failure == null && answering.add(show))
+              .handle((answer, failure) -> failure == null && writable.add(show))
               .toCompletableFuture());
     }
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> new TreeSet<>(answering));
+        .thenApply(all -> new TreeSet<>(writable));
   }
 
-  /** Stops the current measurement, because the next kill would distort it. */
+  /** Stops the probes of the previous kill, because the new kill would distort their result. */
   private void stopMeasuring() {
     probes.forEach(probe -> probe.tell(new OutageProbe.Stop()));
     probes.clear();

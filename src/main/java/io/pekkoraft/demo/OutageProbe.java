@@ -19,9 +19,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Measures how long the shows of the ticket office accept no writes after a node was killed. The
- * probe repeatedly sells and cancels a seat of each show, until the show has accepted both
- * commands.
+ * Measures how long the shows of the ticket office accept no writes after a node was killed. An attempt sells a seat and then cancels it. In each round, the probe starts an attempt for every show for which no attempt has succeeded yet.
  */
 final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   static final Set<String> SHOWS =
@@ -32,22 +30,22 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration SHORT_INTERVAL = Duration.ofMillis(50);
   private static final Duration LONG_INTERVAL = Duration.ofMillis(200);
-  private static final Duration LONG_OUTAGE = Duration.ofSeconds(5);
-  private static final Duration MAX_OUTAGE = Duration.ofMinutes(3);
+  private static final Duration LONG_INTERVAL_AFTER = Duration.ofSeconds(5);
+  private static final Duration MAX_PROBE_DURATION = Duration.ofMinutes(3);
 
   private final TimerScheduler<Message> timers;
   private final Shows shows;
-  private final long killed;
+  private final long killedAtNanos;
   private final Consumer<Outage> onChange;
   private final Map<String, Integer> inFlight = new HashMap<>();
   private Outage outage;
-  private int attempts;
+  private int round;
 
   sealed interface Message {}
 
-  private record StartAttempts() implements Message {}
+  private record StartRound() implements Message {}
 
-  private record AttemptEnded(String show, Duration when, boolean succeeded) implements Message {}
+  private record AttemptEnded(String show, Duration sinceKill, boolean succeeded) implements Message {}
 
   /** Stops the measurement. */
   record Stop() implements Message {}
@@ -56,30 +54,30 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
       Shows shows,
-      long killed,
+      long killedAtNanos,
       Outage outage,
       Consumer<Outage> onChange) {
     super(context);
     this.timers = timers;
     this.shows = shows;
-    this.killed = killed;
+    this.killedAtNanos = killedAtNanos;
     this.outage = outage;
     this.onChange = onChange;
   }
 
   /**
-   * @param killed the time of the kill, by {@link System#nanoTime}
-   * @param initial the initial state, with the shows to test
-   * @param onChange receives the current result
+   * @param killedAtNanos the time of the kill, by {@link System#nanoTime}
+   * @param initial the initial state, with the shows to probe
+   * @param onChange receives the outage after each attempt, and when the probe is stopped
    */
   static Behavior<Message> create(
-      Shows shows, long killed, Outage initial, Consumer<Outage> onChange) {
+      Shows shows, long killedAtNanos, Outage initial, Consumer<Outage> onChange) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers -> {
-                  context.getSelf().tell(new StartAttempts());
-                  return new OutageProbe(context, timers, shows, killed, initial, onChange);
+                  context.getSelf().tell(new StartRound());
+                  return new OutageProbe(context, timers, shows, killedAtNanos, initial, onChange);
                 }));
   }
 
@@ -87,8 +85,8 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
    * Sells a seat and cancels it. At least one of the two commands changes the show, unless another
    * client uses the same seat.
    *
-   * @param number selects the seat; consecutive numbers select different ones
-   * @param timeout the time for each of the two commands
+   * @param number selects the seat; consecutive numbers select different seats
+   * @param timeout the timeout of each of the two commands
    */
   static CompletionStage<Reply> sellAndCancel(
       Shows shows, String show, int number, Duration timeout) {
@@ -102,32 +100,32 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   @Override
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
-        .onMessage(StartAttempts.class, start -> onStartAttempts())
+        .onMessage(StartRound.class, start -> onStartRound())
         .onMessage(AttemptEnded.class, this::onAttemptEnded)
         .onMessage(Stop.class, stop -> onStop())
         .build();
   }
 
-  private Behavior<Message> onStartAttempts() {
-    var since = sinceKill();
-    if (since.compareTo(MAX_OUTAGE) > 0) {
+  private Behavior<Message> onStartRound() {
+    var elapsed = sinceKill();
+    if (elapsed.compareTo(MAX_PROBE_DURATION) > 0) {
       return onStop();
     }
-    outage.waiting().forEach(this::attempt);
-    attempts++;
-    var interval = since.compareTo(LONG_OUTAGE) < 0 ? SHORT_INTERVAL : LONG_INTERVAL;
-    timers.startSingleTimer(new StartAttempts(), interval);
+    outage.waiting().forEach(this::startAttempt);
+    round++;
+    var interval = elapsed.compareTo(LONG_INTERVAL_AFTER) < 0 ? SHORT_INTERVAL : LONG_INTERVAL;
+    timers.startSingleTimer(new StartRound(), interval);
     return this;
   }
 
   /** Starts an attempt, unless half of the seats are in use by attempts that have not ended. */
-  private void attempt(String show) {
+  private void startAttempt(String show) {
     if (inFlight.getOrDefault(show, 0) >= SEATS / 2) {
       return;
     }
     inFlight.merge(show, 1, Integer::sum);
     var self = getContext().getSelf();
-    sellAndCancel(shows, show, attempts, COMMAND_TIMEOUT)
+    sellAndCancel(shows, show, round, COMMAND_TIMEOUT)
         .whenComplete(
             (answer, failure) -> self.tell(new AttemptEnded(show, sinceKill(), failure == null)));
   }
@@ -136,18 +134,18 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
     inFlight.merge(attempt.show(), -1, Integer::sum);
     outage =
         attempt.succeeded()
-            ? outage.answered(attempt.show(), attempt.when())
-            : outage.failed(attempt.show());
+            ? outage.writeAccepted(attempt.show(), attempt.sinceKill())
+            : outage.writeFailed(attempt.show());
     onChange.accept(outage);
     return outage.state() == Outage.State.OUT ? this : Behaviors.stopped();
   }
 
   private Behavior<Message> onStop() {
-    onChange.accept(outage.givenUp(sinceKill()));
+    onChange.accept(outage.probeStopped(sinceKill()));
     return Behaviors.stopped();
   }
 
   private Duration sinceKill() {
-    return Duration.ofNanos(System.nanoTime() - killed);
+    return Duration.ofNanos(System.nanoTime() - killedAtNanos);
   }
 }

@@ -15,8 +15,7 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * {@code POST /demo/peers/{id}/stop}, {@code /start} and {@code /restart} stop and start a peer.
- * {@code /isolate} and {@code /heal} disconnect it from the other peers and connect it again.
+ * The HTTP routes that control the peers of the demo: {@code POST /demo/peers/{id}/{action}}. The actions {@code stop}, {@code start} and {@code restart} control whether the peer runs; {@code start} creates the peer if its id is new. The action {@code isolate} disconnects the peer from the other peers, and {@code heal} reconnects it.
  */
 final class PeersRoute extends AdminDirectives {
   private final RaftAdmin admin;
@@ -34,11 +33,11 @@ final class PeersRoute extends AdminDirectives {
         PathMatchers.segment("demo").slash("peers").slash(PathMatchers.segment()),
         peer ->
             concat(
-                on("stop", peer, id -> admin.stopPeer(known(id))),
-                on("start", peer, this::start),
-                on("restart", peer, id -> admin.restartPeer(known(id))),
-                on("isolate", peer, id -> isolate(known(id))),
-                on("heal", peer, id -> heal(known(id)))));
+                actionRoute("stop", peer, id -> admin.stopPeer(requireLocal(id))),
+                actionRoute("start", peer, this::start),
+                actionRoute("restart", peer, id -> admin.restartPeer(requireLocal(id))),
+                actionRoute("isolate", peer, id -> isolate(requireLocal(id))),
+                actionRoute("heal", peer, id -> heal(requireLocal(id)))));
   }
 
   private CompletionStage<Done> start(PeerId peer) {
@@ -55,21 +54,21 @@ final class PeersRoute extends AdminDirectives {
     return CompletableFuture.completedStage(Done.done());
   }
 
-  private Route on(String verb, String peer, Function<PeerId, CompletionStage<Done>> action) {
+  private Route actionRoute(String actionName, String peer, Function<PeerId, CompletionStage<Done>> action) {
     return path(
-        verb,
+        actionName,
         () ->
             adminPost(
                 () ->
                     completeWithFuture(
                         action
-                            .apply(parse(peer))
+                            .apply(parsePeerId(peer))
                             .thenApply(
                                 done ->
                                     HttpResponse.create().withStatus(StatusCodes.NO_CONTENT)))));
   }
 
-  private static PeerId parse(String name) {
+  private static PeerId parsePeerId(String name) {
     try {
       return PeerId.of(name);
     } catch (IllegalArgumentException e) {
@@ -77,7 +76,7 @@ final class PeersRoute extends AdminDirectives {
     }
   }
 
-  private PeerId known(PeerId peer) {
+  private PeerId requireLocal(PeerId peer) {
     if (!admin.peers().contains(peer)) {
       throw new ProblemException(
           StatusCodes.NOT_FOUND,

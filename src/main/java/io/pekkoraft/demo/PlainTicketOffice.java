@@ -21,8 +21,7 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforc
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 
 /**
- * The same show as {@link TicketOffice}, without this library: one event-sourced actor, which Pekko
- * Cluster Sharding starts on one node. Its events are in a database that all nodes use.
+ * The entity that sells the seats of one show, implemented without Pekko Raft for comparison with {@link TicketOffice}. It is an event-sourced actor that Pekko Cluster Sharding runs on one node. Its events are stored in a database that all nodes share.
  */
 final class PlainTicketOffice
     extends EventSourcedBehaviorWithEnforcedReplies<Command, Event, Show> {

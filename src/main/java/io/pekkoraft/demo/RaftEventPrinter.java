@@ -13,8 +13,7 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Prints the events of the peers on the console. It keeps the first {@value #MAX_STASHED} lines
- * until it receives {@link Begin}, so that the banner is printed first.
+ * Prints the events of the peers on the console. The printer prints nothing until it receives {@link Begin}, so that the demo's startup banner comes first. Until then it stashes up to {@value #MAX_STASHED} lines and drops any further ones.
  */
 final class RaftEventPrinter {
   private static final DateTimeFormatter TIME =
@@ -25,12 +24,14 @@ final class RaftEventPrinter {
 
   sealed interface Message {}
 
+  /** Tells the printer that the banner has been printed. */
   record Begin() implements Message {}
 
+  /** The line for an event; empty if the event is not printed. */
   record Received(Optional<String> line) implements Message {}
 
   /**
-   * @param toLine the line for an event; empty for events that are not printed
+   * @param toLine returns the line for an event, or empty for events that are not printed
    */
   static Behavior<Message> create(
       Consumer<String> console, Function<RaftEvent, Optional<String>> toLine) {

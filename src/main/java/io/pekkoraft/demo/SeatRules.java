@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The rules for selling seats, shared by both variants of the shows. */
+/** The rules for selling and cancelling the seats of a show, shared by {@link TicketOffice} and {@link PlainTicketOffice}. */
 final class SeatRules {
   static final Show EMPTY = new Show(Map.of());
 
@@ -23,8 +23,8 @@ final class SeatRules {
   /**
    * The outcome of a command.
    *
-   * @param events empty when nothing changes
-   * @param reply sent when the events are persisted
+   * @param events the events to persist; empty when nothing changes
+   * @param reply the reply to send after the events have been persisted
    */
   record Decision(List<Event> events, Reply reply) {
     private static Decision of(Event event, Reply reply) {

@@ -10,11 +10,14 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 
-/** Sends commands to the shows of one variant. */
+/** Sends commands to the entities of the ticket office demo, one entity for each show. An instance reaches either the replicated or the plain entities (see {@link Variant}). */
 interface Shows {
   /**
-   * @return the reply. It fails with a {@link java.util.concurrent.TimeoutException} after {@code
-   *     timeout}, or earlier with the reason why there is no reply
+   * Sends a command to the show with the given name.
+   *
+   * @param command creates the command from the actor that receives the reply
+   * @return the reply. The stage fails with a {@link java.util.concurrent.TimeoutException} after {@code
+   *     timeout}, or earlier with an exception that says why there will be no reply
    */
   <Reply> CompletionStage<Reply> ask(
       String show, Function<ActorRef<Reply>, Command> command, Duration timeout);
@@ -45,6 +48,7 @@ interface Shows {
     }
   }
 
+  /** The two implementations of a show that the demo compares. */
   enum Variant {
     /** {@link TicketOffice}: replicated entities. */
     REPLICATED,

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 public final class TicketDatabase implements AutoCloseable {
   private static final String NAME = "tickets";
   private static final String USER = "sa";
-  private static final String TABLES = "classpath:schema/h2/h2-create-schema.sql";
+  private static final String SCHEMA_SCRIPT = "classpath:schema/h2/h2-create-schema.sql";
 
   private final Connection connection;
   private final Optional<Server> server;
@@ -27,7 +27,9 @@ public final class TicketDatabase implements AutoCloseable {
   }
 
   /**
-   * @throws StartupException with a message that says what to do
+   * Opens the database for this process only, and creates it if it does not exist.
+   *
+   * @throws StartupException if the database can't be opened, for example because another process uses it
    */
   static TicketDatabase open(Path directory) throws StartupException {
     var url = "jdbc:h2:file:" + directory.toAbsolutePath().normalize().resolve(NAME);
@@ -49,8 +51,8 @@ public final class TicketDatabase implements AutoCloseable {
   /**
    * Opens the database and serves it to the processes on this machine.
    *
-   * @param port 0 for any free port
-   * @throws StartupException with a message that says what to do
+   * @param port the TCP port, or 0 for any free port
+   * @throws StartupException if the database can't be opened, or the port is invalid or in use
    */
   public static TicketDatabase serve(Path directory, int port) throws StartupException {
     var opened = open(directory);
@@ -66,7 +68,7 @@ public final class TicketDatabase implements AutoCloseable {
       server.start();
       var url = "jdbc:h2:tcp://127.0.0.1:" + server.getPort() + "/./" + NAME;
       return new TicketDatabase(opened.connection, Optional.of(server), url);
-    } catch (SQLException | IllegalArgumentException e) { // The latter if the port is invalid.
+    } catch (SQLException | IllegalArgumentException e) { // The port is in use or invalid.
       opened.close();
       throw new StartupException(
           "it can't listen on port "
@@ -79,22 +81,21 @@ public final class TicketDatabase implements AutoCloseable {
   }
 
   private static Connection connect(String url) throws SQLException {
-    // Keeps the database open while no node is connected.
+    // DB_CLOSE_DELAY keeps the database open while no node is connected.
     var connection = DriverManager.getConnection(url + ";DB_CLOSE_DELAY=-1", USER, "");
     try (var tables = connection.getMetaData().getTables(null, null, "event_journal", null);
         var statement = connection.createStatement()) {
       if (!tables.next()) {
-        statement.execute("RUNSCRIPT FROM '" + TABLES + "'");
+        statement.execute("RUNSCRIPT FROM '" + SCHEMA_SCRIPT + "'");
       }
     }
     return connection;
   }
 
   /**
-   * @throws StartupException when the database can't be reached, with a message that says what to
-   *     do
+   * @throws StartupException if the database can't be reached
    */
-  static void require(String url) throws StartupException {
+  static void requireReachable(String url) throws StartupException {
     try (var connection = DriverManager.getConnection(url, USER, "")) {
       LoggerFactory.getLogger(TicketDatabase.class).debug("Connected to {}.", connection);
     } catch (SQLException e) {
@@ -108,7 +109,7 @@ public final class TicketDatabase implements AutoCloseable {
     }
   }
 
-  /** The JDBC URL for the nodes. */
+  /** The JDBC URL with which the nodes connect to the database. */
   public String url() {
     return url;
   }
@@ -116,11 +117,11 @@ public final class TicketDatabase implements AutoCloseable {
   @Override
   public void close() {
     server.ifPresent(Server::stop);
-    try (var last = connection;
-        var statement = last.createStatement()) {
+    try (var closing = connection;
+        var statement = closing.createStatement()) {
       statement.execute("SHUTDOWN");
     } catch (SQLException e) {
-      LoggerFactory.getLogger(TicketDatabase.class).debug("The database can't be shut down.", e);
+      LoggerFactory.getLogger(TicketDatabase.class).debug("The database {} can't be shut down.", url, e);
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A show with the seats A1 to J10, and the customers who have them. A sold seat can be sold again
+ * The replicated entity that sells the seats of one show, A1 to J10. A sold seat can be sold again
  * only after it was cancelled. Commands are idempotent.
  */
 public final class TicketOffice
@@ -28,13 +28,13 @@ public final class TicketOffice
   /** Sells a seat, unless another customer has it. */
   public record Buy(String seat, String customer, ActorRef<Reply> replyTo) implements Command {}
 
-  /** Cancels a seat, if {@code customer} has it. */
+  /** Frees a seat, if it was sold to {@code customer}. */
   public record Cancel(String seat, String customer, ActorRef<Reply> replyTo) implements Command {}
 
   /** Reads the state of the show. */
   public record View(ActorRef<Show> replyTo) implements Command {}
 
-  /** The outcome of a command for a seat. */
+  /** The reply to {@link Buy} or {@link Cancel}. */
   public sealed interface Reply extends CborSerializable {}
 
   /** The customer has the seat. */
@@ -43,7 +43,7 @@ public final class TicketOffice
   /** The seat is free. */
   public record Free(String seat) implements Reply {}
 
-  /** Another customer has the seat. Nothing was changed. */
+  /** The seat belongs to {@code customer}, who is not the customer in the command. Nothing was changed. */
   public record Taken(String seat, String customer) implements Reply {}
 
   /** An event of a show. */
@@ -66,12 +66,12 @@ public final class TicketOffice
     }
   }
 
-  /** The entity type of the shows, whose ids are their names. */
+  /** The entity definition to pass to {@code RaftSharding.init}. The entity id is the name of the show. */
   public static Entity<Command> entity() {
     return Entity.of(KEY, context -> new TicketOffice());
   }
 
-  /** Whether the seat exists. */
+  /** Whether {@code seat} is one of A1 to J10. */
   static boolean isSeat(String seat) {
     return SEAT.matcher(seat).matches();
   }

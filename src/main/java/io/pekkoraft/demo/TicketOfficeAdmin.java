@@ -14,8 +14,7 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The administration of a ticket office node: {@code /dashboard} with the first group of shows and
- * a heat map of all groups, and the routes below {@code /raft}.
+ * The HTTP routes for administering a node of the ticket office demo: {@code /dashboard} and the routes below {@code /raft}. The dashboard displays the first Raft group of the entities in detail, and all groups in a heat map.
  */
 final class TicketOfficeAdmin {
   private static final Dashboard.Features FEATURES =
@@ -28,19 +27,19 @@ final class TicketOfficeAdmin {
    */
   static Route of(ActorSystem<?> system) {
     var sharding = RaftSharding.get(system);
-    var first = sharding.group(TicketOffice.KEY, 0);
-    var name = RaftSharding.groupName(TicketOffice.KEY, 0);
+    var firstGroup = sharding.group(TicketOffice.KEY, 0);
+    var groupName = RaftSharding.groupName(TicketOffice.KEY, 0);
     return Directives.concat(
-        RaftRoutes.of(first),
+        RaftRoutes.of(firstGroup),
         PlacementRoute.of(sharding),
         EntitiesRoute.of(sharding, TicketOffice.KEY),
-        Dashboard.of(system, name, first, FEATURES, command -> Optional.empty()));
+        Dashboard.of(system, groupName, firstGroup, FEATURES, command -> Optional.empty()));
   }
 
   /**
    * Starts an HTTP server for these routes.
    *
-   * @param port the preferred port; if the server can't use it, a free one is chosen
+   * @param port the preferred port; if the server can't use it, a free port is chosen
    * @return completes with the URL when the server accepts requests
    */
   static CompletionStage<String> serve(ActorSystem<?> system, String host, int port) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 
-/** The configuration of a ticket office node. */
+/** Builds the Pekko configuration of a node of the ticket office demo. */
 final class TicketOfficeConfig {
   private TicketOfficeConfig() {}
 
@@ -20,28 +20,28 @@ final class TicketOfficeConfig {
     var cluster = cluster(seeds, arguments.id().value());
     return arguments
         .plain()
-        .map(url -> cluster.withFallback(database(url)))
+        .map(jdbcUrl -> cluster.withFallback(database(jdbcUrl)))
         .orElse(cluster)
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
   }
 
   /**
-   * The settings for the membership in the cluster.
+   * The settings with which a node joins the Pekko Cluster.
    *
-   * @param seeds all nodes, so that a restarted node finds any running one
+   * @param seeds the addresses of all nodes, so that a restarted node can join through any node that is running
    */
-  static Config cluster(List<Address> seeds, String name) {
+  static Config cluster(List<Address> seeds, String nodeName) {
     return ConfigFactory.parseMap(
         Map.of(
             "pekko.cluster.seed-nodes",
             seeds.stream().map(Address::toString).toList(),
             "pekko-raft.sharding.node-name",
-            name));
+            nodeName));
   }
 
-  /** The database of the plain ticket office. */
-  static Config database(String url) {
+  /** The setting that connects {@link PlainTicketOffice} to its database. */
+  static Config database(String jdbcUrl) {
     return ConfigFactory.parseMap(
-        Map.of("pekko-persistence-jdbc.shared-databases.slick.db.url", url));
+        Map.of("pekko-persistence-jdbc.shared-databases.slick.db.url", jdbcUrl));
   }
 }

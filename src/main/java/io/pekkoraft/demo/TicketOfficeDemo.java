@@ -23,15 +23,14 @@ import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Directives;
 
 /**
- * A ticket office on the nodes of a Pekko Cluster, all in this process, in two variants: with
- * replicated entities, and with plain Pekko Cluster Sharding entities. The HTTP server has its own
+ * The ticket office demo, which runs all nodes of a Pekko Cluster in this process. It sells the seats of shows in two variants: with replicated entities, and with plain Pekko Cluster Sharding entities. The HTTP server has its own
  * actor system, which keeps running when a node is killed. The server's settings are in {@code
  * application.conf}, and those of the nodes in {@code ticket-office-demo.conf}.
  */
 public final class TicketOfficeDemo {
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);
 
-  /** The time in which all nodes must start, become ready, join or stop. */
+  /** The timeout of each step that waits for all nodes: to start, to become ready, to join the cluster, and to stop. */
   private static final int NODES_TIMEOUT_SECONDS = 60;
 
   private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(20);
@@ -84,9 +83,9 @@ public final class TicketOfficeDemo {
 
   private void start() throws StartupException {
     try {
-      allOf(nodes.ids().stream().map(nodes::start));
-      allOf(nodes.running().map(TicketOfficeNode::ready));
-      allOf(nodes.running().map(TicketOfficeNode::joined));
+      awaitAll(nodes.ids().stream().map(nodes::start));
+      awaitAll(nodes.running().map(TicketOfficeNode::ready));
+      awaitAll(nodes.running().map(TicketOfficeNode::joined));
       outageMeasurements.warmUp(WARM_UP_TIMEOUT).toCompletableFuture().join();
       binding = bind();
     } catch (CompletionException e) {
@@ -95,7 +94,7 @@ public final class TicketOfficeDemo {
     System.out.println(banner());
   }
 
-  private static void allOf(Stream<CompletionStage<Done>> stages) {
+  private static void awaitAll(Stream<CompletionStage<Done>> stages) {
     CompletableFuture.allOf(
             stages.map(CompletionStage::toCompletableFuture).toArray(CompletableFuture<?>[]::new))
         .orTimeout(NODES_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -107,7 +106,7 @@ public final class TicketOfficeDemo {
       return new StartupException(
           "the nodes were not ready within "
               + NODES_TIMEOUT_SECONDS
-              + " s. The log has the reason.",
+              + " s. Check the log for the reason.",
           cause);
     }
     return new StartupException(
@@ -118,8 +117,8 @@ public final class TicketOfficeDemo {
     var route =
         Directives.concat(
             TicketOfficeRoutes.of(
-                new TicketOfficeShows(nodes, Variant.REPLICATED),
-                Optional.of(new TicketOfficeShows(nodes, Variant.PLAIN)),
+                new RetryingShows(nodes, Variant.REPLICATED),
+                Optional.of(new RetryingShows(nodes, Variant.PLAIN)),
                 TicketOfficeRoutes.WITH_NODE_CONTROL),
             new NodesRoute(nodes, outageMeasurements).route());
     var bound = Demo.bind(httpSystem, route, TicketOfficeService.MAX_BODY_BYTES);
@@ -158,7 +157,7 @@ public final class TicketOfficeDemo {
     return binding.localAddress().getPort();
   }
 
-  /** Stops the demo in an orderly way. */
+  /** Stops the HTTP server, the nodes and the database. The result completes when all have stopped. */
   public CompletionStage<Done> stop() {
     httpSystem.terminate();
     return httpSystem.getWhenTerminated();

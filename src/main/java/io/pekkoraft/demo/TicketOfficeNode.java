@@ -29,11 +29,10 @@ import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
- * One run of a ticket office node: an actor system that is a cluster member, with its share of the
- * Raft peers and of the {@linkplain PlainTicketOffice plain shows}.
+ * A node of the ticket office demo, from its start until it stops; a restart creates a new instance. The node is an actor system in the Pekko Cluster. It hosts Raft peers for the {@linkplain TicketOffice replicated shows}, and some of the {@linkplain PlainTicketOffice plain shows}.
  */
 final class TicketOfficeNode {
-  static final String SYSTEM = "ticket-office";
+  static final String SYSTEM_NAME = "ticket-office";
   static final String HOST = "127.0.0.1";
 
   private final ActorSystem<Void> system;
@@ -45,14 +44,14 @@ final class TicketOfficeNode {
   private volatile boolean stopped;
 
   /**
-   * @param port the port of its {@link TicketOfficeAdmin}; 0 for any free port
+   * @param adminPort the port of the node's {@link TicketOfficeAdmin}; 0 for any free port
    */
-  TicketOfficeNode(Config config, int port) {
-    system = ActorSystem.create(Behaviors.empty(), SYSTEM, config);
+  TicketOfficeNode(Config config, int adminPort) {
+    system = ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
     try {
       ready = RaftSharding.get(system).init(TicketOffice.entity());
       PlainTicketOffice.start(ClusterSharding.get(system));
-      adminUrl = TicketOfficeAdmin.serve(system, HOST, port).toCompletableFuture();
+      adminUrl = TicketOfficeAdmin.serve(system, HOST, adminPort).toCompletableFuture();
     } catch (RuntimeException e) {
       system.terminate();
       throw e;
@@ -78,7 +77,7 @@ final class TicketOfficeNode {
     return joined;
   }
 
-  /** The URL of its {@link TicketOfficeAdmin}; empty while that server does not accept requests. */
+  /** The URL of the node's {@link TicketOfficeAdmin}; empty while that server does not accept requests. */
   Optional<String> adminUrl() {
     return adminUrl.isDone() && !adminUrl.isCompletedExceptionally()
         ? Optional.of(adminUrl.join())
@@ -93,20 +92,19 @@ final class TicketOfficeNode {
   }
 
   /**
-   * Sends a command to a show through this node; fails with {@link OutcomeUnknown} when the node is
-   * killed before the reply, or was stopped earlier.
+   * Sends a command to a show through this node. The result fails with {@link OutcomeUnknown} if the node is already stopped, or is killed before the reply arrives.
    */
   <Reply> CompletionStage<Reply> ask(
       Variant variant,
       String show,
       Function<ActorRef<Reply>, TicketOffice.Command> command,
       Duration timeout) {
-    var answer = new CompletableFuture<Reply>();
-    pendingReplies.add(answer);
-    answer.whenComplete((reply, failure) -> pendingReplies.remove(answer));
+    var pending = new CompletableFuture<Reply>();
+    pendingReplies.add(pending);
+    pending.whenComplete((reply, failure) -> pendingReplies.remove(pending));
     if (stopped) {
-      answer.completeExceptionally(outcomeUnknown());
-      return answer;
+      pending.completeExceptionally(outcomeUnknown());
+      return pending;
     }
     try {
       shows
@@ -115,22 +113,22 @@ final class TicketOfficeNode {
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {
-                  answer.complete(reply);
+                  pending.complete(reply);
                 } else {
-                  answer.completeExceptionally(failure);
+                  pending.completeExceptionally(failure);
                 }
               });
     } catch (RuntimeException e) {
-      answer.completeExceptionally(e);
+      pending.completeExceptionally(e);
     }
-    return answer;
+    return pending;
   }
 
   private static OutcomeUnknown outcomeUnknown() {
     return new OutcomeUnknown("The node stopped before it replied to the command.");
   }
 
-  /** Shows and controls where the replicas are. */
+  /** The interface for inspecting and changing the placement of replicas. */
   PlacementAdmin placement() {
     return RaftSharding.get(system).placement();
   }
@@ -145,24 +143,24 @@ final class TicketOfficeNode {
    *
    * @param leading the number of peers that lead their groups
    * @param serving the number of peers that know their leader, or are being moved
-   * @param all the number of peers that should run on the node
+   * @param expected the number of peers that should run on the node
    */
-  record Peers(int leading, int serving, int all) {
+  record Peers(int leading, int serving, int expected) {
     boolean areServing() {
-      return serving == all;
+      return serving == expected;
     }
   }
 
-  /** The state of the peers that answer within {@code timeout}. */
+  /** Counts the node's peers. A peer that does not reply within {@code timeout} counts as neither leading nor serving. */
   CompletionStage<Peers> peers(Duration timeout) {
     return LocalPeerStatus.ask(system, timeout)
         .thenApply(
-            answers -> {
-              var known =
-                  answers.stream().flatMap(peerReport -> peerReport.status().stream()).toList();
-              var leading = known.stream().filter(RaftStatus::isLeader).count();
-              var serving = known.stream().filter(TicketOfficeNode::isServing).count();
-              return new Peers((int) leading, (int) serving, answers.size());
+            reports -> {
+              var statuses =
+                  reports.stream().flatMap(peerReport -> peerReport.status().stream()).toList();
+              var leading = statuses.stream().filter(RaftStatus::isLeader).count();
+              var serving = statuses.stream().filter(TicketOfficeNode::isServing).count();
+              return new Peers((int) leading, (int) serving, reports.size());
             });
   }
 
@@ -186,7 +184,7 @@ final class TicketOfficeNode {
     stopped = true;
     RaftNode.get(system).disconnect();
     NetworkCut.between(system, others);
-    pendingReplies.forEach(answer -> answer.completeExceptionally(outcomeUnknown()));
+    pendingReplies.forEach(pending -> pending.completeExceptionally(outcomeUnknown()));
     system.terminate();
   }
 
@@ -227,19 +225,19 @@ final class TicketOfficeNode {
      */
     static void between(ActorSystem<?> system, Stream<Address> others) {
       var transport = ((RARP) RARP.get(system)).provider().transport();
-      var both = both();
+      var bothDirections = bothDirections();
       others.forEach(
           other ->
               transport.managementCommand(
                   new ThrottlerTransportAdapter.SetThrottle(
-                      other, both, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
+                      other, bothDirections, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
     }
 
     /**
      * Returns {@code Direction.Both} by reflection, because Java code can't name this nested Scala
      * object.
      */
-    private static ThrottlerTransportAdapter.Direction both() {
+    private static ThrottlerTransportAdapter.Direction bothDirections() {
       try {
         return (ThrottlerTransportAdapter.Direction)
             Class.forName(ThrottlerTransportAdapter.Direction.class.getName() + "$Both$")
@@ -249,7 +247,7 @@ final class TicketOfficeNode {
         throw new IllegalStateException(
             "The demo can't cut the network of a node: this version of Pekko has no"
                 + " ThrottlerTransportAdapter.Direction.Both. Use the version that Pekko Raft"
-                + " needs.",
+                + " was built with.",
             e);
       }
     }

@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The nodes of the ticket office in this process: the initial three, and any that were added later.
+ * Starts, kills, adds and removes the nodes of the ticket office demo, which all run in this process. The demo has three to six nodes.
  */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
@@ -44,25 +44,24 @@ final class TicketOfficeNodes {
   private static final List<String> IDS = List.of("n1", "n2", "n3", "n4", "n5", "n6");
 
   private final Config config;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
   private final Path data;
   private final ConcurrentNavigableMap<String, NodeSlot> slots = new ConcurrentSkipListMap<>();
 
-  /** The ports of all nodes, also of those that are down. */
-  private final Set<Integer> ports = new HashSet<>();
+  /** The ports of all nodes, including those that are down. */
+  private final Set<Integer> reservedPorts = new HashSet<>();
 
   /** The nodes that are being removed. */
   private final Set<String> draining = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param config the configuration of all nodes; each has a directory in {@code
-   *     pekko-raft.journal.dir}. The nodes whose directories exist are used again
-   * @param database the JDBC URL for the plain shows
-   * @param blocking the executor that starts nodes
+   * @param config the configuration that all nodes share. Each node has a subdirectory of {@code pekko-raft.journal.dir}; a node whose subdirectory exists from an earlier run is part of the demo again
+   * @param jdbcUrl the URL of the database for {@link PlainTicketOffice}
+   * @param blockingExecutor the executor that starts nodes
    */
-  TicketOfficeNodes(Config config, String database, Executor blocking) {
-    this.config = shared(config, database);
-    this.blocking = blocking;
+  TicketOfficeNodes(Config config, String jdbcUrl, Executor blockingExecutor) {
+    this.config = sharedConfig(config, jdbcUrl);
+    this.blockingExecutor = blockingExecutor;
     this.data = Path.of(config.getString("pekko-raft.journal.dir"));
     IDS.stream().filter(id -> Files.isDirectory(data.resolve(id))).forEach(this::addSlot);
     while (slots.size() < MIN_NODES) {
@@ -70,9 +69,9 @@ final class TicketOfficeNodes {
     }
   }
 
-  private static Config shared(Config config, String database) {
+  private static Config sharedConfig(Config config, String jdbcUrl) {
     return ConfigFactory.defaultOverrides()
-        .withFallback(TicketOfficeConfig.database(database))
+        .withFallback(TicketOfficeConfig.database(jdbcUrl))
         .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
         .withFallback(config);
   }
@@ -84,11 +83,11 @@ final class TicketOfficeNodes {
   }
 
   private NodeSlot addSlot(String id) {
-    var address = new Address("pekko", TicketOfficeNode.SYSTEM, TicketOfficeNode.HOST, freePort());
-    // The nodes' admin servers use the ports that follow the ticket office's port, so each keeps
-    // its port when its node restarts.
-    var officePort = config.getInt("pekko-raft.demo.port");
-    var adminPort = officePort == 0 ? 0 : officePort + 1 + IDS.indexOf(id);
+    var address = new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
+    // The admin server of node nX listens on the demo's HTTP port plus X, so its URL stays the
+    // same when the node restarts.
+    var demoPort = config.getInt("pekko-raft.demo.port");
+    var adminPort = demoPort == 0 ? 0 : demoPort + 1 + IDS.indexOf(id);
     var slot = new NodeSlot(id, address, adminPort, data.resolve(id));
     slots.put(id, slot);
     return slot;
@@ -102,7 +101,7 @@ final class TicketOfficeNodes {
     var offset = config.getInt("pekko-raft.node.tcp.port-offset");
     try (var artery = new ServerSocket(0, 1, InetAddress.getByName(TicketOfficeNode.HOST))) {
       var port = artery.getLocalPort();
-      return isFree(port + offset) && ports.add(port) && ports.add(port + offset)
+      return isFree(port + offset) && reservedPorts.add(port) && reservedPorts.add(port + offset)
           ? port
           : freePort(); // The first port is still bound here, so the retry gets another.
     } catch (IOException e) {
@@ -120,12 +119,12 @@ final class TicketOfficeNodes {
   }
 
   private Config configOf(NodeSlot slot) {
-    Map<String, Object> own = new LinkedHashMap<>();
-    own.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
-    own.put("pekko.remote.artery.canonical.port", slot.address().port().get());
-    own.put("pekko-raft.journal.dir", slot.data().toString());
-    own.put("pekko-raft.http.probes-port", 0); // The ticket office's own server uses the port.
-    return ConfigFactory.parseMap(own, "the node")
+    Map<String, Object> nodeSettings = new LinkedHashMap<>();
+    nodeSettings.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
+    nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
+    nodeSettings.put("pekko-raft.journal.dir", slot.data().toString());
+    nodeSettings.put("pekko-raft.http.probes-port", 0); // Only the demo's server binds this port.
+    return ConfigFactory.parseMap(nodeSettings, "the node")
         .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))
         .withFallback(config)
         .resolve();
@@ -136,7 +135,7 @@ final class TicketOfficeNodes {
     return List.copyOf(slots.keySet());
   }
 
-  /** All nodes, also those that are down, in the order of their ids. */
+  /** All nodes, including those that are down, in the order of their ids. */
   List<NodeSlot> all() {
     return List.copyOf(slots.values());
   }
@@ -158,7 +157,7 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Starts a further node, which takes its share of the replicas.
+   * Starts an additional node, which takes its share of the replicas.
    *
    * @return completes with the node when it is running
    * @throws ProblemException 409 when the demo can have no more nodes
@@ -181,13 +180,13 @@ final class TicketOfficeNodes {
 
   /**
    * Moves the replicas of a node to the other nodes. Then the node leaves the cluster, and its data
-   * is deleted. If the node is killed before that, call this method again when it is running.
+   * is deleted. If the node is killed before it has left, restart it and call this method again.
    *
-   * @throws ProblemException 409 when it is not running, or fewer than three nodes would keep
+   * @throws ProblemException 409 when the node is not running, or fewer than three nodes would keep
    *     running
    */
   synchronized void remove(String id) {
-    var node = require(id);
+    var node = requireRunning(id);
     var others =
         slots.values().stream()
             .filter(slot -> slot.node().isPresent() && !slot.id().equals(id))
@@ -222,15 +221,14 @@ final class TicketOfficeNodes {
                 leave(id);
               } else if (!node.isStopped()) {
                 CompletableFuture.delayedExecutor(
-                        DRAIN_POLL_MILLIS, TimeUnit.MILLISECONDS, blocking)
+                        DRAIN_POLL_MILLIS, TimeUnit.MILLISECONDS, blockingExecutor)
                     .execute(() -> drain(id, node));
               }
             });
   }
 
   /**
-   * Checks all stores with this node name, because the placement table may still list a removed
-   * node of the same name.
+   * Whether all stores with this node's name are drained. There can be several, because the placement table may still list the store of a removed node with the same name.
    */
   private static boolean isDrained(PlacementStatus status, String id) {
     var states =
@@ -243,12 +241,12 @@ final class TicketOfficeNodes {
 
   private void leave(String id) {
     var slot = slot(id);
-    slot.removeNode()
+    slot.takeNode()
         .ifPresent(
             node -> {
               slots.remove(id);
               draining.remove(id);
-              node.leave().thenRunAsync(() -> delete(slot.data()), blocking);
+              node.leave().thenRunAsync(() -> delete(slot.data()), blockingExecutor);
             });
   }
 
@@ -259,18 +257,18 @@ final class TicketOfficeNodes {
       }
     } catch (IOException e) {
       LOG.warn(
-          "Can't delete {}, the data of a removed node. Delete the directory, or the node starts"
-              + " again with the demo.",
+          "Can't delete {}, the data of a removed node. Delete the directory, or the node returns"
+              + " at the next start of the demo.",
           directory,
           e);
     }
   }
 
   /**
-   * Starts a node, after its last run has ended.
+   * Starts a node as soon as its previous actor system has terminated.
    *
-   * @return completes when it is running
-   * @throws ProblemException 409 when it is starting or running already
+   * @return completes when the node is running
+   * @throws ProblemException 409 when the node is starting or running already
    */
   CompletionStage<Done> start(String id) {
     return startIfDown(slot(id))
@@ -279,11 +277,11 @@ final class TicketOfficeNodes {
 
   private Optional<CompletionStage<Done>> startIfDown(NodeSlot slot) {
     return slot.tryMarkStarting()
-        ? Optional.of(slot.lastRunEnded().thenApplyAsync(ended -> startNow(slot), blocking))
+        ? Optional.of(slot.systemTerminated().thenApplyAsync(ended -> startNow(slot), blockingExecutor))
         : Optional.empty();
   }
 
-  private void restartRemoved(NodeSlot slot) {
+  private void restartDowned(NodeSlot slot) {
     startIfDown(slot)
         .ifPresent(
             started ->
@@ -302,7 +300,7 @@ final class TicketOfficeNodes {
   private Done startNow(NodeSlot slot) {
     try {
       slot.markUp(
-          new TicketOfficeNode(configOf(slot), slot.adminPort()), () -> restartRemoved(slot));
+          new TicketOfficeNode(configOf(slot), slot.adminPort()), () -> restartDowned(slot));
       return Done.done();
     } catch (RuntimeException e) {
       slot.markStartFailed();
@@ -317,11 +315,11 @@ final class TicketOfficeNodes {
   /**
    * Kills a node.
    *
-   * @throws ProblemException 409 when it is not running
+   * @throws ProblemException 409 when the node is not running
    */
   void kill(String id) {
     var slot = slot(id);
-    slot.removeNode()
+    slot.takeNode()
         .orElseThrow(() -> notRunning(id))
         .kill(addresses().filter(other -> !other.equals(slot.address())));
   }
@@ -329,9 +327,9 @@ final class TicketOfficeNodes {
   /**
    * A running node.
    *
-   * @throws ProblemException 409 when it is not running
+   * @throws ProblemException 409 when the node is not running
    */
-  TicketOfficeNode require(String id) {
+  TicketOfficeNode requireRunning(String id) {
     return slot(id).node().orElseThrow(() -> notRunning(id));
   }
 
@@ -348,18 +346,18 @@ final class TicketOfficeNodes {
     running().forEach(TicketOfficeNode::terminate);
     return CompletableFuture.allOf(
             slots.values().stream()
-                .map(slot -> slot.lastRunEnded().toCompletableFuture())
+                .map(slot -> slot.systemTerminated().toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> Done.done());
   }
 
-  /** The nodes that accept commands. If there are none yet, all running ones. */
+  /** The nodes that are ready to accept commands, or all running nodes if none is ready yet. */
   List<TicketOfficeNode> available() {
     var ready = running().filter(TicketOfficeNode::isReady).toList();
     return ready.isEmpty() ? running().toList() : ready;
   }
 
-  /** The node for the commands of a show; empty when all are down. */
+  /** The node through which commands are sent to a show; empty when all nodes are down. */
   Optional<TicketOfficeNode> nodeFor(String show) {
     var available = available();
     return available.isEmpty()
@@ -375,7 +373,7 @@ final class TicketOfficeNodes {
     private final Path data;
     private boolean starting;
     private Optional<TicketOfficeNode> node = Optional.empty();
-    private CompletionStage<Done> lastRunEnded = CompletableFuture.completedStage(Done.done());
+    private CompletionStage<Done> systemTerminated = CompletableFuture.completedStage(Done.done());
 
     /** The visible state of a node. */
     enum Phase {
@@ -422,15 +420,15 @@ final class TicketOfficeNodes {
       return node;
     }
 
-    /** Completes when the last run of the node has ended. */
-    synchronized CompletionStage<Done> lastRunEnded() {
-      return lastRunEnded;
+    /** Completes when the node's most recent actor system has terminated. */
+    synchronized CompletionStage<Done> systemTerminated() {
+      return systemTerminated;
     }
 
     /**
      * Marks the node as starting.
      *
-     * @return false when it is starting or running already
+     * @return false when the node is starting or running already
      */
     synchronized boolean tryMarkStarting() {
       var isDown = phase() == Phase.DOWN;
@@ -448,8 +446,8 @@ final class TicketOfficeNodes {
     synchronized void markUp(TicketOfficeNode started, Runnable onDowned) {
       starting = false;
       node = Optional.of(started);
-      lastRunEnded = started.terminated();
-      lastRunEnded.thenRun(
+      systemTerminated = started.terminated();
+      systemTerminated.thenRun(
           () -> {
             if (markDown(started) && !started.isStopped()) {
               onDowned.run();
@@ -457,14 +455,14 @@ final class TicketOfficeNodes {
           });
     }
 
-    /** Removes and returns the running node, which is to be stopped; empty when it is down. */
-    synchronized Optional<TicketOfficeNode> removeNode() {
+    /** Marks the node as down and returns it, so that the caller can stop it; empty if the node was not running. */
+    synchronized Optional<TicketOfficeNode> takeNode() {
       var removed = node;
       removed.ifPresent(this::markDown);
       return removed;
     }
 
-    /** Marks the node as down. Returns false if {@code stopped} was removed before. */
+    /** Marks the node as down. Does nothing and returns false if this slot no longer holds {@code stopped}. */
     private synchronized boolean markDown(TicketOfficeNode stopped) {
       if (node.filter(stopped::equals).isEmpty()) {
         return false;

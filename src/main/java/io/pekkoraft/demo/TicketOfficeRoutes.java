@@ -13,9 +13,9 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** The routes of a ticket office. */
+/** The HTTP routes of the ticket office demo: the replicated shows at {@code /shows}, the plain shows at {@code /plain/shows}, and the web page. */
 final class TicketOfficeRoutes {
-  /** Nodes can be killed and started over HTTP. */
+  /** The web page has buttons that kill and start nodes. */
   static final boolean WITH_NODE_CONTROL = true;
 
   static final boolean WITHOUT_NODE_CONTROL = false;
@@ -30,16 +30,15 @@ final class TicketOfficeRoutes {
     plain.ifPresent(shows -> variants.add(Variant.PLAIN));
     var route =
         Directives.concat(
-            TicketOfficeRoute.of(replicated), TicketOfficePage.of(variants, nodeControl));
+            ShowsRoute.of(replicated), TicketOfficePage.of(variants, nodeControl));
     return plain
-        .map(shows -> Directives.pathPrefix("plain", () -> TicketOfficeRoute.of(shows)))
+        .map(shows -> Directives.pathPrefix("plain", () -> ShowsRoute.of(shows)))
         .map(plainRoute -> Directives.concat(route, plainRoute))
         .orElse(route);
   }
 
   /**
-   * {@code GET /} returns the page with the seats, {@code /office/{file}} its files, and {@code
-   * /office} the features of the server that the page can use.
+   * Serves the web page. {@code GET /} returns its HTML, and {@code GET /office/{file}} returns its scripts, styles and images. {@code GET /office} tells the page which variants of shows exist and whether nodes can be controlled.
    */
   static final class TicketOfficePage extends AllDirectives {
     private static final String INDEX = "office.html";

@@ -17,11 +17,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.http.javadsl.server.Directives;
 
-/** The ticket office on one node of a cluster. */
+/** Runs the ticket office demo on one node of a cluster in which each node is a separate process. */
 final class TicketOfficeService implements DemoService {
   /**
-   * The maximum size of a request body. The largest requests repair an entity and contain its whole
-   * state.
+   * The maximum size of a request body. The largest request is {@code POST /raft/entities/replace}, which contains an entity's whole state.
    */
   static final int MAX_BODY_BYTES = 1024 * 1024;
 
@@ -30,21 +29,21 @@ final class TicketOfficeService implements DemoService {
         %1$s/               the seats of a show, in a browser
         %1$s/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME;
                             with --plain, also /plain/shows/{show}
-        %1$s/dashboard      the groups of shows
+        %1$s/dashboard      the Raft groups of the shows
         %1$s/raft/placement the replicas and leaders on each node
       """;
 
   @Override
   public Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes)
       throws StartupException {
-    init(system, nodes.size())
+    startReplicatedShows(system, nodes.size())
         .whenComplete(
             (ready, failure) -> {
               if (failure != null) {
-                system.log().error("The shows accept no commands: {}", failure.getMessage());
+                system.log().error("The ticket office's entities failed to start, so this node sells no seats. Correct the cause and restart the node: {}", failure.getMessage());
               }
             });
-    var plain = plain(system, arguments);
+    var plain = startPlainShows(system, arguments);
     var route =
         Directives.concat(
             TicketOfficeRoutes.of(
@@ -55,10 +54,10 @@ final class TicketOfficeService implements DemoService {
   }
 
   /**
-   * Starts the entities. The number of replicas is limited to the number of nodes, because a node
+   * The number of replicas is limited to the number of nodes, because a node
    * has at most one replica of a group.
    */
-  private static CompletionStage<Done> init(ActorSystem<?> system, int nodes) {
+  private static CompletionStage<Done> startReplicatedShows(ActorSystem<?> system, int nodes) {
     var settings = ShardingSettings.create(system);
     return RaftSharding.get(system)
         .init(
@@ -67,17 +66,17 @@ final class TicketOfficeService implements DemoService {
             RaftSettings.create(system));
   }
 
-  private static Optional<Shows> plain(ActorSystem<?> system, NodeArguments arguments)
+  private static Optional<Shows> startPlainShows(ActorSystem<?> system, NodeArguments arguments)
       throws StartupException {
     if (arguments.plain().isEmpty()) {
       return Optional.empty();
     }
-    TicketDatabase.require(arguments.plain().get());
+    TicketDatabase.requireReachable(arguments.plain().get());
     PlainTicketOffice.start(ClusterSharding.get(system));
     return Optional.of(Shows.plain(system));
   }
 
-  /** Prints only new leaders, because there are many groups. */
+  /** Returns a line only for a new leader, because all events of the many groups would flood the console. */
   @Override
   public Optional<String> consoleLine(RaftEvent event) {
     return event instanceof RoleChanged changed && changed.role() == RaftStatus.Role.LEADER

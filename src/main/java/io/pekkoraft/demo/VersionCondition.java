@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** A condition on the version of a key, for a conditional read or write. */
+/** A precondition of a read or write in the key-value demo, as given by the HTTP headers {@code If-Match} and {@code If-None-Match}. A key's version is the log index of its last write. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "is")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = VersionCondition.Present.class, name = "present"),
@@ -15,6 +15,8 @@ import java.util.OptionalLong;
 })
 public sealed interface VersionCondition {
   /**
+   * Whether a key with this version meets the condition.
+   *
    * @param version the version of the key; empty when the key does not exist
    */
   boolean holdsFor(OptionalLong version);
@@ -23,7 +25,7 @@ public sealed interface VersionCondition {
     return conditions.stream().allMatch(condition -> condition.holdsFor(version));
   }
 
-  /** The key exists, in any version. */
+  /** The key exists, with any version. */
   record Present() implements VersionCondition {
     @Override
     public boolean holdsFor(OptionalLong version) {
@@ -39,7 +41,7 @@ public sealed interface VersionCondition {
     }
   }
 
-  /** The key exists in one of these versions. */
+  /** The key exists and has one of these versions. */
   record OneOf(List<Long> versions) implements VersionCondition {
     public OneOf {
       versions = List.copyOf(versions);

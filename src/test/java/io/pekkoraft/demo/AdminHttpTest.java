@@ -19,7 +19,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Administration requests, and the consistency of reads. */
+/** The key-value demo's HTTP interface for administration ({@code /raft}) and for choosing a read consistency. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AdminHttpTest {
   private final ActorTestKit kit =
@@ -47,7 +47,7 @@ class AdminHttpTest {
   }
 
   @ParameterizedTest
-  @DisplayName("a read that is not stale sees the write before it")
+  @DisplayName("a linearizable, lease or follower read sees the preceding write")
   @ValueSource(strings = {"", "?read=linearizable", "?read=lease", "?read=follower"})
   void freshReads(String parameters) {
     http.putWithRetries("/kv/fresh", parameters);
@@ -58,7 +58,7 @@ class AdminHttpTest {
 
   @Test
   @DisplayName(
-      "a stale read is at most as old as requested; an invalid consistency or age causes a 400")
+      "a stale read is at most as old as requested; an invalid consistency or max-age is answered with 400")
   void staleReads() {
     http.putWithRetries("/kv/stale", "x");
     // The first reads bring the peers up to date.
@@ -75,18 +75,18 @@ class AdminHttpTest {
   @DisplayName("POST /raft/snapshot takes a snapshot of the named peer, or of all")
   void takesSnapshots() {
     http.put("/kv/snap", "shot").is(201);
-    var one = post("/raft/snapshot", "{\"peer\": \"p2\"}").is(200).json();
-    assertThat(one.size()).isEqualTo(1);
-    assertThat(one.get("p2").get("index").longValue()).isPositive();
-    var all = post("/raft/snapshot", "").is(200).json();
-    assertThat(all.fieldNames()).toIterable().contains("p1", "p2", "p3");
+    var onePeer = post("/raft/snapshot", "{\"peer\": \"p2\"}").is(200).json();
+    assertThat(onePeer.size()).isEqualTo(1);
+    assertThat(onePeer.get("p2").get("index").longValue()).isPositive();
+    var allPeers = post("/raft/snapshot", "").is(200).json();
+    assertThat(allPeers.fieldNames()).toIterable().contains("p1", "p2", "p3");
     post("/raft/snapshot", "{\"peer\": \"p9\"}").isProblem(422);
     post("/raft/snapshot", "{\"peers\": []}").isProblem(400);
   }
 
   @Test
   @DisplayName(
-      "POST /raft/transfer transfers leadership to the named peer, or else to any other one")
+      "POST /raft/transfer transfers leadership to the named peer, or else to any other peer")
   void transfer() {
     http.putWithRetries("/kv/transfer", "x");
     for (var i = 0; i < 3; i++) {
@@ -103,21 +103,21 @@ class AdminHttpTest {
   }
 
   @Test
-  @DisplayName("/raft/members returns the members, and changes them from the given version")
+  @DisplayName("/raft/members returns the members, and changes them only if the request names their current version")
   void members() {
     var before = http.get("/raft/members").is(200).json();
     assertThat(before.get("voters").toString()).isEqualTo("[\"p1\",\"p2\",\"p3\"]");
     var version = before.get("version").longValue();
-    var more =
+    var afterAdding =
         post("/raft/members", "{\"add\": [\"p4\"], \"learners\": [\"p5\"], \"from\": %d}", version)
             .is(200)
             .json();
-    assertThat(more.get("voters").toString()).isEqualTo("[\"p1\",\"p2\",\"p3\",\"p4\"]");
-    assertThat(more.get("learners").toString()).isEqualTo("[\"p5\"]");
-    assertThat(more.get("outgoing")).isEmpty();
+    assertThat(afterAdding.get("voters").toString()).isEqualTo("[\"p1\",\"p2\",\"p3\",\"p4\"]");
+    assertThat(afterAdding.get("learners").toString()).isEqualTo("[\"p5\"]");
+    assertThat(afterAdding.get("outgoing")).isEmpty();
 
     post("/raft/members", "{\"remove\": [\"p4\"], \"from\": %d}", version).isProblem(409);
-    var next = more.get("version").longValue();
+    var next = afterAdding.get("version").longValue();
     post("/raft/members", "{\"remove\": [\"p9\"], \"from\": %d}", next).isProblem(422);
     post("/raft/members", "{\"add\": [\"p4\"], \"from\": %d}", next).isProblem(422);
     post("/raft/members", "{\"from\": %d}", next).isProblem(422);
@@ -125,15 +125,15 @@ class AdminHttpTest {
     post("/raft/members", "{\"remove\": \"p4\", \"from\": %d}", next).isProblem(400);
     post("/raft/members", "{\"add\": [], \"form\": %d}", next).isProblem(400);
 
-    var fewer =
+    var afterRemoving =
         post("/raft/members", "{\"remove\": [\"p4\", \"p5\"], \"from\": %d}", next).is(200).json();
-    assertThat(fewer.get("voters")).isEqualTo(before.get("voters"));
-    assertThat(http.get("/raft/members").is(200).json()).isEqualTo(fewer);
-    assertThat(http.get("/raft/status").json().get("configuration")).isEqualTo(fewer);
+    assertThat(afterRemoving.get("voters")).isEqualTo(before.get("voters"));
+    assertThat(http.get("/raft/members").is(200).json()).isEqualTo(afterRemoving);
+    assertThat(http.get("/raft/status").json().get("configuration")).isEqualTo(afterRemoving);
   }
 
-  private Response post(String path, String body, long number) {
-    return post(path, body.formatted(number));
+  private Response post(String path, String bodyTemplate, long version) {
+    return post(path, bodyTemplate.formatted(version));
   }
 
   @Test
@@ -152,8 +152,8 @@ class AdminHttpTest {
   }
 
   @Test
-  @DisplayName("a transfer to an unknown peer and invalid requests are refused without an effect")
-  void badTransfer() {
+  @DisplayName("a transfer request that is malformed or names an unknown peer is refused, and the term stays the same")
+  void refusesInvalidTransfer() {
     http.putWithRetries("/kv/transfer", "x");
     var before = http.get("/raft/status").json().get("term");
     post("/raft/transfer", "{\"to\": \"p9\"}").isProblem(422);

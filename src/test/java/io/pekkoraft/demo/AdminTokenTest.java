@@ -38,7 +38,7 @@ class AdminTokenTest {
         Directives.concat(
             KeyValueRoute.of(group),
             RaftRoutes.of(group, group.admin()::spawnPeer),
-            PlacementRoute.of(null), // Requests are refused before they use it.
+            PlacementRoute.of(null), // The token check precedes any use of the null arguments.
             EntitiesRoute.of(null, null),
             new NodesRoute(null, null).route(),
             new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
@@ -51,7 +51,7 @@ class AdminTokenTest {
   }
 
   @ParameterizedTest
-  @DisplayName("an admin call needs the token, also if the routes have a path prefix")
+  @DisplayName("an admin call needs the token, even if the routes have a path prefix")
   @ValueSource(
       strings = {
         "/raft/transfer",
@@ -81,8 +81,8 @@ class AdminTokenTest {
   }
 
   @Test
-  @DisplayName("a request with the token is accepted; reads and data need none")
-  void opens() {
+  @DisplayName("an admin call with the token is accepted; status and key-value requests need no token")
+  void acceptsToken() {
     http.putWithRetries("/orders/kv/x", "1");
     assertThat(http.get("/orders/kv/x").is(200).text()).isEqualTo("1");
     http.get("/orders/raft/status").is(200);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The procedure of docs/operations/backup.md. */
+/** Tests the backup and restore procedure in docs/operations/backup.md. */
 class BackupTest {
   @TempDir Path directory;
 
@@ -35,7 +35,7 @@ class BackupTest {
     }
   }
 
-  private static void fill(Path data) {
+  private static void writeKeysAndSnapshot(Path data) {
     try (var server = DemoServer.start(data)) {
       server.http().putWithRetries("/kv/before-the-snapshot", "1");
       server.http().send("POST", "/raft/snapshot", BodyPublishers.noBody()).is(200);
@@ -44,11 +44,11 @@ class BackupTest {
   }
 
   @Test
-  @DisplayName("a copy of a stopped group's directory restores the state of that moment")
+  @DisplayName("a copy of a stopped group's directory restores the state at the time of the copy")
   void restores() throws Exception {
     var data = directory.resolve("data");
     var backup = directory.resolve("backup");
-    fill(data);
+    writeKeysAndSnapshot(data);
     copy(data, backup);
     try (var server = DemoServer.start(data)) {
       server.http().putWithRetries("/kv/later", "3");
@@ -66,10 +66,10 @@ class BackupTest {
   }
 
   @Test
-  @DisplayName("a copy without the segments of the journal does not start as a new group")
+  @DisplayName("a copy without the journal's segments fails to start, instead of starting as a new group")
   void incompleteCopy() throws Exception {
     var data = directory.resolve("data");
-    fill(data);
+    writeKeysAndSnapshot(data);
     try (var files = Files.newDirectoryStream(data, "*.segment")) {
       for (var file : files) {
         Files.delete(file);

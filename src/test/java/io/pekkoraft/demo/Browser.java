@@ -19,7 +19,7 @@ import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.logging.LoggingPreferences;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
-/** Headless Chromium or Chrome. Tests are skipped where it is missing, but not in CI. */
+/** A headless Chromium or Chrome for tests. If the browser or its driver is not installed, the test is skipped, except in CI, where it fails. */
 final class Browser implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -30,8 +30,8 @@ final class Browser implements AutoCloseable {
   }
 
   static Browser open() {
-    var chromium = program("chromium", "google-chrome");
-    var chromedriver = program("chromedriver");
+    var chromium = findExecutable("chromium", "google-chrome");
+    var chromedriver = findExecutable("chromedriver");
     if (chromium == null || chromedriver == null) {
       var missing = "Chromium or its driver is missing: apt-get install chromium chromium-driver";
       return System.getenv("PEKKO_RAFT_CI") == null ? abort(missing) : fail(missing);
@@ -61,7 +61,7 @@ final class Browser implements AutoCloseable {
     return browser;
   }
 
-  private static File program(String... names) {
+  private static File findExecutable(String... names) {
     return Stream.of(names)
         .flatMap(
             name ->
@@ -94,18 +94,18 @@ final class Browser implements AutoCloseable {
     return find(css).getText();
   }
 
-  /** Clicks an element, which the page may redraw meanwhile. */
+  /** Clicks an element. Retries while the element is missing, disabled or being redrawn. */
   void click(String css) {
     var click = "if (arguments[0].disabled) { return false; } arguments[0].click(); return true;";
     await(css + " can be clicked", () -> run(click, find(css)));
   }
 
-  /** Taps an element, at this distance in pixels from its upper left corner. */
-  void tap(String css, int right, int down) {
+  /** Taps an element, at the given offset in pixels from its upper left corner. */
+  void tap(String css, int offsetX, int offsetY) {
     run("arguments[0].scrollIntoView({ block: 'center' })", find(css));
     var corner = (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
-    var x = ((Number) corner.get("left")).doubleValue() + right;
-    var y = ((Number) corner.get("top")).doubleValue() + down;
+    var x = ((Number) corner.get("left")).doubleValue() + offsetX;
+    var y = ((Number) corner.get("top")).doubleValue() + offsetY;
     driver.executeCdpCommand(
         "Input.dispatchTouchEvent",
         Map.of("type", "touchStart", "touchPoints", List.of(Map.of("x", x, "y", y))));
@@ -122,7 +122,7 @@ final class Browser implements AutoCloseable {
     Object holds();
   }
 
-  /** Waits until the condition holds. It is checked again if the page was redrawn meanwhile. */
+  /** Waits until the condition holds. A check that fails because an element is missing or was redrawn is repeated. */
   void await(String description, Condition condition) {
     new WebDriverWait(driver, TIMEOUT, Duration.ofMillis(50))
         .ignoring(WebDriverException.class)

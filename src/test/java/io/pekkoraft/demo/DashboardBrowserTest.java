@@ -77,7 +77,7 @@ class DashboardBrowserTest {
 
   @AfterEach
   void noUnexpectedErrors() {
-    // Tests stop leaders and connections, and omit the token, so that some requests fail.
+    // Some requests are expected to fail: tests stop the leader or the server, or omit the token.
     assertThat(browser.errors())
         .filteredOn(line -> !line.contains("401") && !line.contains("net::ERR"))
         .filteredOn(line -> !line.matches("(?s).*a status of 50[34] .*"))
@@ -114,7 +114,7 @@ class DashboardBrowserTest {
 
   @Test
   @DisplayName("the page shows the leader, its role and vote, and an election timeout")
-  void shows() {
+  void showsLeader() {
     var leader = awaitLeader();
     browser.await("the page has three peers", () -> browser.count(".peer") == 3);
     browser.await(leader + " leads in its row, too", () -> hasRole(leader, "leader"));
@@ -131,24 +131,24 @@ class DashboardBrowserTest {
 
   @Test
   @DisplayName(
-      "a leader that is stopped in the page is replaced, and is a follower after its restart")
+      "a leader that is stopped from the page is replaced, and is a follower after its restart")
   void stopsTheLeader() {
-    var old = awaitLeader();
-    press(old, "power");
-    browser.await(old + " is down", () -> hasRole(old, "down"));
+    var oldLeader = awaitLeader();
+    press(oldLeader, "power");
+    browser.await(oldLeader + " is down", () -> hasRole(oldLeader, "down"));
     browser.await("another peer leads", () -> browser.text("h1").matches("p\\d leads"));
-    var next = awaitLeader();
-    assertThat(next).isNotEqualTo(old);
+    var newLeader = awaitLeader();
+    assertThat(newLeader).isNotEqualTo(oldLeader);
     browser.await("the ring shows two peers", () -> browser.text("#ring-svg").contains("2 of 3"));
     browser.await(
-        "the page confirms the stop", () -> browser.text("#toasts").contains(old + " has stopped"));
-    press(old, "power");
-    browser.await(old + " follows", () -> hasRole(old, "follower"));
+        "the page confirms the stop", () -> browser.text("#toasts").contains(oldLeader + " has stopped"));
+    press(oldLeader, "power");
+    browser.await(oldLeader + " follows", () -> hasRole(oldLeader, "follower"));
     browser.await("the ring shows three peers", () -> browser.text("#ring-svg").contains("3 of 3"));
   }
 
   @Test
-  @DisplayName("a put appears in all logs as applied, and with its label in the latest entries")
+  @DisplayName("a put is shown as applied in every peer's log, and is listed among the latest entries")
   void putAppears() {
     put("seat-12A", "taken");
     browser.await(
@@ -173,25 +173,25 @@ class DashboardBrowserTest {
   @Test
   @DisplayName("an isolated leader is replaced, and is a follower after it is connected again")
   void isolatesTheLeader() {
-    var old = awaitLeader();
-    press(old, "isolate");
+    var oldLeader = awaitLeader();
+    press(oldLeader, "isolate");
     browser.await(
         "another peer leads",
-        () -> browser.text("h1").matches("p\\d leads") && !browser.text("h1").startsWith(old));
+        () -> browser.text("h1").matches("p\\d leads") && !browser.text("h1").startsWith(oldLeader));
     browser.await(
-        "the peer is shown as isolated", () -> browser.text(row(old)).contains("isolated"));
-    press(old, "isolate");
-    browser.await(old + " follows", () -> hasRole(old, "follower"));
+        "the peer is shown as isolated", () -> browser.text(row(oldLeader)).contains("isolated"));
+    press(oldLeader, "isolate");
+    browser.await(oldLeader + " follows", () -> hasRole(oldLeader, "follower"));
     browser.await(
         "the peer is no longer shown as isolated",
-        () -> !browser.text(row(old)).contains("isolated"));
+        () -> !browser.text(row(oldLeader)).contains("isolated"));
   }
 
   @Test
   @DisplayName("the page can transfer leadership, take a snapshot, and add and remove a peer")
-  void administers() {
-    var old = awaitLeader();
-    var successor = old.equals("p1") ? "p2" : "p1";
+  void adminActions() {
+    var oldLeader = awaitLeader();
+    var successor = oldLeader.equals("p1") ? "p2" : "p1";
     browser.click(row(successor) + " .peer-buttons .quiet");
     press(successor, "transfer");
     browser.await(successor + " leads", () -> browser.text("h1").equals(successor + " leads"));
@@ -217,7 +217,7 @@ class DashboardBrowserTest {
   }
 
   @Test
-  @DisplayName("without a token the page asks for it, keeps it, and executes the action")
+  @DisplayName("if an action needs the admin token, the page asks for the token, stores it, and executes the action")
   void asksForTheToken() {
     browser.run("sessionStorage.clear()");
     var peer = awaitLeader().equals("p3") ? "p2" : "p3";
@@ -232,8 +232,8 @@ class DashboardBrowserTest {
   }
 
   @Test
-  @DisplayName("the page reports the loss of its node, and reconnects by itself")
-  void disconnected() {
+  @DisplayName("the page reports a lost connection to its node, and reconnects by itself")
+  void reconnects() {
     var port = binding.localAddress().getPort();
     binding.terminate(Duration.ofMillis(100)).toCompletableFuture().join();
     browser.await(

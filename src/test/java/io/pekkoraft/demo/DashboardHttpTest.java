@@ -64,7 +64,7 @@ class DashboardHttpTest {
     kit.shutdownTestKit();
   }
 
-  /** A client of the event stream, like the page. */
+  /** Stands in for an open dashboard page: a client of the event stream {@code /raft/events}. */
   private final class Page implements AutoCloseable {
     private final BufferedReader lines;
 
@@ -126,7 +126,7 @@ class DashboardHttpTest {
   }
 
   private Page openPage(String... headers) {
-    return untilAccepted(
+    return retryUntilAccepted(
         () -> {
           var page = new Page(headers);
           assertThat(page.next().type()).isEqualTo("hello");
@@ -138,7 +138,7 @@ class DashboardHttpTest {
    * Repeats {@code open}, because a page that was closed a moment ago may still count towards the
    * maximum number of pages.
    */
-  private <T> T untilAccepted(Callable<T> open) {
+  private <T> T retryUntilAccepted(Callable<T> open) {
     return kit.createTestProbe()
         .awaitAssert(
             Duration.ofSeconds(20),
@@ -151,8 +151,8 @@ class DashboardHttpTest {
             });
   }
 
-  /** Causes an election, because the first one may be over before the page is connected. */
-  private void changeLeaders() {
+  /** Causes an election that the page can observe. The group's first election may have ended before the page connected. */
+  private void transferLeadership() {
     kit.createTestProbe()
         .awaitAssert(
             Duration.ofSeconds(20),
@@ -162,7 +162,7 @@ class DashboardHttpTest {
 
   @Test
   @DisplayName("the page has a strict content security policy, and is not sent again if unchanged")
-  void page() {
+  void pageHeaders() {
     var page = http.get("/").is(200);
     assertThat(page.header("Content-Type")).isEqualTo("text/html; charset=UTF-8");
     assertThat(page.header("Content-Security-Policy"))
@@ -171,16 +171,16 @@ class DashboardHttpTest {
     assertThat(page.header("X-Content-Type-Options")).isEqualTo("nosniff");
     assertThat(page.header("Cache-Control")).isEqualTo("no-cache");
     assertThat(page.text()).doesNotContain("style=").doesNotContain("onclick");
-    var again = http.get("/", "If-None-Match", "\"other\", " + page.tag()).is(304);
+    var again = http.get("/", "If-None-Match", "\"other\", " + page.etag()).is(304);
     assertThat(again.text()).isEmpty();
     http.get("/", "If-None-Match", "\"other\"").is(200);
     http.get("/", "If-None-Match", "nonsense").is(200);
-    assertThat(http.get("/dashboard").is(200).tag()).isEqualTo(page.tag());
+    assertThat(http.get("/dashboard").is(200).etag()).isEqualTo(page.etag());
   }
 
   @Test
   @DisplayName("every file that the page or its main script refers to is available")
-  void files() {
+  void servesReferencedFiles() {
     var text = http.get("/").text();
     var files = Pattern.compile("/dashboard/([a-z-]+\\.[a-z]+)").matcher(text);
     var count = 0;
@@ -221,7 +221,7 @@ class DashboardHttpTest {
   @DisplayName("a page receives the peers, the events, the written entries and the messages")
   void events() throws Exception {
     try (var page = openPage()) {
-      changeLeaders();
+      transferLeadership();
       page.await("event", data -> data.path("role").asText().equals("LEADER"));
       http.putWithRetries("/kv/seen", "value");
       var frame =
@@ -240,7 +240,7 @@ class DashboardHttpTest {
   void resumes() throws Exception {
     String last;
     try (var page = openPage()) {
-      changeLeaders();
+      transferLeadership();
       last = page.await("event", data -> data.path("role").asText().equals("LEADER")).id();
     }
     var number = Long.parseLong(last.substring(last.lastIndexOf('-') + 1));
@@ -252,8 +252,8 @@ class DashboardHttpTest {
   }
 
   @Test
-  @DisplayName("a page beyond the maximum number is refused until another one is closed")
-  void full() throws Exception {
+  @DisplayName("while max-pages pages are open, another page is refused until one of them is closed")
+  void refusesPageAboveLimit() throws Exception {
     try (var one = openPage();
         var two = openPage();
         var three = new Page()) {
@@ -266,11 +266,11 @@ class DashboardHttpTest {
 
   @Test
   @DisplayName("a page that has stopped reading is disconnected, and another one can be opened")
-  void stalled() throws Exception {
+  void disconnectsStalledPage() throws Exception {
     var stalled = new ArrayList<Socket>();
     try {
       for (var i = 0; i < 2; i++) { // The maximum number of pages.
-        stalled.add(untilAccepted(this::stalledPage));
+        stalled.add(retryUntilAccepted(this::openStalledPage));
       }
       openPage().close();
     } finally {
@@ -280,8 +280,8 @@ class DashboardHttpTest {
     }
   }
 
-  /** A page that was accepted and then reads nothing. */
-  private Socket stalledPage() throws IOException {
+  /** Opens the event stream, waits until the server has accepted it, and then stops reading. */
+  private Socket openStalledPage() throws IOException {
     var socket = new Socket();
     socket.setReceiveBufferSize(4096);
     socket.connect(new InetSocketAddress("127.0.0.1", http.port()));
@@ -310,7 +310,7 @@ class DashboardHttpTest {
   }
 
   @Test
-  @DisplayName("the groups are compressed for clients that support it")
+  @DisplayName("/raft/groups is compressed for clients that accept gzip")
   void compressedGroups() throws Exception {
     var compressed = http.get("/raft/groups", "Accept-Encoding", "deflate, gzip;q=0.8").is(200);
     assertThat(compressed.header("Content-Encoding")).isEqualTo("gzip");
@@ -323,7 +323,7 @@ class DashboardHttpTest {
 
   @Test
   @DisplayName(
-      "an isolated peer is shown as such until it is connected again, and an unknown one gets 404")
+      "an isolated peer is shown as isolated until it is reconnected; isolating an unknown peer is answered with 404")
   void isolates() throws Exception {
     http.send("POST", "/demo/peers/p3/isolate", BodyPublishers.noBody()).is(204);
     try (var page = openPage()) {

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
 
+/** How a browser renders the dashboard. Most tests replace the responses of the server with prepared JSON. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class DashboardRenderingTest {
@@ -50,12 +51,12 @@ class DashboardRenderingTest {
         HttpTestClient.serve(
             kit.system(),
             Directives.concat(
-                path("groups", () -> serve(ContentTypes.APPLICATION_JSON, groups)),
-                path("events", () -> serve(ContentTypes.TEXT_PLAIN_UTF8, events)),
+                raftPath("groups", () -> serveIfSet(ContentTypes.APPLICATION_JSON, groups)),
+                raftPath("events", () -> serveIfSet(ContentTypes.TEXT_PLAIN_UTF8, events)),
                 DemoRoutes.of(kit.system(), "kv", group)));
   }
 
-  private static Route path(String name, Supplier<Route> inner) {
+  private static Route raftPath(String name, Supplier<Route> inner) {
     return Directives.path(PathMatchers.segment("raft").slash(name), inner);
   }
 
@@ -63,7 +64,7 @@ class DashboardRenderingTest {
    * Serves the content that the test has set. If there is none, it rejects the request, so that the
    * routes of the real group answer.
    */
-  private static Route serve(ContentType.NonBinary type, AtomicReference<String> content) {
+  private static Route serveIfSet(ContentType.NonBinary type, AtomicReference<String> content) {
     var text = content.get();
     return text == null
         ? Directives.reject()
@@ -98,20 +99,20 @@ class DashboardRenderingTest {
     return ".peer[data-peer=" + peer + "]";
   }
 
-  private static String peer(String id, String role, String leader, String more) {
+  private static String peer(String id, String role, String leader, String extraFields) {
     return """
     {"id":"%s","isolated":false,"role":"%s","term":7,"leader":"%s","votedFor":"%s","commit":9,\
     "applied":9,"first":1,"last":9,"incarnationMismatch":false,"quiescent":false,"learner":false,\
     "member":true%s}\
     """
-        .formatted(id, role, leader, leader, more);
+        .formatted(id, role, leader, leader, extraFields);
   }
 
   private static String localPeer(String id, String role, String leader) {
     return peer(id, role, leader, ",\"tailFirst\":9,\"tail\":[7]");
   }
 
-  /** The event stream of a node that is not the demo: its first event, and one frame. */
+  /** An event stream with the hello event and one frame (a status update of the group). The hello event turns off the demo's controls. */
   private static String frame(String leader, List<String> voters, String... peers) {
     return """
     event:hello
@@ -211,11 +212,11 @@ class DashboardRenderingTest {
                     .map((ids) => [...shorten(ids).values()].join(' ')).join('; '));
                 """))
         .isEqualTo("n1 n2; \u2026-0 \u2026-10 n4; frank\u2026; a aaaaa\u2026");
-    noWiderThanTheScreen();
+    assertPageFitsScreen();
   }
 
   @Test
-  @DisplayName("repeated events of a peer are counted and don't displace those of others")
+  @DisplayName("repeated events of a peer are counted and don't displace the events of other peers")
   void countsEvents() {
     var stream = new StringBuilder();
     stream.append(roleChanged("p3", "LEADER", 1_700_000_000_000L));
@@ -249,16 +250,16 @@ class DashboardRenderingTest {
 
   @ParameterizedTest
   @DisplayName(
-      "the page is no wider than the screen, in light and dark mode, also with 1000 groups")
+      "the page is no wider than the screen, in light and dark mode, even with 1000 groups")
   @ValueSource(ints = {360, 390, 768, 1280, 1920})
-  void fits(int width) {
+  void fitsScreen(int width) {
     groups.set(groupsJson());
     visit(width);
     browser.await("the voter is counted", () -> browser.text("#subline").startsWith("1 voter."));
     awaitGroups();
     for (var theme = 0; theme < 3; theme++) {
       browser.click("#theme");
-      noWiderThanTheScreen();
+      assertPageFitsScreen();
     }
     browser.run("document.getElementById('groups').focus()");
     browser.find("#groups").sendKeys(Keys.ARROW_RIGHT);
@@ -266,7 +267,7 @@ class DashboardRenderingTest {
   }
 
   @Test
-  @DisplayName("a thousand groups are drawn within a frame, and the selected one is updated")
+  @DisplayName("a thousand groups are drawn within 33 ms, and the details of the selected group are updated")
   void thousandGroups() {
     groups.set(groupsJson());
     visit(1280);
@@ -299,7 +300,7 @@ class DashboardRenderingTest {
 
   @Test
   @DisplayName("on a touch screen, a tap selects a group or an entry")
-  void touch() {
+  void tapSelects() {
     groups.set(groupsJson());
     visit(390);
     awaitGroups();
@@ -313,7 +314,7 @@ class DashboardRenderingTest {
         "an entry is selected", () -> browser.text("#log-detail").startsWith("Entry 1: term "));
   }
 
-  private void noWiderThanTheScreen() {
+  private void assertPageFitsScreen() {
     assertThat(
             browser.run(
                 "const root = document.documentElement;"

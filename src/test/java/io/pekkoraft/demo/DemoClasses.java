@@ -17,9 +17,7 @@ import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
 
 /**
- * The class path of demo processes with an archive of their loaded classes (JEP 350), so that they
- * start faster. The JVM archives only classes from jars, so the project's classes are packed into
- * one.
+ * Provides the class path for the demo processes that tests start, and a class data sharing archive (JEP 350) that makes them start faster. The JVM archives only classes from jars, so the project's classes are first packed into a jar.
  */
 final class DemoClasses {
   private static final Path CLASSES = Path.of("target", "classes");
@@ -40,11 +38,11 @@ final class DemoClasses {
       Files.createDirectories(DIRECTORY);
       try (var channel = FileChannel.open(DIRECTORY.resolve("lock"), CREATE, WRITE)) {
         channel.lock(); // Other test processes wait for the archive.
-        if (!isCurrent()) {
+        if (!isArchiveUpToDate()) {
           Files.deleteIfExists(ARCHIVE);
-          pack();
+          packJar();
           var data = Files.createTempDirectory(DIRECTORY, "data");
-          DemoProcess.runOnce(argumentsWith("-XX:ArchiveClassesAtExit=" + ARCHIVE), data);
+          DemoProcess.startAndStopNode(argumentsWith("-XX:ArchiveClassesAtExit=" + ARCHIVE), data);
         }
       }
       return argumentsWith("-XX:SharedArchiveFile=" + ARCHIVE);
@@ -68,20 +66,20 @@ final class DemoClasses {
         .collect(Collectors.joining(File.pathSeparator));
   }
 
-  private static boolean isCurrent() throws IOException {
+  private static boolean isArchiveUpToDate() throws IOException {
     if (!Files.exists(ARCHIVE)) {
       return false;
     }
-    var made = Files.getLastModifiedTime(JAR);
-    try (var all = Files.walk(CLASSES)) {
-      return all.allMatch(path -> path.toFile().lastModified() <= made.toMillis());
+    var packedAt = Files.getLastModifiedTime(JAR);
+    try (var files = Files.walk(CLASSES)) {
+      return files.allMatch(path -> path.toFile().lastModified() <= packedAt.toMillis());
     }
   }
 
-  private static void pack() throws IOException {
+  private static void packJar() throws IOException {
     try (var jar = new JarOutputStream(Files.newOutputStream(JAR));
-        var all = Files.walk(CLASSES)) {
-      for (var file : all.filter(Files::isRegularFile).sorted().toList()) {
+        var files = Files.walk(CLASSES)) {
+      for (var file : files.filter(Files::isRegularFile).sorted().toList()) {
         var name = CLASSES.relativize(file).toString().replace(File.separatorChar, '/');
         jar.putNextEntry(new JarEntry(name));
         Files.copy(file, jar);

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The demo, a node or another program in a separate JVM. */
+/** Runs the demo, a node or another program in a separate JVM, and collects its output. */
 final class DemoProcess implements AutoCloseable {
   /**
    * JVM options for tests that do not measure timeouts, so that a short pause of the machine causes
@@ -37,12 +37,12 @@ final class DemoProcess implements AutoCloseable {
   /** Guarded by its own monitor, which is notified when a line is added. */
   private final List<String> lines = new ArrayList<>();
 
-  private boolean ended;
+  private boolean outputEnded;
   private final Thread reader;
 
   private DemoProcess(Process process) {
     this.process = process;
-    this.reader = new Thread(this::read, "demo-output");
+    this.reader = new Thread(this::readOutput, "demo-output");
     reader.setDaemon(true);
     reader.start();
   }
@@ -55,7 +55,7 @@ final class DemoProcess implements AutoCloseable {
    * @param options options of the JVM
    */
   static DemoProcess start(Path data, int port, String... options) {
-    var command = java();
+    var command = javaCommand();
     command.add("-Dpekko-raft.journal.dir=" + data);
     command.add("-Dpekko-raft.demo.port=" + port);
     command.addAll(List.of(options));
@@ -64,7 +64,7 @@ final class DemoProcess implements AutoCloseable {
   }
 
   static DemoProcess ofJar(Path jar, String... arguments) {
-    var command = java();
+    var command = javaCommand();
     command.addAll(List.of("-jar", jar.toString()));
     command.addAll(List.of(arguments));
     return run(command);
@@ -77,7 +77,7 @@ final class DemoProcess implements AutoCloseable {
    * @param options options of the JVM
    */
   static DemoProcess ofProgram(Class<?> program, String classPath, String... options) {
-    var command = java();
+    var command = javaCommand();
     command.addAll(List.of(options));
     command.addAll(List.of("-cp", classPath, program.getName()));
     return run(command);
@@ -90,12 +90,12 @@ final class DemoProcess implements AutoCloseable {
   }
 
   /**
-   * Runs the program of the demo with any arguments.
+   * Runs the {@code pekko-raft} command with the given arguments.
    *
    * @param options options of the JVM
    */
   static DemoProcess of(List<String> options, List<String> arguments) {
-    var command = java();
+    var command = javaCommand();
     command.addAll(options);
     command.addAll(DemoClasses.arguments());
     command.addAll(arguments);
@@ -103,11 +103,10 @@ final class DemoProcess implements AutoCloseable {
   }
 
   /**
-   * Runs a node until it serves requests, and stops it in an orderly way, so that the JVM writes
-   * the archive of classes that the arguments name.
+   * Starts a node, waits until it serves requests, and stops it with SIGTERM. {@link DemoClasses} uses this run to create its class data sharing archive, which the JVM writes when it exits.
    */
-  static void runOnce(List<String> arguments, Path data) {
-    var command = java();
+  static void startAndStopNode(List<String> arguments, Path data) {
+    var command = javaCommand();
     command.addAll(arguments);
     var cluster = "n1=127.0.0.1:" + FreePorts.next();
     var http = "127.0.0.1:" + FreePorts.next();
@@ -120,7 +119,7 @@ final class DemoProcess implements AutoCloseable {
     }
   }
 
-  private static List<String> java() {
+  private static List<String> javaCommand() {
     var command = new ArrayList<String>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
@@ -135,7 +134,7 @@ final class DemoProcess implements AutoCloseable {
     }
   }
 
-  private void read() {
+  private void readOutput() {
     try (var output =
         new BufferedReader(
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
@@ -146,7 +145,7 @@ final class DemoProcess implements AutoCloseable {
       addLine("(The output can't be read: " + killed.getMessage() + ")");
     }
     synchronized (lines) {
-      ended = true;
+      outputEnded = true;
       lines.notifyAll();
     }
   }
@@ -158,7 +157,7 @@ final class DemoProcess implements AutoCloseable {
     }
   }
 
-  /** Waits until the HTTP server is listening. */
+  /** Waits until the HTTP server is listening, and returns a client for it. */
   HttpTestClient http() {
     return new HttpTestClient(Integer.parseInt(awaitLine(URL).group(1)));
   }
@@ -169,13 +168,13 @@ final class DemoProcess implements AutoCloseable {
     synchronized (lines) {
       for (var next = 0; ; next++) {
         while (next == lines.size()) {
-          var left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-          if (ended || left <= 0) {
-            var limit = ended ? "before the process ended" : "within " + TIMEOUT_SECONDS + " s";
+          var remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+          if (outputEnded || remainingMillis <= 0) {
+            var limit = outputEnded ? "before the process ended" : "within " + TIMEOUT_SECONDS + " s";
             throw new IllegalStateException(
                 "No line contained " + pattern + " " + limit + ": " + lines);
           }
-          waitFor(left);
+          waitFor(remainingMillis);
         }
         var matcher = pattern.matcher(lines.get(next));
         if (matcher.find()) {
@@ -194,7 +193,7 @@ final class DemoProcess implements AutoCloseable {
   }
 
   /** Kills the process, like {@code kill -9}. */
-  void killHard() {
+  void kill() {
     process.destroyForcibly();
     exitCode();
   }
@@ -214,12 +213,12 @@ final class DemoProcess implements AutoCloseable {
     }
   }
 
-  /** Asks the process to stop. */
+  /** Sends SIGTERM to the process. */
   void terminate() {
     process.destroy();
   }
 
-  /** Waits until the process has ended. */
+  /** Waits until the process has ended, and returns its exit code. */
   int exitCode() {
     try {
       if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
@@ -242,6 +241,6 @@ final class DemoProcess implements AutoCloseable {
 
   @Override
   public void close() {
-    killHard();
+    kill();
   }
 }

@@ -24,53 +24,53 @@ class DemoProcessTest {
   @Test
   @DisplayName(
       "SIGTERM during writes stops the demo without an error, and no acknowledged write is lost")
-  void endsInOrder() throws InterruptedException {
-    String first;
+  void stopsGracefully() throws InterruptedException {
+    String firstTag;
     String tag;
-    var acknowledged = new ConcurrentHashMap<String, String>(); // The tags by path.
+    var acknowledged = new ConcurrentHashMap<String, String>(); // The ETag of each path.
     try (var demo = DemoProcess.start(data, 0, DemoProcess.LONG_TIMEOUTS)) {
       var http = demo.http();
       demo.awaitLine(Pattern.compile(" p[123] leads, term \\d+$"));
-      first =
-          http.putWithRetries("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201).tag();
-      tag = http.put("/kv/seat-12A", "taken", "If-Match", first).is(204).tag();
-      http.put("/kv/seat-12A", "taken twice", "If-Match", first).isProblem(412);
+      firstTag =
+          http.putWithRetries("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201).etag();
+      tag = http.put("/kv/seat-12A", "taken", "If-Match", firstTag).is(204).etag();
+      http.put("/kv/seat-12A", "taken twice", "If-Match", firstTag).isProblem(412);
       http.putWithRetries("/kv/gone", "x");
       http.delete("/kv/gone").is(204);
       assertThat(http.get("/raft/status").is(200).json().get("group").textValue()).isEqualTo("kv");
 
-      var some = new CountDownLatch(50);
+      var fiftyWrites = new CountDownLatch(50);
       var writers =
           Writers.start(
               http,
               4,
               "/kv/",
-              (path, written) -> {
-                acknowledged.put(path, written);
-                some.countDown();
+              (path, writtenTag) -> {
+                acknowledged.put(path, writtenTag);
+                fiftyWrites.countDown();
               });
-      assertThat(some.await(60, TimeUnit.SECONDS)).as("50 writes within 60 s").isTrue();
-      var begin = System.nanoTime();
+      assertThat(fiftyWrites.await(60, TimeUnit.SECONDS)).as("50 writes within 60 s").isTrue();
+      var startNanos = System.nanoTime();
       demo.terminate();
       assertThat(demo.exitCode()).isEqualTo(143);
-      assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(20));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(20));
       writers.awaitEnd();
       assertThat(demo.lines()).noneMatch(line -> line.matches(UNEXPECTED_OUTPUT));
     }
-    try (var again = DemoServer.start(data)) {
-      var http = again.http();
+    try (var restarted = DemoServer.start(data)) {
+      var http = restarted.http();
       acknowledged.forEach(
-          (path, written) -> {
+          (path, writtenTag) -> {
             var stored = http.get(path).is(200);
             assertThat(stored.text()).isEqualTo(path);
-            assertThat(stored.tag()).isEqualTo(written);
+            assertThat(stored.etag()).isEqualTo(writtenTag);
           });
       var found = http.get("/kv/seat-12A").is(200);
       assertThat(found.text()).isEqualTo("taken");
-      assertThat(found.tag()).isEqualTo(tag);
+      assertThat(found.etag()).isEqualTo(tag);
       http.get("/kv/gone").isProblem(404);
       var repeated = http.put("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201);
-      assertThat(repeated.tag()).isEqualTo(first);
+      assertThat(repeated.etag()).isEqualTo(firstTag);
       http.put("/kv/seat-12A", "free", "If-Match", tag).is(204);
     }
   }

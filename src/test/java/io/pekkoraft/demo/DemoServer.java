@@ -9,8 +9,7 @@ import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 
 /**
- * The demo's group and its HTTP server in the test's process, with a data directory that survives
- * restarts.
+ * Runs the key-value demo's Raft group and HTTP server in the test's process. A server that is started with the data directory of an earlier one recovers its state.
  */
 record DemoServer(ActorTestKit kit, HttpTestClient http) implements AutoCloseable {
   static DemoServer start(Path data) {

@@ -16,15 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs shell commands of docs/guide, with another port. Each must exit with 0. An HTTP request must
- * get the status at the beginning of its trailing comment, or 200 if there is no such comment.
+ * Runs the shell commands in docs/guide against a demo on a free port. Each command must exit with 0. If a command has a comment that begins with an HTTP status, such as {@code # 409}, its response must have that status. Any other response must have status 200.
  */
 class GuideCommandsTest {
-  private static final String JAR = "java -jar target/pekko-raft.jar ";
-  private static final Pattern BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
+  private static final String JAR_COMMAND = "java -jar target/pekko-raft.jar ";
+  private static final Pattern SHELL_BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
   private static final Pattern STATUS_IN_COMMENT = Pattern.compile("# (\\d{3})\\b");
   private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)");
-  private static final String STATUS = "status ";
+  private static final String STATUS_PREFIX = "status ";
 
   @TempDir private Path data;
 
@@ -34,7 +33,7 @@ class GuideCommandsTest {
     var section = text.substring(text.indexOf("\n## " + heading) + 1);
     var end = section.indexOf("\n## ");
     var commands =
-        BLOCK
+        SHELL_BLOCK
             .matcher(end < 0 ? section : section.substring(0, end))
             .results()
             .flatMap(block -> block.group(1).lines())
@@ -46,8 +45,8 @@ class GuideCommandsTest {
 
   /** Starts the {@code demo} command of a page with a free port and long timeouts. */
   private DemoProcess start(String command) {
-    assertThat(command).startsWith(JAR + "demo");
-    var arguments = new ArrayList<>(List.of(command.substring(JAR.length()).split(" ")));
+    assertThat(command).startsWith(JAR_COMMAND + "demo");
+    var arguments = new ArrayList<>(List.of(command.substring(JAR_COMMAND.length()).split(" ")));
     arguments.addAll(List.of("--port", "0", "--data", data.toString()));
     var options = new ArrayList<>(List.of(DemoProcess.LONG_TIMEOUTS));
     options.add("-Dpekko-raft.sharding.groups=4");
@@ -66,7 +65,7 @@ class GuideCommandsTest {
     }
     var shell =
         new ProcessBuilder(
-            "bash", "-c", functions() + script.toString().replace(":8080", ":" + port));
+            "bash", "-c", shellFunctions() + script.toString().replace(":8080", ":" + port));
     shell.environment().put("PEKKO_RAFT_ENDPOINTS", "http://127.0.0.1:" + port);
     var output = data.resolve("output").toFile();
     var errors = data.resolve("errors").toFile();
@@ -85,16 +84,16 @@ class GuideCommandsTest {
               .results()
               .map(number -> number.group(1))
               .findFirst();
-      if (expected.isPresent() || outcome.contains(STATUS)) {
+      if (expected.isPresent() || outcome.contains(STATUS_PREFIX)) {
         assertThat(outcome)
             .describedAs(description)
-            .contains(STATUS + expected.orElse("200") + "\n");
+            .contains(STATUS_PREFIX + expected.orElse("200") + "\n");
       }
     }
   }
 
-  /** Shell functions: curl also prints the status, and java -jar runs the classes under test. */
-  private static String functions() {
+  /** Redefines {@code curl} to print the HTTP status, and {@code java -jar} to run the classes under test instead of the jar. */
+  private static String shellFunctions() {
     var java =
         DemoClasses.arguments().stream()
             .map(argument -> "'" + argument + "'")

@@ -33,8 +33,8 @@ class HostNameCheckTest {
   }
 
   @Test
-  @DisplayName("a node waits until its own host name resolves, and logs that once")
-  void waits() throws StartupException {
+  @DisplayName("a node waits until its own host name resolves, and logs the wait once")
+  void waitsUntilResolved() throws StartupException {
     resolvingAfter(Duration.ofSeconds(20)).await("n1.test");
     assertThat(waited).hasSeconds(20);
     assertThat(log).singleElement().asString().contains("n1.test", "does not resolve yet");
@@ -52,7 +52,7 @@ class HostNameCheckTest {
 
   @Test
   @DisplayName("a node waits for its host name before it opens its port")
-  void nodeWaits() {
+  void nodeWaitsBeforeBinding() {
     var tooLong = "x".repeat(64); // An invalid name, which never resolves.
     var node =
         new NodeArguments(
@@ -73,7 +73,7 @@ class HostNameCheckTest {
 
   @Test
   @DisplayName("an exception without a message is reported with its class name")
-  void reason() {
+  void reasonWithoutMessage() {
     var failure = new CompletionException(new UnresolvedAddressException());
     assertThat(StartupException.reason(failure)).isEqualTo("UnresolvedAddressException");
   }

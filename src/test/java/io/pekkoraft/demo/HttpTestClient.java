@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** A client of an HTTP server on this machine. */
+/** An HTTP client for tests, which sends requests to a port on 127.0.0.1. */
 final class HttpTestClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -58,17 +58,16 @@ final class HttpTestClient {
   }
 
   /**
-   * Repeats a PUT while it is answered with 503 or 504, because on a busy machine a leader may lose
-   * leadership.
+   * Repeats a PUT while it is answered with 503 or 504, because on a busy machine a leader may lose leadership. Asserts that the last response has a status from 200 to 204.
    */
   Response putWithRetries(String path, String body, String... headers) {
-    var began = System.nanoTime();
-    var answer = put(path, body, headers);
-    while (answer.status() >= 503 && System.nanoTime() - began < TIMEOUT.toNanos()) {
-      answer = put(path, body, headers);
+    var startNanos = System.nanoTime();
+    var response = put(path, body, headers);
+    while (response.status() >= 503 && System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
+      response = put(path, body, headers);
     }
-    assertThat(answer.status()).describedAs(answer.text()).isBetween(200, 204);
-    return answer;
+    assertThat(response.status()).describedAs(response.text()).isBetween(200, 204);
+    return response;
   }
 
   Response delete(String path, String... headers) {
@@ -121,7 +120,7 @@ final class HttpTestClient {
     }
 
     /** The {@code ETag}, in quotes. */
-    String tag() {
+    String etag() {
       return header("ETag");
     }
 
@@ -137,13 +136,13 @@ final class HttpTestClient {
       }
     }
 
-    /** Requires this status. */
+    /** Asserts that the response has this status. */
     Response is(int status) {
       assertThat(status()).describedAs(text()).isEqualTo(status);
       return this;
     }
 
-    /** Requires an error as a problem document without internal details. */
+    /** Asserts that the response has this status, and that its body is a problem document (RFC 9457) without a stack trace or exception name. */
     Response isProblem(int status) {
       is(status);
       assertThat(header("Content-Type")).isEqualTo("application/problem+json");

@@ -20,11 +20,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The header {@code Idempotency-Key} with a real server and a real group. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class IdempotencyHttpTest {
-  private static final String HEADER = "Idempotency-Key";
+  private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
 
   private final ActorTestKit kit =
       ActorTestKit.create("idempotency", ConfigFactory.load("in-memory-long-timeouts.conf"));
-  private final AtomicInteger keys = new AtomicInteger();
+  private final AtomicInteger pathCount = new AtomicInteger();
   private RaftGroup group;
   private HttpTestClient http;
 
@@ -41,81 +41,81 @@ class IdempotencyHttpTest {
     kit.shutdownTestKit();
   }
 
-  private String newKey() {
-    return "/kv/key-" + keys.incrementAndGet();
+  private String newPath() {
+    return "/kv/key-" + pathCount.incrementAndGet();
   }
 
   @Test
   @DisplayName(
-      "a repeated request with the same key gets the first response and has no second effect")
+      "a repeated request with the same idempotency key gets the first response and has no second effect")
   void replayed() {
-    var key = newKey();
-    var first = http.put(key, "one", HEADER, "\"put-1\"").is(201);
-    http.put(key, "two").is(204);
-    assertThat(http.put(key, "one", HEADER, "put-1").is(201).tag()).isEqualTo(first.tag());
-    assertThat(http.get(key).text()).isEqualTo("two");
-    http.delete(key, HEADER, "delete-1").is(204);
-    http.delete(key, HEADER, "delete-1").is(204);
-    http.delete(key).isProblem(404);
+    var path = newPath();
+    var first = http.put(path, "one", IDEMPOTENCY_KEY, "\"put-1\"").is(201);
+    http.put(path, "two").is(204);
+    assertThat(http.put(path, "one", IDEMPOTENCY_KEY, "put-1").is(201).etag()).isEqualTo(first.etag());
+    assertThat(http.get(path).text()).isEqualTo("two");
+    http.delete(path, IDEMPOTENCY_KEY, "delete-1").is(204);
+    http.delete(path, IDEMPOTENCY_KEY, "delete-1").is(204);
+    http.delete(path).isProblem(404);
   }
 
   @Test
-  @DisplayName("a rejected request stays rejected with the same key, even if its condition holds")
+  @DisplayName("a rejected request that is repeated with the same idempotency key is rejected again, even if its precondition now holds")
   void refusalReplayed() {
-    var key = newKey();
-    http.put(key, "one", HEADER, "cas-1", "If-Match", "*").isProblem(412);
-    var tag = http.put(key, "one").is(201).tag();
-    http.put(key, "one", HEADER, "cas-1", "If-Match", "*").isProblem(412);
-    http.put(key, "two", HEADER, "cas-2", "If-Match", tag).is(204);
+    var path = newPath();
+    http.put(path, "one", IDEMPOTENCY_KEY, "cas-1", "If-Match", "*").isProblem(412);
+    var tag = http.put(path, "one").is(201).etag();
+    http.put(path, "one", IDEMPOTENCY_KEY, "cas-1", "If-Match", "*").isProblem(412);
+    http.put(path, "two", IDEMPOTENCY_KEY, "cas-2", "If-Match", tag).is(204);
   }
 
   @Test
-  @DisplayName("another request with a used key is answered with 422 and has no effect")
-  void otherRequest() {
-    var key = newKey();
-    http.put(key, "one", HEADER, "used").is(201);
-    http.put(key, "two", HEADER, "used").isProblem(422);
-    http.put(newKey(), "one", HEADER, "used").isProblem(422);
-    http.put(key, "one", HEADER, "used", "If-None-Match", "*").isProblem(422);
-    http.delete(key, HEADER, "used").isProblem(422);
-    assertThat(http.get(key).text()).isEqualTo("one");
+  @DisplayName("a different request that reuses an idempotency key is answered with 422 and has no effect")
+  void keyReused() {
+    var path = newPath();
+    http.put(path, "one", IDEMPOTENCY_KEY, "used").is(201);
+    http.put(path, "two", IDEMPOTENCY_KEY, "used").isProblem(422);
+    http.put(newPath(), "one", IDEMPOTENCY_KEY, "used").isProblem(422);
+    http.put(path, "one", IDEMPOTENCY_KEY, "used", "If-None-Match", "*").isProblem(422);
+    http.delete(path, IDEMPOTENCY_KEY, "used").isProblem(422);
+    assertThat(http.get(path).text()).isEqualTo("one");
   }
 
   @Test
   @DisplayName("after a leadership transfer, a repeated request still gets the first response")
-  void otherLeader() throws Exception {
-    var key = newKey();
-    var tag = http.put(key, "one", HEADER, "before").is(201).tag();
+  void replayedAfterTransfer() throws Exception {
+    var path = newPath();
+    var tag = http.put(path, "one", IDEMPOTENCY_KEY, "before").is(201).etag();
     group.admin().transferLeadership().toCompletableFuture().get(20, TimeUnit.SECONDS);
-    assertThat(http.put(key, "one", HEADER, "before").is(201).tag()).isEqualTo(tag);
+    assertThat(http.put(path, "one", IDEMPOTENCY_KEY, "before").is(201).etag()).isEqualTo(tag);
   }
 
   @Test
-  @DisplayName("of concurrent copies of a request one takes effect, and all get its response")
-  void atOnce() {
-    var key = newKey();
+  @DisplayName("concurrent copies of a request take effect once, and all get the same response")
+  void concurrentDuplicates() {
+    var path = newPath();
     var sent =
-        IntStream.range(0, 20).mapToObj(i -> http.putAsync(key, "one", HEADER, "race")).toList();
-    var answers = sent.stream().map(answer -> answer.join().is(201).tag()).distinct();
-    assertThat(answers).hasSize(1);
+        IntStream.range(0, 20).mapToObj(i -> http.putAsync(path, "one", IDEMPOTENCY_KEY, "race")).toList();
+    var etags = sent.stream().map(response -> response.join().is(201).etag()).distinct();
+    assertThat(etags).hasSize(1);
   }
 
   @ParameterizedTest
-  @DisplayName("a malformed key is answered with 400, and nothing is written")
+  @DisplayName("a malformed idempotency key is answered with 400, and nothing is written")
   @ValueSource(strings = {"", "\"\"", "two words", "a\"b", "back\\slash", "\"open"})
   void malformed(String value) {
-    var key = newKey();
-    http.put(key, "x", HEADER, value).isProblem(400);
-    http.delete(key, HEADER, value).isProblem(400);
-    http.get(key).isProblem(404);
+    var path = newPath();
+    http.put(path, "x", IDEMPOTENCY_KEY, value).isProblem(400);
+    http.delete(path, IDEMPOTENCY_KEY, value).isProblem(400);
+    http.get(path).isProblem(404);
   }
 
   @Test
-  @DisplayName("a key may have 200 characters, but not more, and only one key is allowed")
-  void length() {
-    var key = newKey();
-    http.put(key, "x", HEADER, "x".repeat(200)).is(201);
-    http.put(key, "x", HEADER, "x".repeat(201)).isProblem(400);
-    http.put(key, "x", HEADER, "a", HEADER, "b").isProblem(400);
+  @DisplayName("a request may have only one idempotency key, of at most 200 characters")
+  void keyLimits() {
+    var path = newPath();
+    http.put(path, "x", IDEMPOTENCY_KEY, "x".repeat(200)).is(201);
+    http.put(path, "x", IDEMPOTENCY_KEY, "x".repeat(201)).isProblem(400);
+    http.put(path, "x", IDEMPOTENCY_KEY, "a", IDEMPOTENCY_KEY, "b").isProblem(400);
   }
 }

@@ -45,14 +45,14 @@ class IdempotentKeyValueTest {
     return new Put(key, value.getBytes(UTF_8), List.of());
   }
 
-  private static Once once(String key, Write command) {
-    return new Once(key, RequestFingerprint.of(command), command);
+  private static Once once(String idempotencyKey, Write command) {
+    return new Once(idempotencyKey, RequestFingerprint.of(command), command);
   }
 
   @Test
   @DisplayName(
-      "a write with a cached idempotency key is not executed again, and one without a key is")
-  void once() {
+      "a write with a cached idempotency key is not executed again, but a write without an idempotency key is executed every time")
+  void executesOnce() {
     assertThat(apply(1, once("a", put("k", "1")))).isEqualTo(new Created(1));
     assertThat(apply(2, once("a", put("k", "1")))).isEqualTo(new Created(1));
     assertThat(apply(3, once("a", put("k", "2")))).isEqualTo(new KeyReused());
@@ -62,7 +62,7 @@ class IdempotentKeyValueTest {
 
   @Test
   @DisplayName("a write that is answered from the cache does not change the state")
-  void looksOnly() {
+  void cacheHitKeepsState() {
     apply(1, once("a", put("k", "1")));
     var before = state;
     apply(2, once("a", put("k", "1")));
@@ -71,7 +71,7 @@ class IdempotentKeyValueTest {
 
   @Test
   @DisplayName("the number of cached results is limited, and the oldest is removed first")
-  void bound() {
+  void evictsOldestResult() {
     for (var index = 1; index <= IdempotencyCache.CAPACITY + 1; index++) {
       apply(index, once("key-" + index, put("k", "v")));
     }
@@ -103,8 +103,8 @@ class IdempotentKeyValueTest {
             new Removed(),
             new Missing(),
             new PreconditionFailed(OptionalLong.empty()));
-    var cut = new ByteArrayInputStream(out.toByteArray(), 0, out.size() - 1);
-    assertThatThrownBy(() -> format.read(cut)).isInstanceOf(IOException.class);
+    var truncated = new ByteArrayInputStream(out.toByteArray(), 0, out.size() - 1);
+    assertThatThrownBy(() -> format.read(truncated)).isInstanceOf(IOException.class);
   }
 
   @Test

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class KeyValueHttpTest {
   private final ActorTestKit kit =
       ActorTestKit.create("kv-http", ConfigFactory.load("in-memory-long-timeouts.conf"));
-  private final AtomicInteger keys = new AtomicInteger();
+  private final AtomicInteger pathCount = new AtomicInteger();
   private HttpTestClient http;
 
   @BeforeAll
@@ -46,36 +46,36 @@ class KeyValueHttpTest {
     kit.shutdownTestKit();
   }
 
-  private String newKey() {
-    return "/kv/key-" + keys.incrementAndGet();
+  private String newPath() {
+    return "/kv/key-" + pathCount.incrementAndGet();
   }
 
   @Test
-  @DisplayName("PUT is 201, then 204; GET returns the value and its tag; DELETE is 204, then 404")
-  void life() {
-    var key = newKey();
-    http.get(key).isProblem(404);
-    var created = http.put(key, "one").is(201);
-    var replaced = http.put(key, "two").is(204);
-    assertThat(created.tag()).matches("\"[1-9][0-9]*\"").isNotEqualTo(replaced.tag());
+  @DisplayName("PUT creates (201) or replaces (204) a value, GET returns it with its ETag, and DELETE removes it (204)")
+  void createReplaceDelete() {
+    var path = newPath();
+    http.get(path).isProblem(404);
+    var created = http.put(path, "one").is(201);
+    var replaced = http.put(path, "two").is(204);
+    assertThat(created.etag()).matches("\"[1-9][0-9]*\"").isNotEqualTo(replaced.etag());
 
-    var found = http.get(key).is(200);
+    var found = http.get(path).is(200);
     assertThat(found.text()).isEqualTo("two");
-    assertThat(found.tag()).isEqualTo(replaced.tag());
+    assertThat(found.etag()).isEqualTo(replaced.etag());
     assertThat(found.header("Content-Type")).isEqualTo("application/octet-stream");
 
-    assertThat(http.delete(key).is(204).tag()).isNull();
-    http.delete(key).isProblem(404);
-    http.get(key).isProblem(404);
+    assertThat(http.delete(path).is(204).etag()).isNull();
+    http.delete(path).isProblem(404);
+    http.get(path).isProblem(404);
   }
 
   @Test
-  @DisplayName("the tag is the log index of the last write")
-  void tagIsIndex() {
-    http.put(newKey(), "x").is(201);
+  @DisplayName("the ETag is the log index of the last write")
+  void etagIsLogIndex() {
+    http.put(newPath(), "x").is(201);
     var before = commitIndex();
-    var tag = http.put(newKey(), "x").is(201).tag();
-    assertThat(Long.parseLong(tag.replace("\"", "")))
+    var etag = http.put(newPath(), "x").is(201).etag();
+    assertThat(Long.parseLong(etag.replace("\"", "")))
         .isGreaterThan(before)
         .isLessThanOrEqualTo(commitIndex());
   }
@@ -85,54 +85,54 @@ class KeyValueHttpTest {
   }
 
   @Test
-  @DisplayName("HEAD is GET without the value")
+  @DisplayName("HEAD returns the headers of GET without the value")
   void head() {
-    var key = newKey();
-    var tag = http.put(key, "value").tag();
-    var head = http.send("HEAD", key, BodyPublishers.noBody()).is(200);
-    assertThat(head.tag()).isEqualTo(tag);
+    var path = newPath();
+    var etag = http.put(path, "value").etag();
+    var head = http.send("HEAD", path, BodyPublishers.noBody()).is(200);
+    assertThat(head.etag()).isEqualTo(etag);
     assertThat(head.header("Content-Length")).isEqualTo("5");
     assertThat(head.text()).isEmpty();
-    http.send("HEAD", newKey(), BodyPublishers.noBody()).is(404);
+    http.send("HEAD", newPath(), BodyPublishers.noBody()).is(404);
   }
 
   @Test
-  @DisplayName("If-Match is compare-and-set; the loser gets 412 and changes nothing")
+  @DisplayName("If-Match is compare-and-set; a request with an outdated ETag gets 412 and changes nothing")
   void ifMatch() {
-    var key = newKey();
-    http.put(key, "x", "If-Match", "\"1\"").isProblem(412);
-    http.put(key, "x", "If-Match", "*").isProblem(412);
-    http.get(key).isProblem(404);
-    var first = http.put(key, "one").tag();
-    var second = http.put(key, "two", "If-Match", first).is(204).tag();
-    http.put(key, "three", "If-Match", first).isProblem(412);
-    http.put(key, "three", "If-Match", "W/" + second).isProblem(412);
-    http.delete(key, "If-Match", first).isProblem(412);
-    assertThat(http.get(key).text()).isEqualTo("two");
-    http.get(key, "If-Match", first).isProblem(412);
-    http.get(key, "If-Match", second).is(200);
-    http.put(key, "three", "If-Match", first + ", \"x\"", "If-Match", second).is(204);
-    http.put(key, "four", "If-Match", "*").is(204);
-    http.delete(key, "If-Match", http.get(key).tag()).is(204);
-    http.delete(key, "If-Match", "*").isProblem(404);
+    var path = newPath();
+    http.put(path, "x", "If-Match", "\"1\"").isProblem(412);
+    http.put(path, "x", "If-Match", "*").isProblem(412);
+    http.get(path).isProblem(404);
+    var first = http.put(path, "one").etag();
+    var second = http.put(path, "two", "If-Match", first).is(204).etag();
+    http.put(path, "three", "If-Match", first).isProblem(412);
+    http.put(path, "three", "If-Match", "W/" + second).isProblem(412);
+    http.delete(path, "If-Match", first).isProblem(412);
+    assertThat(http.get(path).text()).isEqualTo("two");
+    http.get(path, "If-Match", first).isProblem(412);
+    http.get(path, "If-Match", second).is(200);
+    http.put(path, "three", "If-Match", first + ", \"x\"", "If-Match", second).is(204);
+    http.put(path, "four", "If-Match", "*").is(204);
+    http.delete(path, "If-Match", http.get(path).etag()).is(204);
+    http.delete(path, "If-Match", "*").isProblem(404);
   }
 
   @Test
-  @DisplayName("If-None-Match: * only creates a key; GET with the current tag is answered with 304")
+  @DisplayName("If-None-Match: * only creates a key; GET with the current ETag is answered with 304")
   void ifNoneMatch() {
-    var key = newKey();
-    var tag = http.put(key, "one", "If-None-Match", "*").is(201).tag();
-    http.put(key, "two", "If-None-Match", "*").isProblem(412);
-    http.put(key, "two", "If-None-Match", "W/" + tag).isProblem(412);
-    http.delete(key, "If-None-Match", tag).isProblem(412);
-    for (var known : List.of(tag, "W/" + tag, "\"x\", " + tag, "*")) {
-      var unchanged = http.get(key, "If-None-Match", known).is(304);
-      assertThat(unchanged.tag()).isEqualTo(tag);
+    var path = newPath();
+    var etag = http.put(path, "one", "If-None-Match", "*").is(201).etag();
+    http.put(path, "two", "If-None-Match", "*").isProblem(412);
+    http.put(path, "two", "If-None-Match", "W/" + etag).isProblem(412);
+    http.delete(path, "If-None-Match", etag).isProblem(412);
+    for (var known : List.of(etag, "W/" + etag, "\"x\", " + etag, "*")) {
+      var unchanged = http.get(path, "If-None-Match", known).is(304);
+      assertThat(unchanged.etag()).isEqualTo(etag);
       assertThat(unchanged.text()).isEmpty();
     }
-    http.get(key, "If-None-Match", "\"x\"").is(200);
-    http.put(key, "two", "If-None-Match", "\"x\"").is(204);
-    http.get(newKey(), "If-None-Match", "*").isProblem(404);
+    http.get(path, "If-None-Match", "\"x\"").is(200);
+    http.put(path, "two", "If-None-Match", "\"x\"").is(204);
+    http.get(newPath(), "If-None-Match", "*").isProblem(404);
   }
 
   @ParameterizedTest
@@ -150,50 +150,50 @@ class KeyValueHttpTest {
         "If-None-Match|\"1\" \"2\""
       })
   void malformedPrecondition(String name, String value) {
-    var key = newKey();
-    http.put(key, "x", name, value).isProblem(400);
-    http.get(key).isProblem(404);
-    http.put(key, "x");
-    http.get(key, name, value).isProblem(400);
-    http.delete(key, name, value).isProblem(400);
-    http.get(key).is(200);
+    var path = newPath();
+    http.put(path, "x", name, value).isProblem(400);
+    http.get(path).isProblem(404);
+    http.put(path, "x");
+    http.get(path, name, value).isProblem(400);
+    http.delete(path, name, value).isProblem(400);
+    http.get(path).is(200);
   }
 
   @Test
-  @DisplayName("of concurrent requests that create one key, one succeeds")
+  @DisplayName("when concurrent requests create the same key, exactly one succeeds")
   void createRace() {
-    var key = newKey();
-    var answers = atOnce(24, i -> http.putAsync(key, "from " + i, "If-None-Match", "*"));
-    assertThat(answers).filteredOn(answer -> answer.status() == 201).hasSize(1);
-    assertThat(answers).filteredOn(answer -> answer.status() == 412).hasSize(23);
+    var path = newPath();
+    var responses = sendConcurrently(24, i -> http.putAsync(path, "from " + i, "If-None-Match", "*"));
+    assertThat(responses).filteredOn(response -> response.status() == 201).hasSize(1);
+    assertThat(responses).filteredOn(response -> response.status() == 412).hasSize(23);
   }
 
   @Test
-  @DisplayName("of concurrent requests that replace one version, one succeeds in each round")
+  @DisplayName("when concurrent requests replace the same version, exactly one succeeds")
   void compareAndSetRace() {
-    var key = newKey();
-    var tag = http.put(key, "0").tag();
+    var path = newPath();
+    var etag = http.put(path, "0").etag();
     for (var round = 1; round <= 5; round++) {
-      var expected = tag;
-      var answers = atOnce(8, i -> http.putAsync(key, "from " + i, "If-Match", expected));
-      var won = answers.stream().filter(answer -> answer.status() == 204).toList();
-      assertThat(won).hasSize(1);
-      assertThat(answers).filteredOn(answer -> answer.status() == 412).hasSize(7);
-      tag = http.get(key).tag();
-      assertThat(tag).isEqualTo(won.get(0).tag());
+      var expected = etag;
+      var responses = sendConcurrently(8, i -> http.putAsync(path, "from " + i, "If-Match", expected));
+      var succeeded = responses.stream().filter(response -> response.status() == 204).toList();
+      assertThat(succeeded).hasSize(1);
+      assertThat(responses).filteredOn(response -> response.status() == 412).hasSize(7);
+      etag = http.get(path).etag();
+      assertThat(etag).isEqualTo(succeeded.get(0).etag());
     }
   }
 
-  private static List<Response> atOnce(
+  private static List<Response> sendConcurrently(
       int count, IntFunction<CompletableFuture<Response>> request) {
     var sent = new ArrayList<>(IntStream.range(0, count).mapToObj(request).toList());
     return sent.stream().map(CompletableFuture::join).toList();
   }
 
   @Test
-  @DisplayName("the status is that of the leader, or of the named peer")
+  @DisplayName("/raft/status returns the leader's status, or the status of the peer that the request names")
   void status() {
-    http.put(newKey(), "x").is(201);
+    http.put(newPath(), "x").is(201);
     var leader = http.get("/raft/status").is(200).json();
     assertThat(leader.fieldNames())
         .toIterable()

@@ -9,19 +9,19 @@ import java.net.http.HttpResponse;
 import java.util.Optional;
 import java.util.Random;
 
-/** Clients of the key-value store. */
-final class KeyValueLoad extends Load<KeyValueLoad.OnKey> {
+/** Clients that send random puts and gets to the key-value demo, and record the results for a linearizability check. */
+final class KeyValueLoad extends Load<KeyValueLoad.KeyRequest> {
   private static final String PUT_OK = "ok";
 
-  sealed interface OnKey {
+  sealed interface KeyRequest {
     String key();
   }
 
-  record Put(String key, String value) implements OnKey, Command<String> {}
+  record Put(String key, String value) implements KeyRequest, Command<String> {}
 
-  record Get(String key) implements OnKey, Query<String> {}
+  record Get(String key) implements KeyRequest, Query<String> {}
 
-  /** The state machine of one key. */
+  /** The model of one key, against which the recorded results are checked. */
   private static final class Register extends StateMachine<String> {
     @Override
     public String emptyState() {
@@ -47,18 +47,18 @@ final class KeyValueLoad extends Load<KeyValueLoad.OnKey> {
   }
 
   @Override
-  OnKey next(String client, int number, Random random) {
+  KeyRequest next(String client, int number, Random random) {
     var key = "key-" + number / OPERATIONS_PER_KEY;
     return random.nextBoolean() ? new Put(key, client + "-" + number) : new Get(key);
   }
 
   @Override
   String key(Object request) {
-    return ((OnKey) request).key();
+    return ((KeyRequest) request).key();
   }
 
   @Override
-  HttpCall toHttp(OnKey request) {
+  HttpCall toHttp(KeyRequest request) {
     var path = "/kv/" + request.key();
     return request instanceof Put put
         ? new HttpCall("PUT", path, put.value(), KeyValueLoad::resultOfPut)

@@ -44,19 +44,19 @@ class KeyValueTest {
   void versions() {
     assertThat(apply(3, put("k", "a"))).isEqualTo(new Created(3));
     assertThat(apply(7, put("k", "b"))).isEqualTo(new Replaced(7));
-    found("k", "b", 7);
+    assertStored("k", "b", 7);
     assertThat(apply(8, new Remove("k", List.of()))).isEqualTo(new Removed());
     assertThat(KeyValue.get(state, new Get("k"))).isEqualTo(new Missing());
     assertThat(apply(10, put("k", "c"))).isEqualTo(new Created(10));
   }
 
   @Test
-  @DisplayName("compare-and-set: a write for another version changes nothing")
+  @DisplayName("compare-and-set: a write that expects another version changes nothing")
   void compareAndSet() {
     apply(1, put("k", "a"));
     assertThat(apply(2, put("k", "b", new OneOf(List.of(9L)))))
         .isEqualTo(new PreconditionFailed(OptionalLong.of(1)));
-    found("k", "a", 1);
+    assertStored("k", "a", 1);
     assertThat(apply(3, put("k", "b", new OneOf(List.of(9L, 1L))))).isEqualTo(new Replaced(3));
     assertThat(apply(4, new Remove("k", List.of(new OneOf(List.of(1L))))))
         .isEqualTo(new PreconditionFailed(OptionalLong.of(3)));
@@ -69,7 +69,7 @@ class KeyValueTest {
     assertThat(apply(1, put("k", "a", new Absent()))).isEqualTo(new Created(1));
     assertThat(apply(2, put("k", "b", new Absent())))
         .isEqualTo(new PreconditionFailed(OptionalLong.of(1)));
-    found("k", "a", 1);
+    assertStored("k", "a", 1);
     assertThat(apply(3, put("other", "c", new Present())))
         .isEqualTo(new PreconditionFailed(OptionalLong.empty()));
   }
@@ -116,23 +116,23 @@ class KeyValueTest {
     apply(2, put("\u00e4", ""));
     apply(3, put("a", "2"));
     var format = new KeyValueFormat();
-    var written = write(format);
+    var written = writeSnapshot(format);
     state = format.read(new ByteArrayInputStream(written));
-    found("b", "1", 1);
-    found("\u00e4", "", 2);
-    found("a", "2", 3);
+    assertStored("b", "1", 1);
+    assertStored("\u00e4", "", 2);
+    assertStored("a", "2", 3);
     assertThat(state).hasSize(3);
-    assertThat(write(format)).isEqualTo(written);
+    assertThat(writeSnapshot(format)).isEqualTo(written);
     state = machine.emptyState();
     apply(3, put("a", "2"));
     apply(2, put("\u00e4", ""));
     apply(1, put("b", "1"));
-    assertThat(write(format)).isEqualTo(written);
+    assertThat(writeSnapshot(format)).isEqualTo(written);
     assertThatThrownBy(() -> format.read(new ByteArrayInputStream(written, 0, written.length - 1)))
         .isInstanceOf(IOException.class);
   }
 
-  private byte[] write(KeyValueFormat format) throws IOException {
+  private byte[] writeSnapshot(KeyValueFormat format) throws IOException {
     var out = new ByteArrayOutputStream();
     format.write(state, out);
     return out.toByteArray();
@@ -145,7 +145,7 @@ class KeyValueTest {
     return effect.result();
   }
 
-  private void found(String key, String value, long version) {
+  private void assertStored(String key, String value, long version) {
     assertThat(KeyValue.get(state, new Get(key)))
         .isInstanceOfSatisfying(
             Found.class,

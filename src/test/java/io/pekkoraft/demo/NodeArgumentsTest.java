@@ -26,8 +26,8 @@ class NodeArgumentsTest {
   }
 
   @Test
-  @DisplayName("a list of nodes is parsed")
-  void reads() {
+  @DisplayName("--cluster is parsed into node ids and addresses, which may be IPv6")
+  void parsesCluster() {
     var parsed = parse("n2", "n1=127.0.0.1:7401, n2=[::1]:7402", "127.0.0.1:0");
     assertThat(parsed.cluster()).containsOnlyKeys(PeerId.of("n1"), PeerId.of("n2"));
     assertThat(parsed.cluster().get(PeerId.of("n2"))).hasToString("[::1]:7402");
@@ -49,7 +49,7 @@ class NodeArgumentsTest {
         "n!1 | n1=127.0.0.1:7401 | 127.0.0.1:8401 | A peer id must have 1 to 64"
       })
   @DisplayName("invalid arguments are rejected with a message that says what is wrong")
-  void refuses(String id, String cluster, String http, String message) {
+  void rejectsInvalidArguments(String id, String cluster, String http, String message) {
     assertThatThrownBy(() -> parse(id, cluster, http))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);

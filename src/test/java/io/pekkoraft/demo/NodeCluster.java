@@ -28,12 +28,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Nodes on the loopback interface, each in its own process. */
+/** A cluster of demo nodes for tests. Each node is a separate process on the loopback interface. The cluster begins with n1, n2 and n3, which the test must start. */
 final class NodeCluster implements AutoCloseable {
   private static final Pattern LEADER = Pattern.compile("\"leader\"\\s*:\\s*\"([^\"]+)\"");
 
   private final Path data;
-  private final List<String> options;
+  private final List<String> jvmOptions;
   private final HttpClient client =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
   private final Map<String, Integer> raftPorts = new ConcurrentSkipListMap<>();
@@ -47,9 +47,9 @@ final class NodeCluster implements AutoCloseable {
   private final AtomicLong probes = new AtomicLong();
   private Optional<NodeLinks> links = Optional.empty();
 
-  NodeCluster(Path data, String... options) {
+  NodeCluster(Path data, String... jvmOptions) {
     this.data = data;
-    this.options = List.of(options);
+    this.jvmOptions = List.of(jvmOptions);
     List.of("n1", "n2", "n3").forEach(this::add);
   }
 
@@ -70,7 +70,7 @@ final class NodeCluster implements AutoCloseable {
     httpPorts.put(id, FreePorts.next());
   }
 
-  void start(String id, String... more) {
+  void start(String id, String... extraArguments) {
     var cluster =
         raftPorts.entrySet().stream()
             .map(node -> node.getKey() + "=127.0.0.1:" + node.getValue())
@@ -86,9 +86,9 @@ final class NodeCluster implements AutoCloseable {
                 "127.0.0.1:" + httpPorts.get(id),
                 "--data",
                 directory(id).toString()));
-    arguments.addAll(List.of(more));
-    var all = new ArrayList<>(options);
-    links.ifPresent(relays -> all.addAll(relays.options(id)));
+    arguments.addAll(List.of(extraArguments));
+    var all = new ArrayList<>(jvmOptions);
+    links.ifPresent(proxies -> all.addAll(proxies.jvmOptions(id)));
     running.put(id, DemoProcess.ofNode(all, arguments));
   }
 
@@ -97,20 +97,20 @@ final class NodeCluster implements AutoCloseable {
     serving.add(id);
   }
 
-  void startAll(String... more) {
-    httpPorts.keySet().forEach(id -> start(id, more));
+  void startAll(String... extraArguments) {
+    httpPorts.keySet().forEach(id -> start(id, extraArguments));
     httpPorts.keySet().forEach(this::awaitStarted);
   }
 
   void kill(String id) {
-    running.remove(id).killHard();
+    running.remove(id).kill();
   }
 
   /** Stops a node with SIGTERM, and waits until it has ended. */
   void stop(String id) {
-    var ending = running.remove(id);
-    ending.terminate();
-    ending.exitCode();
+    var process = running.remove(id);
+    process.terminate();
+    process.exitCode();
   }
 
   void awaitLine(String id, String pattern) {
@@ -126,7 +126,7 @@ final class NodeCluster implements AutoCloseable {
     running.get(id).signal(signal);
   }
 
-  /** The port for the other nodes. */
+  /** The port at which the other nodes reach this node. */
   int port(String id) {
     return raftPorts.get(id);
   }
@@ -137,14 +137,13 @@ final class NodeCluster implements AutoCloseable {
   }
 
   /**
-   * Stops a node for good. As behind a load balancer, the node first stops receiving requests and
-   * answers those in flight.
+   * Stops a node permanently. Like a load balancer, this method first takes the node out of {@link #serving}, and waits until the node has answered the requests in flight.
    */
   void retire(String id) {
     serving.remove(id);
-    for (var idle = 0; idle < 20; idle++) { // A client may just have chosen the node.
+    for (var idlePolls = 0; idlePolls < 20; idlePolls++) { // A client may just have chosen the node.
       if (inFlight.getOrDefault(id, 0) > 0) {
-        idle = 0;
+        idlePolls = 0;
       }
       pause();
     }
@@ -188,41 +187,41 @@ final class NodeCluster implements AutoCloseable {
     }
   }
 
-  /** Waits until a node reports a leader and returns it. */
-  String leader(String asked) throws InterruptedException {
+  /** Waits until a node reports a leader, and returns the leader's id. */
+  String leader(String id) throws InterruptedException {
     var deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
     while (System.nanoTime() - deadline < 0) {
-      var leader = leaderAccordingTo(asked);
+      var leader = leaderAccordingTo(id);
       if (leader.isPresent()) {
         return leader.get();
       }
       pause();
     }
     throw new AssertionError(
-        asked + " has reported no leader for 20 s. The last lines of the nodes:\n" + logs());
+        id + " has reported no leader for 20 s. The last output of the nodes:\n" + logs());
   }
 
-  private Optional<String> leaderAccordingTo(String asked) throws InterruptedException {
+  private Optional<String> leaderAccordingTo(String id) throws InterruptedException {
     try {
-      var status = send(asked, "GET", "/raft/status", "", Duration.ofSeconds(2));
+      var status = send(id, "GET", "/raft/status", "", Duration.ofSeconds(2));
       return Optional.of(LEADER.matcher(status.body())).filter(Matcher::find).map(m -> m.group(1));
     } catch (IOException e) {
       return Optional.empty();
     }
   }
 
-  /** The time until one of these nodes has executed a write that is sent after this call. */
-  Duration timeToWrite(List<String> nodes) throws InterruptedException {
-    var began = System.nanoTime();
+  /** Sends writes to these nodes until one write succeeds, and returns how long that took. */
+  Duration awaitWrite(List<String> nodes) throws InterruptedException {
+    var startNanos = System.nanoTime();
     var done = new CountDownLatch(1);
-    var took = new AtomicLong();
+    var elapsedNanos = new AtomicLong();
     for (var node : nodes) {
       var prober =
           new Thread(
               () -> {
                 while (done.getCount() > 0) {
-                  if (isWritten(node)) {
-                    took.compareAndSet(0, System.nanoTime() - began);
+                  if (tryWrite(node)) {
+                    elapsedNanos.compareAndSet(0, System.nanoTime() - startNanos);
                     done.countDown();
                   }
                 }
@@ -234,12 +233,12 @@ final class NodeCluster implements AutoCloseable {
     if (!done.await(30, TimeUnit.SECONDS)) {
       done.countDown(); // Ends the threads.
       throw new AssertionError(
-          "No write has succeeded within 30 s. The last lines of the nodes:\n" + logs());
+          "No write has succeeded within 30 s. The last output of the nodes:\n" + logs());
     }
-    return Duration.ofNanos(took.get());
+    return Duration.ofNanos(elapsedNanos.get());
   }
 
-  private boolean isWritten(String node) {
+  private boolean tryWrite(String node) {
     try {
       var path = "/kv/probe-" + probes.incrementAndGet();
       if (send(node, "PUT", path, "x", Duration.ofSeconds(1)).statusCode() == 201) {
@@ -254,6 +253,7 @@ final class NodeCluster implements AutoCloseable {
     return false;
   }
 
+  /** The last 20 lines of output of each running node. */
   String logs() {
     return running.entrySet().stream()
         .map(

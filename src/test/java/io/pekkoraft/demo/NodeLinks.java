@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Relays between nodes, whose links can be cut in one or both directions. A relay identifies the
- * sender by its address on the loopback network.
+ * TCP proxies between the nodes of a test cluster, with which a test can cut a link in one or both directions. Each node connects from its own loopback address, so that a proxy can identify the sender.
  */
 final class NodeLinks implements AutoCloseable {
   private static final String SOURCE_PREFIX = "127.0.1.";
@@ -24,39 +23,39 @@ final class NodeLinks implements AutoCloseable {
   private final Map<String, Integer> listenPorts = new LinkedHashMap<>();
   private final Set<AutoCloseable> open = new HashSet<>();
 
-  /** Guarded by its own monitor, on which the relays of cut links wait. */
+  /** Guarded by its own monitor, on which the proxy threads of cut links wait. */
   private final Set<Link> cut = new HashSet<>();
 
   private record Link(String from, String to) {}
 
   /**
    * @param ports the port at which the other nodes reach each node; the node itself listens on
-   *     another one, behind its relay
+   *     another port, behind its proxy
    */
   NodeLinks(Map<String, Integer> ports) {
     ids = List.copyOf(ports.keySet());
-    ports.forEach(this::relay);
+    ports.forEach(this::startProxies);
   }
 
-  /** Relays Pekko's connections and those of this library, which have a port of their own. */
-  private void relay(String id, int port) {
+  /** Starts a node's two proxies: for Pekko's remoting, and for the library's TCP transport. */
+  private void startProxies(String id, int port) {
     listenPorts.put(id, FreePorts.next());
-    relay(id, port, 0);
-    relay(id, port, FreePorts.OFFSET);
+    startProxy(id, port, 0);
+    startProxy(id, port, FreePorts.OFFSET);
   }
 
-  private void relay(String id, int port, int offset) {
+  private void startProxy(String id, int port, int offset) {
     try {
       var server = new ServerSocket(port + offset, 50, InetAddress.getLoopbackAddress());
       closeAtEnd(server);
-      startThread(() -> accept(id, server, offset), "relay-" + id + "+" + offset);
+      startThread(() -> accept(id, server, offset), "proxy-" + id + "+" + offset);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** The options of a node's process, so that it listens behind its relay and can be identified. */
-  List<String> options(String id) {
+  /** The JVM options that make a node listen behind its proxy and connect from its own address. */
+  List<String> jvmOptions(String id) {
     var artery = "-Dpekko.remote.artery.";
     return List.of(
         artery + "bind.hostname=127.0.0.1",
@@ -92,20 +91,20 @@ final class NodeLinks implements AutoCloseable {
         var source = incoming.getInetAddress().getHostAddress();
         var link =
             new Link(ids.get(Integer.parseInt(source.substring(SOURCE_PREFIX.length())) - 1), to);
-        startThread(() -> relay(link, incoming, offset), link.toString());
+        startThread(() -> forward(link, incoming, offset), link.toString());
       } catch (IOException closed) {
         return;
       }
     }
   }
 
-  /** Relays the data of one connection, which is used in one direction. */
-  private void relay(Link link, Socket from, int offset) {
+  /** Forwards the data of one connection, and holds it back while the link is cut. The nodes send on each connection in one direction only. */
+  private void forward(Link link, Socket from, int offset) {
     try (from;
         var to =
             new Socket(InetAddress.getLoopbackAddress(), listenPorts.get(link.to()) + offset)) {
       closeAtEnd(to);
-      startThread(() -> awaitEnd(to, from), link + " back");
+      startThread(() -> awaitClosed(to, from), link + " back");
       var chunk = new byte[CHUNK_BYTES];
       var in = from.getInputStream();
       for (var size = in.read(chunk); size >= 0; size = in.read(chunk)) {
@@ -118,7 +117,7 @@ final class NodeLinks implements AutoCloseable {
   }
 
   /** Waits until {@code to}, which sends no data, is closed. Then closes both sockets. */
-  private static void awaitEnd(Socket to, Socket from) {
+  private static void awaitClosed(Socket to, Socket from) {
     try (to;
         from) {
       to.getInputStream().transferTo(from.getOutputStream());

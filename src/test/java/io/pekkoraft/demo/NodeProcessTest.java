@@ -19,8 +19,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes in separate processes, and clients that use all of them. {@code -Dnodes.seconds=60} also
- * runs the second test for that time.
+ * Injects faults into nodes that run in separate processes, while clients send requests to all nodes. {@link #faultAfterFault} runs only if its duration is set, for example with {@code -Dnodes.seconds=60}.
  */
 class NodeProcessTest {
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
@@ -30,69 +29,68 @@ class NodeProcessTest {
 
   @Test
   @DisplayName(
-      "with nodes paused, killed, restarted, added or without their disk, all operations are"
-          + " linearizable")
-  void story() throws Exception {
+      "all operations are linearizable while nodes are paused, killed, restarted or added, or lose their disk")
+  void linearizableUnderFaults() throws Exception {
     try (var cluster = new NodeCluster(data, DemoProcess.LONG_TIMEOUTS)) {
       cluster.startAll();
-      cluster.timeToWrite(cluster.ids());
+      cluster.awaitWrite(cluster.ids());
       var load = new KeyValueLoad(cluster, SEED);
 
       var leader = cluster.leader("n1");
       var others = cluster.without(leader);
       cluster.signal(leader, "STOP");
-      requireWithinSeconds("the leader is paused", cluster.timeToWrite(others));
+      requirePromptRecovery("the leader is paused", cluster.awaitWrite(others));
       cluster.signal(leader, "CONT");
-      cluster.timeToWrite(List.of(leader));
+      cluster.awaitWrite(List.of(leader));
 
       leader = cluster.leader("n1");
       var follower = cluster.without(leader).get(0);
       cluster.kill(follower);
-      requireWithinSeconds("a follower is killed", cluster.timeToWrite(cluster.without(follower)));
+      requirePromptRecovery("a follower is killed", cluster.awaitWrite(cluster.without(follower)));
       cluster.loseDisk(follower);
       cluster.start(follower);
       cluster.awaitStarted(follower);
-      readmit(cluster, leader, follower);
+      removeAndAddAgain(cluster, leader, follower);
 
       leader = cluster.leader("n1");
       cluster.stop(leader);
-      requireWithinSeconds("the leader is stopped", cluster.timeToWrite(cluster.without(leader)));
+      requirePromptRecovery("the leader is stopped", cluster.awaitWrite(cluster.without(leader)));
       cluster.start(leader);
       cluster.awaitStarted(leader);
-      cluster.timeToWrite(List.of(leader));
+      cluster.awaitWrite(List.of(leader));
 
       leader = cluster.leader("n1");
       others = cluster.without(leader);
       cluster.kill(leader);
-      requireWithinSeconds("the leader is killed", cluster.timeToWrite(others));
+      requirePromptRecovery("the leader is killed", cluster.awaitWrite(others));
       others.forEach(cluster::kill);
       cluster.startAll();
-      cluster.timeToWrite(cluster.ids());
+      cluster.awaitWrite(cluster.ids());
 
       cluster.add("n4");
       cluster.start("n4", "--join");
       cluster.awaitStarted("n4");
-      change(cluster, "n1", "add", "n4");
-      cluster.timeToWrite(List.of("n4"));
+      changeMembership(cluster, "n1", "add", "n4");
+      cluster.awaitWrite(List.of("n4"));
 
       assertThat(load.acknowledged()).isPositive();
       load.requireLinearizable();
     }
   }
 
-  private static void requireWithinSeconds(String fault, Duration took) {
+  private static void requirePromptRecovery(String fault, Duration took) {
     System.out.println(fault + ": the next write succeeds after " + took.toMillis() + " ms");
     assertThat(took).describedAs(fault + ", seed " + SEED).isLessThan(Duration.ofSeconds(15));
   }
 
-  /** The node has its old name and lost its journal, so it is removed and added again. */
-  private static void readmit(NodeCluster cluster, String node, String lost) throws Exception {
-    change(cluster, node, "remove", lost);
-    change(cluster, node, "add", lost);
+  /** A peer that has lost its journal counts towards a quorum again only after it has been removed from the group and added again. */
+  private static void removeAndAddAgain(NodeCluster cluster, String node, String lost) throws Exception {
+    changeMembership(cluster, node, "remove", lost);
+    changeMembership(cluster, node, "add", lost);
   }
 
   /** Repeats a membership change until the node reports that it has taken effect. */
-  private static void change(NodeCluster cluster, String node, String action, String peer)
+  private static void changeMembership(NodeCluster cluster, String node, String action, String peer)
       throws Exception {
     var deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
     var response = "nothing";
@@ -102,13 +100,13 @@ class NodeProcessTest {
         var members = cluster.send(node, "GET", "/raft/members", "", timeout);
         response = members.body();
         if (members.statusCode() == 200) {
-          var now = JSON.readTree(members.body());
-          if (isVoter(now, peer) == action.equals("add") && now.get("outgoing").isEmpty()) {
+          var current = JSON.readTree(members.body());
+          if (isVoter(current, peer) == action.equals("add") && current.get("outgoing").isEmpty()) {
             return;
           }
           var body =
               "{\"%s\": [\"%s\"], \"from\": %s}"
-                  .formatted(action, peer, now.get("version").asText());
+                  .formatted(action, peer, current.get("version").asText());
           var changed = cluster.send(node, "POST", "/raft/members", body, timeout);
           response = changed.statusCode() + " " + changed.body();
         }
@@ -140,10 +138,10 @@ class NodeProcessTest {
           + " succeeds within 2 s")
   void faultAfterFault() throws Exception {
     var random = new Random(SEED);
-    var took = new ArrayList<Long>();
+    var recoveryMillis = new ArrayList<Long>();
     try (var cluster = new NodeCluster(data)) {
       cluster.startAll();
-      cluster.timeToWrite(cluster.ids());
+      cluster.awaitWrite(cluster.ids());
       var load = new KeyValueLoad(cluster, SEED);
       for (var round = 0; round < Integer.getInteger("nodes.seconds") / 3; round++) {
         var next = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
@@ -157,8 +155,8 @@ class NodeProcessTest {
         } else {
           cluster.signal(victim, "STOP");
         }
-        var millis = cluster.timeToWrite(cluster.without(victim)).toMillis();
-        took.add(millis);
+        var millis = cluster.awaitWrite(cluster.without(victim)).toMillis();
+        recoveryMillis.add(millis);
         System.out.println((isKill ? "kill " : "pause ") + victim + ": " + millis + " ms");
         if (isKill) {
           cluster.start(victim);
@@ -171,18 +169,18 @@ class NodeProcessTest {
       load.requireLinearizable();
       System.out.println("acknowledged: " + load.acknowledged());
     }
-    took.sort(null);
-    var median = took.get(took.size() / 2);
+    recoveryMillis.sort(null);
+    var median = recoveryMillis.get(recoveryMillis.size() / 2);
     System.out.println(
         "faults "
-            + took.size()
+            + recoveryMillis.size()
             + ", median "
             + median
             + " ms, worst "
-            + took.get(took.size() - 1)
+            + recoveryMillis.get(recoveryMillis.size() - 1)
             + " ms, seed "
             + SEED);
-    assertThat(took.get(took.size() - 1)).as("the longest time in ms").isLessThan(2000);
+    assertThat(recoveryMillis.get(recoveryMillis.size() - 1)).as("the longest time in ms").isLessThan(2000);
     assertThat(median).as("the median time in ms").isLessThan(600);
   }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The artifacts of {@code mvn package} in {@code target}, as users find them. */
+/** Tests the jars that {@code mvn package} writes to {@code target}. */
 @Tag("packaged")
 class PackagedTest {
   private static final Path JAR = Path.of("target", "pekko-raft.jar");
@@ -41,10 +41,10 @@ class PackagedTest {
   void runsTheDemo() {
     try (var demo = DemoProcess.ofJar(JAR, "demo", "--port=0", "--data=" + data)) {
       demo.http().putWithRetries("/kv/seat-12A", "taken");
-      demo.killHard();
+      demo.kill();
     }
-    try (var again = DemoProcess.ofJar(JAR, "demo", "-p", "0", "-d", data.toString())) {
-      assertThat(again.http().get("/kv/seat-12A").is(200).text()).isEqualTo("taken");
+    try (var restarted = DemoProcess.ofJar(JAR, "demo", "-p", "0", "-d", data.toString())) {
+      assertThat(restarted.http().get("/kv/seat-12A").is(200).text()).isEqualTo("taken");
     }
   }
 
@@ -100,7 +100,7 @@ class PackagedTest {
 
   @Test
   @DisplayName("the library's own artifact has no demo, no command line and no other libraries")
-  void leavesTheLibraryPlain() throws IOException {
+  void libraryJarHasOnlyTheLibrary() throws IOException {
     try (var jar = new JarFile(library())) {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("io/pekkoraft/javadsl/RaftGroup.class", "reference.conf")
@@ -123,8 +123,8 @@ class PackagedTest {
     }
   }
 
-  /** An application with the library, and without the optional dependencies. */
-  private DemoProcess application(Class<?> program, String... settings) {
+  /** Starts a program whose class path has the library's jar, but none of the optional dependencies. */
+  private DemoProcess startApplication(Class<?> program, String... settings) {
     var optional =
         Pattern.compile(
             "pekko-(cluster|coordination|distributed-data|http|management|parsing|pki|remote)"
@@ -147,27 +147,27 @@ class PackagedTest {
   @Test
   @DisplayName("a counter needs none of the optional dependencies")
   void counter() {
-    try (var counter = application(Counter.class)) {
+    try (var counter = startApplication(Counter.class)) {
       counter.awaitLine(Pattern.compile("The sum is 42"));
       assertThat(counter.exitCode()).isZero();
     }
   }
 
-  static final class Entities {
+  static final class EntityApplication {
     public static void main(String[] arguments) {
       RaftSharding.get(ActorSystem.create(Behaviors.empty(), "entities"));
     }
   }
 
   @Test
-  @DisplayName("an application that lacks a dependency of entities or metrics is told which one")
+  @DisplayName("if a dependency for entities or metrics is missing, the error names it")
   void missingDependencies() {
-    try (var entities = application(Entities.class)) {
+    try (var entities = startApplication(EntityApplication.class)) {
       entities.awaitLine(Pattern.compile("Entities need .*:pekko-cluster-sharding-typed_2.13"));
     }
     var metrics = "-Dpekko-raft.monitoring.metrics=" + MicrometerRaftMetrics.class.getName();
-    try (var measured = application(Counter.class, metrics)) {
-      measured.awaitLine(Pattern.compile("Metrics need io.micrometer:micrometer-core"));
+    try (var withMetrics = startApplication(Counter.class, metrics)) {
+      withMetrics.awaitLine(Pattern.compile("Metrics need io.micrometer:micrometer-core"));
     }
   }
 }

@@ -9,10 +9,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes in separate processes, whose links are cut. */
+/** Network partitions between three nodes that run in separate processes. */
 class PartitionTest {
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
   @TempDir private Path data;
 
@@ -20,58 +20,58 @@ class PartitionTest {
   @DisplayName(
       "while a leader is cut off in one or both directions, or a follower in both, a write succeeds"
           + " within 10 s, and all operations are linearizable")
-  void story() throws Exception {
+  void linearizableUnderPartitions() throws Exception {
     try (var cluster = NodeCluster.withLinks(data)) {
       cluster.startAll();
-      cluster.timeToWrite(cluster.ids());
+      cluster.awaitWrite(cluster.ids());
       var load = new KeyValueLoad(cluster, SEED);
       var links = cluster.links();
 
       var leader = cluster.leader("n1");
       links.isolate(leader);
-      requireWithinLimit("the leader is isolated", cluster.timeToWrite(cluster.without(leader)));
+      requirePromptRecovery("the leader is isolated", cluster.awaitWrite(cluster.without(leader)));
       requireNotAcknowledged(cluster, leader);
-      heal(cluster, leader);
+      healAndAwaitWrite(cluster, leader);
 
       leader = cluster.leader("n1");
       for (var other : cluster.without(leader)) {
         links.cut(other, leader);
       }
-      requireWithinLimit(
-          "the leader receives nothing", cluster.timeToWrite(cluster.without(leader)));
-      heal(cluster, leader);
+      requirePromptRecovery(
+          "the leader receives nothing", cluster.awaitWrite(cluster.without(leader)));
+      healAndAwaitWrite(cluster, leader);
 
       leader = cluster.leader("n1");
       for (var other : cluster.without(leader)) {
         links.cut(leader, other);
       }
-      requireWithinLimit("the leader sends nothing", cluster.timeToWrite(cluster.without(leader)));
-      heal(cluster, leader);
+      requirePromptRecovery("the leader sends nothing", cluster.awaitWrite(cluster.without(leader)));
+      healAndAwaitWrite(cluster, leader);
 
       leader = cluster.leader("n1");
       var follower = cluster.without(leader).get(0);
       links.isolate(follower);
-      requireWithinLimit("a follower is isolated", cluster.timeToWrite(cluster.without(follower)));
-      heal(cluster, follower);
+      requirePromptRecovery("a follower is isolated", cluster.awaitWrite(cluster.without(follower)));
+      healAndAwaitWrite(cluster, follower);
 
       assertThat(load.acknowledged()).isPositive();
       load.requireLinearizable();
     }
   }
 
-  private static void requireWithinLimit(String fault, Duration took) {
+  private static void requirePromptRecovery(String fault, Duration took) {
     System.out.println(fault + ": the next write succeeds after " + took.toMillis() + " ms");
-    assertThat(took).describedAs(fault + ", seed " + SEED).isLessThan(LIMIT);
+    assertThat(took).describedAs(fault + ", seed " + SEED).isLessThan(WRITE_TIMEOUT);
   }
 
   private static void requireNotAcknowledged(NodeCluster cluster, String isolated)
       throws Exception {
-    var status = cluster.send(isolated, "PUT", "/kv/alone", "x", LIMIT).statusCode();
+    var status = cluster.send(isolated, "PUT", "/kv/alone", "x", WRITE_TIMEOUT).statusCode();
     assertThat(status).as("a write to a node without a quorum").isIn(503, 504);
   }
 
-  private static void heal(NodeCluster cluster, String id) throws Exception {
+  private static void healAndAwaitWrite(NodeCluster cluster, String id) throws Exception {
     cluster.links().heal();
-    cluster.timeToWrite(List.of(id));
+    cluster.awaitWrite(List.of(id));
   }
 }

@@ -20,8 +20,8 @@ class RaftEventPrinterTest {
   }
 
   @Test
-  @DisplayName("up to 1000 lines that arrive before the banner are printed after it")
-  void manyEventsBeforeTheBanner() {
+  @DisplayName("the first 1000 lines that arrive before Begin are printed after it, and further ones are dropped")
+  void stashesLinesUntilBegin() {
     var console = kit.createTestProbe(String.class);
     var printer =
         kit.spawn(RaftEventPrinter.create(console.getRef()::tell, event -> Optional.empty()));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The sizes, paths and methods of the requests that the server accepts. */
+/** The sizes, paths and methods of the requests that the key-value demo's HTTP server accepts. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RequestsHttpTest {
   private static final int MIB = 1024 * 1024;
@@ -48,7 +48,7 @@ class RequestsHttpTest {
   }
 
   @Test
-  @DisplayName("a value may have up to 1 MiB of any bytes; a larger one gets 413, also in chunks")
+  @DisplayName("a value may have up to 1 MiB of any bytes; a larger value gets 413, even if it is sent in chunks")
   void sizes() {
     var key = "/kv/value";
     http.put(key, "").is(201);
@@ -57,20 +57,20 @@ class RequestsHttpTest {
     var largest = new byte[MIB];
     largest[0] = -1;
     largest[MIB - 1] = 13;
-    var tag = http.send("PUT", key, BodyPublishers.ofByteArray(largest)).is(204).tag();
+    var tag = http.send("PUT", key, BodyPublishers.ofByteArray(largest)).is(204).etag();
     assertThat(http.get(key).is(200).response().body()).isEqualTo(largest);
 
     var tooLarge = new byte[MIB + 1];
     http.send("PUT", key, BodyPublishers.ofByteArray(tooLarge)).isProblem(413);
     http.send("PUT", key, chunked(tooLarge)).isProblem(413);
     http.send("PUT", key, chunked(new byte[3 * MIB])).isProblem(413);
-    assertThat(http.get(key).tag()).isEqualTo(tag);
+    assertThat(http.get(key).etag()).isEqualTo(tag);
     http.send("PUT", key, chunked(largest)).is(204);
   }
 
   @Test
-  @DisplayName("a page of another origin can't write a key")
-  void foreignPage() {
+  @DisplayName("a web page from another origin can't write a key")
+  void crossOriginWrite() {
     http.put("/kv/foreign", "x", "Origin", "http://elsewhere.example").isProblem(403);
     http.get("/kv/foreign", "Origin", "http://elsewhere.example").isProblem(404);
     http.put("/kv/foreign", "x", "Origin", "http://127.0.0.1:" + http.port()).is(201);
@@ -80,7 +80,7 @@ class RequestsHttpTest {
   @DisplayName("a client that waits for 100 Continue gets 413 before it sends too large a body")
   void expectContinue() throws IOException {
     var response =
-        raw(
+        sendRaw(
             "PUT /kv/large HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: "
                 + (MIB + 1)
                 + "\r\n\r\n");
@@ -118,7 +118,7 @@ class RequestsHttpTest {
     http.put("/kv/", "x").isProblem(400);
     http.get("/kv/%FF").isProblem(400);
     http.get("/kv/%C3").isProblem(400);
-    assertThat(raw("GET /kv/%zz HTTP/1.1\r\nHost: x\r\n\r\n"))
+    assertThat(sendRaw("GET /kv/%zz HTTP/1.1\r\nHost: x\r\n\r\n"))
         .startsWith("HTTP/1.1 400 ")
         .contains("application/problem+json");
     for (var path : List.of("/", "/kv", "/kvx", "/kv/a/b", "/kv/a/", "/raft", "/raft/status/x")) {
@@ -127,7 +127,7 @@ class RequestsHttpTest {
   }
 
   @Test
-  @DisplayName("another method is answered with 405 and the allowed methods")
+  @DisplayName("an unsupported method is answered with 405 and the allowed methods")
   void methods() {
     for (var method : List.of("POST", "PATCH", "OPTIONS")) {
       var refused = http.send(method, "/kv/k", BodyPublishers.ofString("x")).isProblem(405);
@@ -138,7 +138,7 @@ class RequestsHttpTest {
   }
 
   @ParameterizedTest
-  @DisplayName("an invalid HTTP request is answered with a problem without a stack trace")
+  @DisplayName("an invalid HTTP request is answered with a problem document that has no stack trace")
   @ValueSource(
       strings = {
         "garbage\r\n\r\n",
@@ -149,7 +149,7 @@ class RequestsHttpTest {
         "PUT /kv/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"
       })
   void invalidHttp(String request) throws IOException {
-    assertThat(raw(request))
+    assertThat(sendRaw(request))
         .matches("(?s)HTTP/1\\.1 (400|501) .*")
         .contains("application/problem+json")
         .doesNotContain("Exception")
@@ -157,7 +157,7 @@ class RequestsHttpTest {
     http.get("/raft/status").is(200);
   }
 
-  private String raw(String request) throws IOException {
+  private String sendRaw(String request) throws IOException {
     try (var socket = new Socket("127.0.0.1", http.port())) {
       socket.setSoTimeout((int) Duration.ofSeconds(20).toMillis());
       socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));

@@ -24,20 +24,20 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The election timeouts are long, so that the test detects a request that waits for one. */
+/** Restarts the key-value demo's peers one after the other, under load. The election timeout is long, so that a request that has to wait for it stands out by its latency. */
 class RollingRestartTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
   private static final int CLIENTS = 16;
-  private static final int REQUESTS_BETWEEN = 300;
+  private static final int REQUESTS_BETWEEN_RESTARTS = 300;
   private static final Pattern ROLE = Pattern.compile("\"role\":\"(\\w+)\"");
 
   @TempDir private Path data;
 
-  private final ConcurrentLinkedQueue<Served> served = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<TimedResponse> responses = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean stopped = new AtomicBoolean();
-  private volatile CountDownLatch remaining = new CountDownLatch(REQUESTS_BETWEEN);
+  private volatile CountDownLatch remainingRequests = new CountDownLatch(REQUESTS_BETWEEN_RESTARTS);
 
-  private record Served(int status, Duration took) {}
+  private record TimedResponse(int status, Duration latency) {}
 
   @Test
   @DisplayName(
@@ -54,32 +54,32 @@ class RollingRestartTest {
             "-Dpekko-raft.client.timeout=20s")) {
       var http = demo.http();
       http.putWithRetries("/kv/first", "x");
-      var before = roles(http).size();
+      var earlierRoleChanges = reportedRoles(http).size();
       var term = http.get("/raft/status").json().get("term").longValue();
-      var clients = IntStream.range(0, CLIENTS).mapToObj(i -> client(http, i, 0)).toList();
-      var changes = 0;
+      var clients = IntStream.range(0, CLIENTS).mapToObj(i -> runClient(http, i, 0)).toList();
+      var leaderRestarts = 0;
       for (var peer : List.of("p1", "p2", "p3")) {
         awaitRequests();
         var leader = http.get("/raft/status").json().get("leader").textValue();
-        changes += leader.equals(peer) ? 1 : 0;
+        leaderRestarts += leader.equals(peer) ? 1 : 0;
         http.send("POST", "/demo/peers/" + peer + "/restart", BodyPublishers.noBody()).is(204);
       }
       awaitRequests();
       stopped.set(true);
       clients.forEach(client -> client.orTimeout(60, TimeUnit.SECONDS).join());
 
-      assertThat(served).allMatch(answer -> answer.status() / 100 == 2);
-      assertThat(served).allMatch(answer -> answer.took().compareTo(ELECTION_TIMEOUT) < 0);
-      assertThat(changes).isPositive();
-      assertThat(http.get("/raft/status").json().get("term").longValue()).isEqualTo(term + changes);
-      var roles = roles(http);
-      assertThat(roles.subList(before, roles.size()))
+      assertThat(responses).allMatch(response -> response.status() / 100 == 2);
+      assertThat(responses).allMatch(response -> response.latency().compareTo(ELECTION_TIMEOUT) < 0);
+      assertThat(leaderRestarts).isPositive();
+      assertThat(http.get("/raft/status").json().get("term").longValue()).isEqualTo(term + leaderRestarts);
+      var roles = reportedRoles(http);
+      assertThat(roles.subList(earlierRoleChanges, roles.size()))
           .contains(Role.LEADER.name())
           .doesNotContain(Role.PRE_CANDIDATE.name());
     }
   }
 
-  private static List<String> roles(HttpTestClient http) throws Exception {
+  private static List<String> reportedRoles(HttpTestClient http) throws Exception {
     var events = URI.create("http://127.0.0.1:" + http.port() + "/raft/events");
     var response =
         HttpClient.newHttpClient()
@@ -96,13 +96,13 @@ class RollingRestartTest {
   }
 
   private void awaitRequests() throws InterruptedException {
-    remaining = new CountDownLatch(REQUESTS_BETWEEN);
-    assertThat(remaining.await(60, TimeUnit.SECONDS))
-        .as("%d requests are answered within 60 s", REQUESTS_BETWEEN)
+    remainingRequests = new CountDownLatch(REQUESTS_BETWEEN_RESTARTS);
+    assertThat(remainingRequests.await(60, TimeUnit.SECONDS))
+        .as("%d requests are answered within 60 s", REQUESTS_BETWEEN_RESTARTS)
         .isTrue();
   }
 
-  private CompletableFuture<Void> client(HttpTestClient http, int client, int number) {
+  private CompletableFuture<Void> runClient(HttpTestClient http, int client, int number) {
     if (stopped.get()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -110,16 +110,16 @@ class RollingRestartTest {
     return timed(http.putAsync(path, path))
         .thenCompose(put -> timed(http.getAsync(path + "?read=follower")))
         .thenCompose(get -> timed(http.getAsync(path)))
-        .thenCompose(get -> client(http, client, number + 1));
+        .thenCompose(get -> runClient(http, client, number + 1));
   }
 
-  private CompletableFuture<Response> timed(CompletableFuture<Response> answer) {
-    var began = System.nanoTime();
-    return answer.thenApply(
-        given -> {
-          served.add(new Served(given.status(), Duration.ofNanos(System.nanoTime() - began)));
-          remaining.countDown();
-          return given;
+  private CompletableFuture<Response> timed(CompletableFuture<Response> response) {
+    var startNanos = System.nanoTime();
+    return response.thenApply(
+        received -> {
+          responses.add(new TimedResponse(received.status(), Duration.ofNanos(System.nanoTime() - startNanos)));
+          remainingRequests.countDown();
+          return received;
         });
   }
 }

@@ -15,24 +15,24 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Function;
 
-/** Customers that buy, cancel and read seats. */
-final class SeatLoad extends Load<SeatLoad.OnSeat> {
+/** Clients that buy, cancel and read random seats in the ticket office demo, and record the results for a linearizability check. */
+final class SeatLoad extends Load<SeatLoad.SeatRequest> {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int SEATS = 3;
 
-  sealed interface OnSeat {
+  sealed interface SeatRequest {
     String show();
 
     String seat();
   }
 
-  record Buy(String show, String seat, String customer) implements OnSeat, Command<String> {}
+  record Buy(String show, String seat, String customer) implements SeatRequest, Command<String> {}
 
-  record Cancel(String show, String seat, String customer) implements OnSeat, Command<String> {}
+  record Cancel(String show, String seat, String customer) implements SeatRequest, Command<String> {}
 
-  record GetHolder(String show, String seat) implements OnSeat, Query<String> {}
+  record GetHolder(String show, String seat) implements SeatRequest, Query<String> {}
 
-  /** The state and each result is the customer of the seat, or empty. */
+  /** The model of one seat. Its state is the name of the customer who holds the seat, or the empty string if the seat is free. Each request returns the resulting state. */
   private static final class Seat extends StateMachine<String> {
     @Override
     public String emptyState() {
@@ -43,14 +43,14 @@ final class SeatLoad extends Load<SeatLoad.OnSeat> {
     public CommandHandler<String> commandHandler() {
       return newCommandHandlerBuilder()
           .onCommand(
-              Buy.class, (holder, buy) -> next(holder, holder.isEmpty() ? buy.customer() : holder))
+              Buy.class, (holder, buy) -> changeHolder(holder, holder.isEmpty() ? buy.customer() : holder))
           .onCommand(
               Cancel.class,
-              (holder, cancel) -> next(holder, holder.equals(cancel.customer()) ? "" : holder))
+              (holder, cancel) -> changeHolder(holder, holder.equals(cancel.customer()) ? "" : holder))
           .build();
     }
 
-    private Effect<String, String> next(String holder, String next) {
+    private Effect<String, String> changeHolder(String holder, String next) {
       return next.equals(holder) ? Effect().reply(holder) : Effect().persist(next).thenReply(next);
     }
 
@@ -70,7 +70,7 @@ final class SeatLoad extends Load<SeatLoad.OnSeat> {
   }
 
   @Override
-  OnSeat next(String client, int number, Random random) {
+  SeatRequest next(String client, int number, Random random) {
     var kind = random.nextInt(3);
     var show = "show-" + number / (SEATS * OPERATIONS_PER_KEY);
     var seat = "A" + (1 + random.nextInt(SEATS));
@@ -83,15 +83,15 @@ final class SeatLoad extends Load<SeatLoad.OnSeat> {
 
   @Override
   String key(Object request) {
-    var onSeat = (OnSeat) request;
-    return onSeat.show() + "/" + onSeat.seat();
+    var seatRequest = (SeatRequest) request;
+    return seatRequest.show() + "/" + seatRequest.seat();
   }
 
   @Override
-  HttpCall toHttp(OnSeat request) {
+  HttpCall toHttp(SeatRequest request) {
     if (request instanceof GetHolder get) {
       return new HttpCall(
-          "GET", "/shows/" + get.show(), "", answered(json -> json.at("/taken/" + get.seat())));
+          "GET", "/shows/" + get.show(), "", holderInResponse(json -> json.at("/taken/" + get.seat())));
     }
     var isPurchase = request instanceof Buy;
     var customer = isPurchase ? ((Buy) request).customer() : ((Cancel) request).customer();
@@ -99,22 +99,22 @@ final class SeatLoad extends Load<SeatLoad.OnSeat> {
         isPurchase ? "POST" : "DELETE",
         "/shows/" + request.show() + "/seats/" + request.seat() + "?customer=" + customer,
         "",
-        answered(json -> json.path("customer")));
+        holderInResponse(json -> json.path("customer")));
   }
 
-  private static Function<HttpResponse<String>, Optional<String>> answered(
+  private static Function<HttpResponse<String>, Optional<String>> holderInResponse(
       Function<JsonNode, JsonNode> holder) {
-    return answer ->
-        answer.statusCode() == 200 || answer.statusCode() == 409
-            ? Optional.of(holder.apply(json(answer)).asText(""))
+    return response ->
+        response.statusCode() == 200 || response.statusCode() == 409
+            ? Optional.of(holder.apply(json(response)).asText(""))
             : Optional.empty();
   }
 
-  private static JsonNode json(HttpResponse<String> answer) {
+  private static JsonNode json(HttpResponse<String> response) {
     try {
-      return JSON.readTree(answer.body());
+      return JSON.readTree(response.body());
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("The response is not JSON: " + answer.body(), e);
+      throw new IllegalStateException("The response is not JSON: " + response.body(), e);
     }
   }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class SeatRulesTest {
-  private static final Show SOLD = new Show(Map.of("A1", "ann"));
+  private static final Show A1_SOLD_TO_ANN = new Show(Map.of("A1", "ann"));
 
   private static Buy buy(String seat, String customer) {
     return new Buy(seat, customer, null);
@@ -26,31 +26,31 @@ class SeatRulesTest {
   }
 
   @Test
-  @DisplayName("a free seat can be sold, and a sold one stays with its customer")
+  @DisplayName("a free seat can be sold, and a sold seat can't be sold to another customer")
   void sells() {
     var first = SeatRules.buy(SeatRules.EMPTY, buy("A1", "ann"));
     assertThat(first.events()).containsExactly(new SeatSold("A1", "ann"));
     assertThat(first.reply()).isEqualTo(new Sold("A1", "ann"));
-    assertThat(SeatRules.onSold(SeatRules.EMPTY, new SeatSold("A1", "ann"))).isEqualTo(SOLD);
-    var second = SeatRules.buy(SOLD, buy("A1", "bob"));
+    assertThat(SeatRules.onSold(SeatRules.EMPTY, new SeatSold("A1", "ann"))).isEqualTo(A1_SOLD_TO_ANN);
+    var second = SeatRules.buy(A1_SOLD_TO_ANN, buy("A1", "bob"));
     assertThat(second.events()).isEmpty();
     assertThat(second.reply()).isEqualTo(new Taken("A1", "ann"));
   }
 
   @Test
-  @DisplayName("only the customer of a seat can cancel it")
+  @DisplayName("only the customer who holds a seat can cancel it")
   void cancels() {
-    assertThat(SeatRules.cancel(SOLD, cancel("A1", "bob")).events()).isEmpty();
-    var back = SeatRules.cancel(SOLD, cancel("A1", "ann"));
-    assertThat(back.events()).containsExactly(new SeatCancelled("A1"));
-    assertThat(back.reply()).isEqualTo(new Free("A1"));
-    assertThat(SeatRules.onCancelled(SOLD, new SeatCancelled("A1"))).isEqualTo(SeatRules.EMPTY);
+    assertThat(SeatRules.cancel(A1_SOLD_TO_ANN, cancel("A1", "bob")).events()).isEmpty();
+    var cancelled = SeatRules.cancel(A1_SOLD_TO_ANN, cancel("A1", "ann"));
+    assertThat(cancelled.events()).containsExactly(new SeatCancelled("A1"));
+    assertThat(cancelled.reply()).isEqualTo(new Free("A1"));
+    assertThat(SeatRules.onCancelled(A1_SOLD_TO_ANN, new SeatCancelled("A1"))).isEqualTo(SeatRules.EMPTY);
   }
 
   @Test
   @DisplayName("a repeated command changes nothing and gets the same reply")
   void repeated() {
-    var again = SeatRules.buy(SOLD, buy("A1", "ann"));
+    var again = SeatRules.buy(A1_SOLD_TO_ANN, buy("A1", "ann"));
     assertThat(again.events()).isEmpty();
     assertThat(again.reply()).isEqualTo(new Sold("A1", "ann"));
     var free = SeatRules.cancel(SeatRules.EMPTY, cancel("A1", "ann"));

@@ -78,7 +78,7 @@ class TicketOfficeBrowserTest {
     return browser.find(seat(seat)).getAttribute("class").contains(state);
   }
 
-  private void choose(String variant) {
+  private void chooseVariant(String variant) {
     browser.click("input[value=" + variant + "]");
   }
 
@@ -91,7 +91,7 @@ class TicketOfficeBrowserTest {
     browser.await(
         "the page confirms the sale", () -> browser.text("#says").startsWith("C4 is yours"));
     new HttpTestClient(demo.port()).postAsync("/shows/hamlet/seats/C5?customer=bob").join().is(200);
-    browser.await("C5 is taken, live", () -> isMarked("C5", "taken"));
+    browser.await("C5 is shown as taken without a reload", () -> isMarked("C5", "taken"));
     browser.click(seat("C5"));
     browser.await(
         "the page names the customer", () -> browser.text("#says").startsWith("C5 belongs to bob"));
@@ -115,14 +115,14 @@ class TicketOfficeBrowserTest {
 
   @Test
   @DisplayName("the plain shows have their own seats, and the page shows the outage after a kill")
-  void killed() {
-    choose("plain");
+  void showsOutageAfterKill() {
+    chooseVariant("plain");
     browser.await(
         "the seats of the plain show are counted", () -> browser.text("#count").endsWith("sold"));
     browser.click(seat("J10"));
     browser.await("J10 is mine", () -> isMarked("J10", "mine"));
-    choose("replicated");
-    browser.await("J10 is not sold here", () -> !isMarked("J10", "mine"));
+    chooseVariant("replicated");
+    browser.await("J10 is not sold in the replicated show", () -> !isMarked("J10", "mine"));
 
     browser.click("[data-node=n2] button");
     assertThat(browser.text("[data-node=n2] .then")).contains("majority");
@@ -131,7 +131,7 @@ class TicketOfficeBrowserTest {
         "n2 is down",
         () -> "down".equals(browser.find("[data-node=n2]").getAttribute("data-state")));
     browser.await(
-        "the replicated shows are back",
+        "the outage of the replicated shows is over",
         () ->
             "over"
                 .equals(browser.find(".bar[data-variant=replicated]").getAttribute("data-state")));
@@ -145,7 +145,7 @@ class TicketOfficeBrowserTest {
 
   @Test
   @DisplayName(
-      "a click adds a node, the page shows how many replicas it has, and it can be removed")
+      "a click adds a node, the page shows the node's number of replicas, and another click removes the node")
   void addsNode() {
     browser.click("#add-node");
     browser.await(

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/** The ticket office demo with all its nodes in the process of the test. */
 @Timeout(300)
 class TicketOfficeDemoTest {
   private static final int SEATS = 20;
@@ -39,11 +40,11 @@ class TicketOfficeDemoTest {
   @TempDir private Path data;
 
   /** The actions that stop the demos after the test. Stopping a demo again has no effect. */
-  private final List<Supplier<CompletionStage<Done>>> stops = new ArrayList<>();
+  private final List<Supplier<CompletionStage<Done>>> stopActions = new ArrayList<>();
 
   @AfterEach
   void stopAll() throws Exception {
-    for (var stop : stops) {
+    for (var stop : stopActions) {
       await(stop.get());
     }
   }
@@ -66,7 +67,7 @@ class TicketOfficeDemoTest {
                         data.toString()))
                 .withFallback(settings)
                 .withFallback(ConfigFactory.load()));
-    stops.add(demo::stop);
+    stopActions.add(demo::stop);
     return demo;
   }
 
@@ -75,40 +76,40 @@ class TicketOfficeDemoTest {
   }
 
   private static String salePath(int seat, String customer) {
-    return "/shows/rush/seats/" + seat(seat) + "?customer=" + customer;
+    return "/shows/contended/seats/" + seat(seat) + "?customer=" + customer;
   }
 
-  private static Response post(HttpTestClient office, String path) {
-    return office.postAsync(path).join();
+  private static Response post(HttpTestClient http, String path) {
+    return http.postAsync(path).join();
   }
 
-  /** A repeated sale to the same customer has no further effect. */
-  private static Response sell(HttpTestClient office, String path) throws Exception {
-    return withRetries(() -> post(office, path));
+  /** Sells a seat, with retries. Retrying is safe, because a repeated sale to the same customer has no effect. */
+  private static Response sell(HttpTestClient http, String path) throws Exception {
+    return withRetries(() -> post(http, path));
   }
 
-  private static Response get(HttpTestClient office, String path) throws Exception {
-    return withRetries(() -> office.get(path));
+  private static Response get(HttpTestClient http, String path) throws Exception {
+    return withRetries(() -> http.get(path));
   }
 
   private static Response withRetries(Supplier<Response> request) throws Exception {
-    return awaitValue(request::get, answer -> answer.status() < 503);
+    return awaitValue(request::get, response -> response.status() < 503);
   }
 
-  private static JsonNode node(HttpTestClient office, String id) {
+  private static JsonNode node(HttpTestClient http, String id) {
     return StreamSupport.stream(
-            office.get("/demo/nodes").is(200).json().get("nodes").spliterator(), false)
+            http.get("/demo/nodes").is(200).json().get("nodes").spliterator(), false)
         .filter(node -> node.get("id").textValue().equals(id))
         .findFirst()
         .orElseThrow();
   }
 
-  private static List<String> ids(HttpTestClient office) {
-    return office.get("/demo/nodes").is(200).json().get("nodes").findValuesAsText("id");
+  private static List<String> ids(HttpTestClient http) {
+    return http.get("/demo/nodes").is(200).json().get("nodes").findValuesAsText("id");
   }
 
-  private static String busiest(HttpTestClient office) {
-    var nodes = office.get("/demo/nodes").is(200).json().get("nodes");
+  private static String nodeWithMostLeaders(HttpTestClient http) {
+    var nodes = http.get("/demo/nodes").is(200).json().get("nodes");
     return StreamSupport.stream(nodes.spliterator(), false)
         .max((a, b) -> a.get("leads").intValue() - b.get("leads").intValue())
         .orElseThrow()
@@ -118,88 +119,88 @@ class TicketOfficeDemoTest {
 
   @Test
   @DisplayName(
-      "after a kill of the node with most leaders, no seat is sold twice or lost, and the"
+      "after a kill of the node with the most leaders, no seat is sold twice or lost, and the"
           + " node can restart")
-  void killed() throws Exception {
+  void killNode() throws Exception {
     var demo = start();
-    var office = new HttpTestClient(demo.port());
-    sell(office, "/plain/shows/hamlet/seats/A1?customer=ann").is(200);
-    sell(office, "/plain/shows/hamlet/seats/A1?customer=bob").is(409);
-    sell(office, "/shows/hamlet/seats/A1?customer=ann").is(200);
-    var victim = busiest(office);
+    var http = new HttpTestClient(demo.port());
+    sell(http, "/plain/shows/hamlet/seats/A1?customer=ann").is(200);
+    sell(http, "/plain/shows/hamlet/seats/A1?customer=bob").is(409);
+    sell(http, "/shows/hamlet/seats/A1?customer=ann").is(200);
+    var victim = nodeWithMostLeaders(http);
 
-    var before = rush(office, "before");
-    var killed = office.postAsync("/demo/nodes/" + victim + "/kill");
-    var meanwhile = rush(office, "meanwhile");
+    var before = sendCompetingSales(http, "before");
+    var killed = http.postAsync("/demo/nodes/" + victim + "/kill");
+    var during = sendCompetingSales(http, "during");
     var response = killed.join().is(200).json();
     assertThat(response.get("then").textValue()).contains("majority");
-    post(office, "/demo/nodes/" + victim + "/kill").isProblem(409);
-    requireOneHolderEach(office, before, meanwhile);
-    assertThat(get(office, "/shows/hamlet").is(200).json().at("/taken/A1").textValue())
+    post(http, "/demo/nodes/" + victim + "/kill").isProblem(409);
+    requireOneHolderEach(http, before, during);
+    assertThat(get(http, "/shows/hamlet").is(200).json().at("/taken/A1").textValue())
         .isEqualTo("ann");
 
     awaitUntil(
         () ->
-            office
+            http
                 .get("/demo/outages")
                 .json()
                 .at("/outages/0/replicated/state")
                 .asText()
                 .equals("over"));
-    var outage = office.get("/demo/outages").json().at("/outages/0");
+    var outage = http.get("/demo/outages").json().at("/outages/0");
     assertThat(outage.get("node").textValue()).isEqualTo(victim);
     assertThat(outage.at("/replicated/seconds").doubleValue()).isLessThan(40);
     assertThat(outage.at("/replicated/shows").intValue()).isPositive();
-    assertThat(node(office, victim).get("state").textValue()).isEqualTo("down");
+    assertThat(node(http, victim).get("state").textValue()).isEqualTo("down");
 
-    post(office, "/demo/nodes/" + victim + "/start").is(204);
-    post(office, "/demo/nodes/" + victim + "/start").isProblem(409);
-    post(office, "/demo/nodes/n9/start").isProblem(404);
+    post(http, "/demo/nodes/" + victim + "/start").is(204);
+    post(http, "/demo/nodes/" + victim + "/start").isProblem(409);
+    post(http, "/demo/nodes/n9/start").isProblem(404);
     awaitUntil(
         () ->
-            node(office, victim).get("state").textValue().equals("up")
-                && node(office, victim).get("member").textValue().equals("up"));
+            node(http, victim).get("state").textValue().equals("up")
+                && node(http, victim).get("member").textValue().equals("up"));
     var other = victim.equals("n1") ? "n2" : "n1";
-    post(office, "/demo/nodes/" + other + "/kill").is(200);
-    requireOneHolderEach(office, before, rush(office, "after"));
+    post(http, "/demo/nodes/" + other + "/kill").is(200);
+    requireOneHolderEach(http, before, sendCompetingSales(http, "after"));
   }
 
-  /** Sends a sale of each seat for each of three customers, without waiting for answers. */
-  private static Map<Integer, Map<String, CompletableFuture<Response>>> rush(
-      HttpTestClient office, String round) {
-    var asked = new TreeMap<Integer, Map<String, CompletableFuture<Response>>>();
+  /** Lets three customers try to buy every seat at once. Returns the pending responses by seat and customer. */
+  private static Map<Integer, Map<String, CompletableFuture<Response>>> sendCompetingSales(
+      HttpTestClient http, String round) {
+    var responses = new TreeMap<Integer, Map<String, CompletableFuture<Response>>>();
     for (var seat = 0; seat < SEATS; seat++) {
       for (var name : new String[] {"ann", "bob", "eve"}) {
         var customer = name + "-" + round;
-        asked
+        responses
             .computeIfAbsent(seat, none -> new TreeMap<>())
-            .put(customer, office.postAsync(salePath(seat, customer)));
+            .put(customer, http.postAsync(salePath(seat, customer)));
       }
     }
-    return asked;
+    return responses;
   }
 
   @SafeVarargs
   private static void requireOneHolderEach(
-      HttpTestClient office, Map<Integer, Map<String, CompletableFuture<Response>>>... rushes)
+      HttpTestClient http, Map<Integer, Map<String, CompletableFuture<Response>>>... rounds)
       throws Exception {
     var holders = new ArrayList<HashSet<String>>();
     for (var seat = 0; seat < SEATS; seat++) {
       holders.add(new HashSet<>());
     }
-    for (var rush : rushes) {
-      rush.forEach(
+    for (var round : rounds) {
+      round.forEach(
           (seat, customers) ->
               customers.forEach(
-                  (customer, asked) -> {
-                    var answer = asked.join();
-                    assertThat(answer.status()).isIn(200, 409, 503, 504);
-                    if (answer.status() == 200) {
+                  (customer, pending) -> {
+                    var response = pending.join();
+                    assertThat(response.status()).isIn(200, 409, 503, 504);
+                    if (response.status() == 200) {
                       holders.get(seat).add(customer);
                     }
                   }));
     }
-    var taken = get(office, "/shows/rush").is(200).json().get("taken");
+    var taken = get(http, "/shows/contended").is(200).json().get("taken");
     for (var seat = 0; seat < SEATS; seat++) {
       var holder = taken.at("/" + seat(seat)).textValue();
       assertThat(holder).describedAs("the customer of " + seat(seat)).isNotNull();
@@ -212,23 +213,23 @@ class TicketOfficeDemoTest {
   @Test
   @DisplayName(
       "a sold seat is still sold after a restart, and a second demo with the same data is refused")
-  void survives() throws Exception {
+  void seatsSurviveRestart() throws Exception {
     var demo = start();
-    var office = new HttpTestClient(demo.port());
-    sell(office, "/shows/hamlet/seats/B2?customer=ann").is(200);
-    sell(office, "/plain/shows/hamlet/seats/B2?customer=bob").is(200);
+    var http = new HttpTestClient(demo.port());
+    sell(http, "/shows/hamlet/seats/B2?customer=ann").is(200);
+    sell(http, "/plain/shows/hamlet/seats/B2?customer=bob").is(200);
     assertThatThrownBy(this::start).isInstanceOf(StartupException.class);
-    var console = URI.create(node(office, "n1").get("console").textValue());
-    var node = new HttpTestClient(console.getPort());
+    var adminUrl = URI.create(node(http, "n1").get("console").textValue());
+    var node = new HttpTestClient(adminUrl.getPort());
     assertThat(node.get("/dashboard").is(200).text()).contains("<html");
     assertThat(node.get("/raft/placement").is(200).json().get("stores")).hasSize(3);
     await(demo.stop());
 
-    var again = start();
-    var after = new HttpTestClient(again.port());
-    assertThat(get(after, "/shows/hamlet").is(200).json().at("/taken/B2").textValue())
+    var restarted = start();
+    var httpAfterRestart = new HttpTestClient(restarted.port());
+    assertThat(get(httpAfterRestart, "/shows/hamlet").is(200).json().at("/taken/B2").textValue())
         .isEqualTo("ann");
-    assertThat(get(after, "/plain/shows/hamlet").is(200).json().at("/taken/B2").textValue())
+    assertThat(get(httpAfterRestart, "/plain/shows/hamlet").is(200).json().at("/taken/B2").textValue())
         .isEqualTo("bob");
   }
 
@@ -236,46 +237,46 @@ class TicketOfficeDemoTest {
   @DisplayName(
       "an added node takes its share of the replicas while seats are sold, and exists after a"
           + " restart")
-  void added() throws Exception {
+  void addNode() throws Exception {
     var demo = start();
-    var office = new HttpTestClient(demo.port());
-    var before = rush(office, "before");
-    var added = post(office, "/demo/nodes").is(201).json();
+    var http = new HttpTestClient(demo.port());
+    var before = sendCompetingSales(http, "before");
+    var added = post(http, "/demo/nodes").is(201).json();
     assertThat(added.get("id").textValue()).isEqualTo("n4");
-    var meanwhile = rush(office, "meanwhile");
+    var during = sendCompetingSales(http, "during");
     // The four entity groups and the placement group have 15 replicas, which four nodes share.
-    awaitUntil(() -> node(office, "n4").get("replicas").intValue() >= 3);
-    requireOneHolderEach(office, before, meanwhile, rush(office, "after"));
+    awaitUntil(() -> node(http, "n4").get("replicas").intValue() >= 3);
+    requireOneHolderEach(http, before, during, sendCompetingSales(http, "after"));
     await(demo.stop());
 
-    var again = start();
-    var after = new HttpTestClient(again.port());
-    assertThat(node(after, "n4").get("replicas").intValue()).isGreaterThanOrEqualTo(3);
-    post(after, "/demo/nodes").is(201);
-    post(after, "/demo/nodes").is(201);
-    post(after, "/demo/nodes").isProblem(409);
+    var restarted = start();
+    var httpAfterRestart = new HttpTestClient(restarted.port());
+    assertThat(node(httpAfterRestart, "n4").get("replicas").intValue()).isGreaterThanOrEqualTo(3);
+    post(httpAfterRestart, "/demo/nodes").is(201);
+    post(httpAfterRestart, "/demo/nodes").is(201);
+    post(httpAfterRestart, "/demo/nodes").isProblem(409);
   }
 
   @Test
-  @DisplayName("a founder can be removed while seats are sold, if three other nodes are running")
-  void removed() throws Exception {
+  @DisplayName("one of the initial nodes can be removed while seats are sold, if three other nodes are running")
+  void removeNode() throws Exception {
     var demo = start();
-    var office = new HttpTestClient(demo.port());
-    var before = rush(office, "before");
-    post(office, "/demo/nodes/n1/remove").isProblem(409);
-    post(office, "/demo/nodes").is(201);
-    post(office, "/demo/nodes/n1/remove").is(202);
-    var meanwhile = rush(office, "meanwhile");
-    awaitUntil(() -> !ids(office).contains("n1"));
-    post(office, "/demo/nodes/n2/remove").isProblem(409);
-    requireOneHolderEach(office, before, meanwhile, rush(office, "after"));
+    var http = new HttpTestClient(demo.port());
+    var before = sendCompetingSales(http, "before");
+    post(http, "/demo/nodes/n1/remove").isProblem(409);
+    post(http, "/demo/nodes").is(201);
+    post(http, "/demo/nodes/n1/remove").is(202);
+    var during = sendCompetingSales(http, "during");
+    awaitUntil(() -> !ids(http).contains("n1"));
+    post(http, "/demo/nodes/n2/remove").isProblem(409);
+    requireOneHolderEach(http, before, during, sendCompetingSales(http, "after"));
     awaitUntil(() -> !Files.exists(data.resolve("n1")));
     await(demo.stop());
 
-    var again = start();
-    var after = new HttpTestClient(again.port());
-    assertThat(ids(after)).containsExactly("n2", "n3", "n4");
-    requireOneHolderEach(after, before, meanwhile);
+    var restarted = start();
+    var httpAfterRestart = new HttpTestClient(restarted.port());
+    assertThat(ids(httpAfterRestart)).containsExactly("n2", "n3", "n4");
+    requireOneHolderEach(httpAfterRestart, before, during);
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {
@@ -283,16 +284,16 @@ class TicketOfficeDemoTest {
         ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()))
             .withFallback(ConfigFactory.load());
     var nodes = new TicketOfficeNodes(config, "jdbc:h2:mem:", Runnable::run);
-    stops.add(nodes::terminate);
+    stopActions.add(nodes::terminate);
     await(nodes.start("n1"));
     return nodes;
   }
 
   @Test
   @DisplayName("a node that the cluster has removed is restarted")
-  void removedFromCluster() throws Exception {
+  void restartsDownedNode() throws Exception {
     var nodes = startFirstNode();
-    var removed = nodes.require("n1");
+    var removed = nodes.requireRunning("n1");
     removed.cluster().join(nodes.slot("n1").address()); // Without waiting for the other nodes.
     await(removed.joined());
     removed.cluster().down(nodes.slot("n1").address());
@@ -301,11 +302,11 @@ class TicketOfficeDemoTest {
 
   @Test
   @DisplayName(
-      "the outcome of a command is unknown if its node was killed and no other one is running")
+      "the outcome of a command is unknown if its node was killed and no other node is running")
   void allNodesKilled() throws Exception {
     var nodes = startFirstNode();
     var sold =
-        new TicketOfficeShows(nodes, Variant.REPLICATED)
+        new RetryingShows(nodes, Variant.REPLICATED)
             .<TicketOffice.Reply>ask(
                 "hamlet", to -> new Buy("A1", "ann", to), Duration.ofMinutes(1));
     nodes.kill("n1");

@@ -59,7 +59,7 @@ class TicketOfficeHttpTest {
     kit.shutdownTestKit();
   }
 
-  private HttpRequest.Builder at(String path) {
+  private HttpRequest.Builder requestTo(String path) {
     return HttpRequest.newBuilder(
             URI.create("http://127.0.0.1:" + binding.localAddress().getPort() + path))
         .timeout(Duration.ofSeconds(20));
@@ -67,7 +67,7 @@ class TicketOfficeHttpTest {
 
   private HttpResponse<String> send(String method, String path) throws Exception {
     return client.send(
-        at(path).method(method, BodyPublishers.noBody()).build(), BodyHandlers.ofString());
+        requestTo(path).method(method, BodyPublishers.noBody()).build(), BodyHandlers.ofString());
   }
 
   @Test
@@ -88,7 +88,7 @@ class TicketOfficeHttpTest {
 
   @Test
   @DisplayName("an invalid seat or name is rejected with a message that describes valid ones")
-  void refuses() throws Exception {
+  void rejectsInvalidNames() throws Exception {
     var noSeat = send("POST", "/shows/hamlet/seats/Z9?customer=ann");
     assertThat(noSeat.statusCode()).isEqualTo(404);
     assertThat(noSeat.body()).contains("The seats are A1 to J10.");
@@ -102,7 +102,7 @@ class TicketOfficeHttpTest {
 
   @Test
   @DisplayName(
-      "the page has its files, and is told that there are no plain shows and no nodes to kill")
+      "the server delivers the page and its files, and reports that it has no plain shows and no node control")
   void page() throws Exception {
     assertThat(send("GET", "/").body()).contains("Ticket office");
     assertThat(send("GET", "/office/office.js").statusCode()).isEqualTo(200);
@@ -114,7 +114,7 @@ class TicketOfficeHttpTest {
   }
 
   @Test
-  @DisplayName("the export of a show with ten sold seats is accepted as its replacement")
+  @DisplayName("a show with ten sold seats can be exported, and then replaced with the exported state")
   void replacesShow() throws Exception {
     for (var seat = 1; seat <= 10; seat++) {
       send("POST", "/shows/othello/seats/A" + seat + "?customer=" + "x".repeat(64));
@@ -130,18 +130,18 @@ class TicketOfficeHttpTest {
   }
 
   @Test
-  @DisplayName("of concurrent customers for a seat, one gets it")
-  void oneOfMany() throws Exception {
-    var answers = new ArrayList<CompletableFuture<HttpResponse<String>>>();
+  @DisplayName("when customers buy the same seat concurrently, exactly one gets it")
+  void concurrentSales() throws Exception {
+    var responses = new ArrayList<CompletableFuture<HttpResponse<String>>>();
     for (var i = 0; i < 30; i++) {
-      answers.add(
+      responses.add(
           client.sendAsync(
-              at("/shows/rush/seats/B2?customer=c" + i).POST(BodyPublishers.noBody()).build(),
+              requestTo("/shows/contended/seats/B2?customer=c" + i).POST(BodyPublishers.noBody()).build(),
               BodyHandlers.ofString()));
     }
     var sold = 0;
-    for (var answer : answers) {
-      var status = answer.get(20, TimeUnit.SECONDS).statusCode();
+    for (var response : responses) {
+      var status = response.get(20, TimeUnit.SECONDS).statusCode();
       assertThat(status).isIn(200, 409);
       sold += status == 200 ? 1 : 0;
     }
@@ -150,9 +150,9 @@ class TicketOfficeHttpTest {
 
   @Test
   @DisplayName("a client of the event stream receives the customer of a sold seat")
-  void live() throws Exception {
+  void streamsSales() throws Exception {
     var response =
-        client.send(at("/shows/live/events").GET().build(), BodyHandlers.ofInputStream());
+        client.send(requestTo("/shows/live/events").GET().build(), BodyHandlers.ofInputStream());
     try (var lines =
         new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8))) {
       assertThat(lines.readLine()).contains("\"taken\":{}");

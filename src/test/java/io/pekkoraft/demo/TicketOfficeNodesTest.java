@@ -13,15 +13,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ticket office in three processes. This process has the database of the plain shows. */
+/** The ticket office demo on three nodes in separate processes. The test's own process serves the database for {@link PlainTicketOffice}. */
 @Timeout(600)
 class TicketOfficeNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
-  private static final long SECONDS = Long.getLong("nodes.seconds", 0);
+  private static final long KILL_PHASE_SECONDS = Long.getLong("nodes.seconds", 0);
 
-  private static final String[] SETTINGS =
+  private static final String[] JVM_OPTIONS =
       Stream.concat(
               Stream.of(DemoProcess.LONG_TIMEOUTS),
               Stream.of(
@@ -35,10 +35,10 @@ class TicketOfficeNodesTest {
   @Test
   @DisplayName(
       "with one node killed and another one removed from the cluster, each seat is sold once")
-  void story() throws Exception {
+  void sellsEachSeatOnceUnderFaults() throws Exception {
     var random = new Random(SEED);
     try (var database = TicketDatabase.serve(data.resolve("database"), 0);
-        var cluster = new NodeCluster(data, SETTINGS)) {
+        var cluster = new NodeCluster(data, JVM_OPTIONS)) {
       String[] arguments = {"--sharding", "--plain", database.url()};
       cluster.startAll(arguments);
       sell(cluster, "n1", "/plain/shows/hamlet/seats/A1?customer=ann", 200);
@@ -46,16 +46,16 @@ class TicketOfficeNodesTest {
       sell(cluster, "n1", "/shows/hamlet/seats/A1?customer=ann", 200);
 
       var load = new SeatLoad(cluster, SEED);
-      var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+      var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(KILL_PHASE_SECONDS);
       for (var round = 0; round < 1 || System.nanoTime() < deadline; round++) {
         var victim = round % 2 == 0 ? "n1" : "n2"; // n1 created the cluster.
         cluster.kill(victim);
-        var began = System.nanoTime();
+        var startNanos = System.nanoTime();
         var other = cluster.without(victim).get(random.nextInt(2));
         sell(cluster, other, "/shows/hamlet/seats/A1?customer=bob", 409);
         sell(cluster, other, "/shows/probe-" + round + "/seats/A1?customer=ann", 200);
         System.out.println(
-            victim + " is killed: " + (System.nanoTime() - began) / 1_000_000 + " ms");
+            victim + " is killed: the next sale succeeds after " + (System.nanoTime() - startNanos) / 1_000_000 + " ms");
         cluster.start(victim, arguments);
         cluster.awaitStarted(victim);
         // The next node is killed only after this one serves requests again.
@@ -78,24 +78,25 @@ class TicketOfficeNodesTest {
     }
   }
 
-  /** Repeats a sale until it succeeds or is refused. */
+  /** Repeats a sale until it succeeds (200) or is refused (409), and asserts the expected status. */
   private static void sell(NodeCluster cluster, String node, String path, int expected)
       throws Exception {
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     for (; ; ) {
-      var status = status(cluster, node, path);
+      var status = trySale(cluster, node, path);
       if (status == 200 || status == 409) {
         assertThat(status).describedAs(path).isEqualTo(expected);
         return;
       }
-      assertThat(System.nanoTime() - began)
+      assertThat(System.nanoTime() - startNanos)
           .describedAs("waiting for %s to answer %s%n%s", node, path, cluster.logs())
           .isLessThan(TIMEOUT.toNanos());
       NodeCluster.pause();
     }
   }
 
-  private static int status(NodeCluster cluster, String node, String path)
+  /** Returns the HTTP status, or 0 if there is no response. */
+  private static int trySale(NodeCluster cluster, String node, String path)
       throws InterruptedException {
     try {
       return cluster.send(node, "POST", path, "", Duration.ofSeconds(10)).statusCode();

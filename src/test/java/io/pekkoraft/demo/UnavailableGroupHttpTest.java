@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(60)
 class UnavailableGroupHttpTest {
   private final ActorTestKit kit =
-      ActorTestKit.create("kv-trouble", ConfigFactory.load("in-memory.conf"));
+      ActorTestKit.create("kv-unavailable", ConfigFactory.load("in-memory.conf"));
   private volatile CompletionStage<Result> outcome;
   private HttpTestClient http;
 
@@ -64,7 +64,7 @@ class UnavailableGroupHttpTest {
   }
 
   @Test
-  @DisplayName("503 with Retry-After when the request had no effect and can be repeated")
+  @DisplayName("a request that had no effect and can be repeated is answered with 503 and Retry-After")
   void noEffect() {
     var noLeader = whenPutFailsWith(new NotLeader(Optional.empty())).isProblem(503);
     assertThat(noLeader.header("Retry-After")).isEqualTo("1");
@@ -73,31 +73,31 @@ class UnavailableGroupHttpTest {
   }
 
   @Test
-  @DisplayName("504 without Retry-After when the outcome is unknown")
+  @DisplayName("a request whose outcome is unknown is answered with 504 and no Retry-After")
   void outcomeUnknown() {
     var unknown = whenPutFailsWith(new OutcomeUnknown("late")).isProblem(504);
     assertThat(unknown.header("Retry-After")).isNull();
   }
 
   @Test
-  @DisplayName("413 when the serialized command is too large")
-  void refused() {
+  @DisplayName("a command that is too large when serialized is answered with 413")
+  void commandTooLarge() {
     whenPutFailsWith(new CommandRefused(Reason.TOO_LARGE, "The command has 2 bytes too many."))
         .isProblem(413);
   }
 
   @Test
   @DisplayName(
-      "409 for a conflicting change, 422 for an impossible one, 503 for one that was given up")
+      "a refused membership change is answered with 409 if another is in progress, 422 for an unknown peer, and 503 after a timeout")
   void changeRefused() {
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.IN_PROGRESS, "so")).isProblem(409);
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "so")).isProblem(422);
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.TIMED_OUT, "so")).isProblem(503);
+    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.IN_PROGRESS, "refused")).isProblem(409);
+    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "refused")).isProblem(422);
+    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.TIMED_OUT, "refused")).isProblem(503);
   }
 
   @Test
-  @DisplayName("500 for a bug, whose details are only in the log")
-  void bug() {
+  @DisplayName("an internal error is answered with 500, and its details appear only in the log")
+  void internalError() {
     var secret = new ArithmeticException("secret");
     var failures =
         List.of(
@@ -128,7 +128,7 @@ class UnavailableGroupHttpTest {
   @Test
   @DisplayName(
       "without a leader, reads and writes are answered with 503; after the group has stopped, all"
-          + " requests are")
+          + " requests are answered with 503")
   void noLeader() {
     var settings =
         ConfigFactory.parseString(
@@ -152,12 +152,12 @@ class UnavailableGroupHttpTest {
             () ->
                 assertThat(group.admin().status(PeerId.of("p1")).toCompletableFuture().join())
                     .isPresent());
-    var begin = System.nanoTime();
-    for (var answer :
+    var startNanos = System.nanoTime();
+    for (var response :
         new Response[] {client.put("/kv/k", "x"), client.get("/kv/k"), client.delete("/kv/k")}) {
-      assertThat(answer.isProblem(503).header("Retry-After")).isEqualTo("1");
+      assertThat(response.isProblem(503).header("Retry-After")).isEqualTo("1");
     }
-    assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(15));
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(15));
     var status = client.get("/raft/status").is(200).json();
     assertThat(status.get("role").textValue()).isEqualTo("FOLLOWER");
     assertThat(status.get("leader").isNull()).isTrue();

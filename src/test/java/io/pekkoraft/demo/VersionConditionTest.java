@@ -58,14 +58,14 @@ class VersionConditionTest {
   }
 
   @Test
-  @DisplayName("the tag of a version is strong")
-  void tag() {
+  @DisplayName("the ETag of a version is a strong ETag")
+  void strongEtag() {
     assertThat(ETags.tag(42)).isEqualTo(EntityTag.strong("42")).hasToString("\"42\"");
   }
 
   @Test
-  @DisplayName("all of several conditions must hold")
-  void all() {
+  @DisplayName("a list of conditions holds only if every condition holds")
+  void allHold() {
     List<VersionCondition> conditions =
         List.of(new VersionCondition.Present(), new VersionCondition.NoneOf(List.of(5L)));
     assertThat(VersionCondition.allHold(conditions, OptionalLong.of(6))).isTrue();

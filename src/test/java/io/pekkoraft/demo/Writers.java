@@ -6,43 +6,43 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/** Clients that create one key after the other until the server has stopped. */
+/** Concurrent clients of the key-value demo. Each client creates one key after the other until the server has stopped. */
 final class Writers {
   private static final int TIMEOUT_SECONDS = 60;
 
   private final HttpTestClient http;
-  private final BiConsumer<String, String> acknowledged;
+  private final BiConsumer<String, String> onAcknowledged;
   private final List<CompletableFuture<Void>> writers;
 
   private Writers(
-      HttpTestClient http, int count, String prefix, BiConsumer<String, String> acknowledged) {
+      HttpTestClient http, int count, String prefix, BiConsumer<String, String> onAcknowledged) {
     this.http = http;
-    this.acknowledged = acknowledged;
+    this.onAcknowledged = onAcknowledged;
     this.writers =
-        IntStream.range(0, count).mapToObj(i -> write(prefix + "writer-" + i + "-", 0)).toList();
+        IntStream.range(0, count).mapToObj(i -> writeFrom(prefix + "writer-" + i + "-", 0)).toList();
   }
 
   /**
-   * @param prefix the prefix of the paths, which are also the values
-   * @param acknowledged receives the path and the tag of each acknowledged write
+   * @param prefix the prefix of the keys' URL paths. Each key gets its own path as its value
+   * @param onAcknowledged receives the path and the ETag of each acknowledged write
    */
   static Writers start(
-      HttpTestClient http, int count, String prefix, BiConsumer<String, String> acknowledged) {
-    return new Writers(http, count, prefix, acknowledged);
+      HttpTestClient http, int count, String prefix, BiConsumer<String, String> onAcknowledged) {
+    return new Writers(http, count, prefix, onAcknowledged);
   }
 
-  private CompletableFuture<Void> write(String prefix, int number) {
+  private CompletableFuture<Void> writeFrom(String prefix, int number) {
     var path = prefix + number;
     return http.putAsync(path, path)
         .handle(
-            (answer, failure) -> {
+            (response, failure) -> {
               if (failure != null) {
                 return CompletableFuture.<Void>completedFuture(null);
               }
-              if (answer.status() < 503) {
-                acknowledged.accept(path, answer.is(201).tag());
+              if (response.status() < 503) {
+                onAcknowledged.accept(path, response.is(201).etag());
               }
-              return write(prefix, number + 1);
+              return writeFrom(prefix, number + 1);
             })
         .thenCompose(next -> next);
   }

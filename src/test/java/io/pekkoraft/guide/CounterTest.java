@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The examples of testing.md. */
+/** The example tests that docs/guide/testing.md quotes. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class CounterTest {

@@ -16,6 +16,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
+/** Code for groups that the guide quotes. {@link GuideTest} checks that the quotations match. */
 final class GroupExamples {
   private GroupExamples() {}
 

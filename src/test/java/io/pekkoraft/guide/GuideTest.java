@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+/** Checks that the code in the README and the guide matches the examples in this package, and runs the examples. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GuideTest {
   private static final Path SOURCES = Path.of("src", "test", "java", "io", "pekkoraft", "guide");
@@ -79,28 +80,28 @@ class GuideTest {
         .toList();
   }
 
-  private static String withoutSpace(String code) {
+  private static String withoutWhitespace(String code) {
     return code.replaceAll("\\s+", "");
   }
 
   private static String source(String file) throws IOException {
-    return withoutSpace(Files.readString(SOURCES.resolve(file)));
+    return withoutWhitespace(Files.readString(SOURCES.resolve(file)));
   }
 
-  private static <T> T get(CompletionStage<T> stage) throws Exception {
+  private static <T> T await(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
   }
 
   @ParameterizedTest
   @MethodSource("pages")
-  @DisplayName("the Java code of a page is in the examples that are compiled here")
+  @DisplayName("every Java block of a page is an excerpt from an example in this package")
   void javaCode(Path page) throws IOException {
     var examples = new StringBuilder();
     for (var file : files(SOURCES)) {
-      examples.append(withoutSpace(Files.readString(file)));
+      examples.append(withoutWhitespace(Files.readString(file)));
     }
     assertThat(blocks(page, "java"))
-        .allSatisfy(block -> assertThat(examples).contains(withoutSpace(block)));
+        .allSatisfy(block -> assertThat(examples).contains(withoutWhitespace(block)));
   }
 
   /** Runs a program with an in-memory journal until it has printed these texts. */
@@ -109,7 +110,7 @@ class GuideTest {
     var file = directory.resolve("application.conf");
     Files.writeString(file, "include \"in-memory-long-timeouts\"\n" + applicationConf);
     var printed = new ByteArrayOutputStream();
-    var standard = System.out;
+    var originalOut = System.out;
     System.setProperty("config.file", file.toString());
     ConfigFactory.invalidateCaches();
     System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
@@ -123,7 +124,7 @@ class GuideTest {
                 return null;
               });
     } finally {
-      System.setOut(standard);
+      System.setOut(originalOut);
       System.clearProperty("config.file");
       ConfigFactory.invalidateCaches();
     }
@@ -168,7 +169,7 @@ class GuideTest {
       var n4 = PeerId.of("n4");
       var all = new TreeMap<>(nodes);
       all.put(n4, new Address("pekko", "shop", "127.0.0.1", port));
-      assertThat(get(GroupExamples.join(added, n4, all)).configuration().voters())
+      assertThat(await(GroupExamples.join(added, n4, all)).configuration().voters())
           .isEqualTo(all.keySet());
     } finally {
       terminate(systems);
@@ -181,40 +182,40 @@ class GuideTest {
     var events = kit.<RaftEvent>createTestProbe();
     var counter = GroupExamples.withSettings(kit.system());
 
-    assertThat(get(RequestExamples.requests(counter))).isEqualTo(42);
-    assertThat(get(RequestExamples.errors(counter))).isEqualTo("The sum is 84");
-    assertThat(get(RequestExamples.session(kit.system()))).isEqualTo(85);
+    assertThat(await(RequestExamples.requests(counter))).isEqualTo(42);
+    assertThat(await(RequestExamples.errors(counter))).isEqualTo("The sum is 84");
+    assertThat(await(RequestExamples.session(kit.system()))).isEqualTo(85);
     GroupExamples.subscribe(kit.system(), events.ref());
-    assertThat(get(GroupExamples.transfer(counter))).isEqualTo(PeerId.of("p2"));
+    assertThat(await(GroupExamples.transfer(counter))).isEqualTo(PeerId.of("p2"));
     events.expectMessageClass(RaftEvent.class);
-    assertThat(get(GroupExamples.replace(counter)).configuration().voters())
+    assertThat(await(GroupExamples.replace(counter)).configuration().voters())
         .isEqualTo(PeerId.setOf("p2", "p3", "p4"));
-    assertThat(get(counter.read(new Get()))).isEqualTo(85);
-    assertThat(get(counter.propose(new Add(1)))).isEqualTo(86);
+    assertThat(await(counter.read(new Get()))).isEqualTo(85);
+    assertThat(await(counter.propose(new Add(1)))).isEqualTo(86);
   }
 
   @Test
-  @DisplayName("a restarted peer reads the accounts from a snapshot in their own format")
+  @DisplayName("a restarted peer reads the accounts from a snapshot in a custom format")
   void accounts() throws Exception {
     var peers = PeerId.setOf("p1");
     var accounts = RaftGroup.spawn(kit.system(), "accounts", peers, LargeAccounts::new);
 
-    get(accounts.propose(new Accounts.Deposit("alice", 100)));
-    assertThat(get(accounts.propose(new Accounts.Withdraw("alice", 101))))
+    await(accounts.propose(new Accounts.Deposit("alice", 100)));
+    assertThat(await(accounts.propose(new Accounts.Withdraw("alice", 101))))
         .isEqualTo(new Accounts.InsufficientFunds(100));
-    get(accounts.admin().takeSnapshot(PeerId.of("p1"), Duration.ofSeconds(30)));
-    get(accounts.admin().restartPeer(PeerId.of("p1")));
-    assertThat(get(accounts.read(new Accounts.GetBalance("alice"))))
+    await(accounts.admin().takeSnapshot(PeerId.of("p1"), Duration.ofSeconds(30)));
+    await(accounts.admin().restartPeer(PeerId.of("p1")));
+    assertThat(await(accounts.read(new Accounts.GetBalance("alice"))))
         .isEqualTo(new Accounts.Balance(100));
   }
 
   @Test
   @DisplayName("the first command to the entity of the guide returns its new balance")
   void entity() throws Exception {
-    assertThat(get(EntityExamples.deposit(kit.system()))).isEqualTo(new Account.Balance(100));
+    assertThat(await(EntityExamples.deposit(kit.system()))).isEqualTo(new Account.Balance(100));
   }
 
-  /** The configuration of entities.md for a node, with free ports. */
+  /** A node's configuration as shown in entities.md, but with the given ports. */
   private Config accountNode(int node, List<Integer> ports) throws IOException {
     var text = blocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);
     for (var seed = 1; seed <= 3; seed++) {
@@ -262,7 +263,7 @@ class GuideTest {
   void entityStub() {
     var system = EntityExamples.withClosedAccounts();
     try {
-      assertThatThrownBy(() -> get(EntityExamples.deposit(system)))
+      assertThatThrownBy(() -> await(EntityExamples.deposit(system)))
           .hasMessageContaining("The account is closed");
     } finally {
       terminate(List.of(system));
@@ -270,7 +271,7 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the handlers of an EventSourcedBehavior are those of the replicated entity")
+  @DisplayName("the replicated Account has the same handlers as its EventSourcedBehavior version")
   void handlers() throws IOException {
     assertThat(handlers("Account.java")).isEqualTo(handlers("PlainAccount.java"));
   }
@@ -281,7 +282,7 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the comparison with EventSourcedBehavior shows lines of both classes")
+  @DisplayName("each line of the diff in entities.md occurs in the EventSourcedBehavior or the replicated version, as marked")
   void comparison() throws IOException {
     var before = source("PlainAccount.java").replace("PlainAccount", "Account");
     var after = source("Account.java") + source("EntityExamples.java");
@@ -290,7 +291,7 @@ class GuideTest {
         .hasSizeGreaterThan(5)
         .allSatisfy(
             line -> {
-              var code = withoutSpace(line.substring(1));
+              var code = withoutWhitespace(line.substring(1));
               if (line.charAt(0) != '+') {
                 assertThat(before).contains(code);
               }
@@ -322,7 +323,7 @@ class GuideTest {
   @DisplayName("the settings for another journal are those that JournalPluginTest runs with")
   void otherJournal() throws IOException {
     var page = Path.of("docs", "guide", "snapshots-and-storage.md");
-    var recipe =
+    var documented =
         blocks(page, "hocon").stream()
             .filter(block -> block.startsWith("pekko-raft.store"))
             .findFirst()
@@ -332,7 +333,7 @@ class GuideTest {
             .withoutPath("pekko-persistence-jdbc")
             .withoutPath("jdbc-journal.use-shared-db")
             .withoutPath("jdbc-snapshot-store.use-shared-db");
-    assertThat(ConfigFactory.parseString(recipe).root().unwrapped())
+    assertThat(ConfigFactory.parseString(documented).root().unwrapped())
         .isEqualTo(tested.root().unwrapped());
   }
 }

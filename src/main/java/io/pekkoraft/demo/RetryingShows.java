@@ -13,10 +13,9 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Sends commands to the shows through any running node. A command whose outcome is unknown is sent
- * again, because the commands are idempotent.
+ * Sends commands to the shows of the ticket office demo through one of the running nodes. If the outcome of a command is unknown, the command is retried, which is safe because all commands are idempotent. If the retries fail too, the first failure is reported.
  */
-record TicketOfficeShows(TicketOfficeNodes nodes, Variant variant) implements Shows {
+record RetryingShows(TicketOfficeNodes nodes, Variant variant) implements Shows {
   private static final int MAX_ATTEMPTS = 10;
 
   @Override
@@ -26,21 +25,21 @@ record TicketOfficeShows(TicketOfficeNodes nodes, Variant variant) implements Sh
   }
 
   private <Reply> CompletionStage<Reply> attempt(
-      int number, String show, Function<ActorRef<Reply>, Command> command, long until) {
-    var left = until - System.nanoTime();
+      int attemptNumber, String show, Function<ActorRef<Reply>, Command> command, long deadlineNanos) {
+    var remainingNanos = deadlineNanos - System.nanoTime();
     return nodes
         .nodeFor(show)
-        .map(node -> node.ask(variant, show, command, Duration.ofNanos(Math.max(left, 1))))
-        .orElseGet(TicketOfficeShows::noNodeRunning)
+        .map(node -> node.ask(variant, show, command, Duration.ofNanos(Math.max(remainingNanos, 1))))
+        .orElseGet(RetryingShows::noNodeRunning)
         .exceptionallyCompose(
             failure ->
-                number < MAX_ATTEMPTS && left > 0 && isUnknown(failure)
-                    ? attempt(number + 1, show, command, until)
-                        .exceptionallyCompose(later -> CompletableFuture.failedStage(failure))
+                attemptNumber < MAX_ATTEMPTS && remainingNanos > 0 && isOutcomeUnknown(failure)
+                    ? attempt(attemptNumber + 1, show, command, deadlineNanos)
+                        .exceptionallyCompose(retryFailure -> CompletableFuture.failedStage(failure))
                     : CompletableFuture.failedStage(failure));
   }
 
-  private static boolean isUnknown(Throwable failure) {
+  private static boolean isOutcomeUnknown(Throwable failure) {
     return Causes.unwrapped(failure) instanceof OutcomeUnknown;
   }
 

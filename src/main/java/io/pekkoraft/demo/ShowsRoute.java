@@ -37,26 +37,26 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * {@code GET /shows/{show}} returns the sold seats, {@code /shows/{show}/events} streams them. POST
+ * The HTTP routes for the seats of a show. {@code GET /shows/{show}} returns the sold seats, and {@code GET /shows/{show}/events} sends them as a server-sent event whenever they change. POST
  * and DELETE on {@code /shows/{show}/seats/{seat}?customer=NAME} sell and cancel a seat.
  */
-final class TicketOfficeRoute extends AllDirectives {
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+final class ShowsRoute extends AllDirectives {
+  private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
   private static final int MAX_NAME_LENGTH = 64;
   private static final ServerSentEvent UNCHANGED = ServerSentEvent.heartbeat();
-  private static final ServerSentEvent SILENT = ServerSentEvent.create("{}", "silent");
+  private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "silent");
 
   private final Shows shows;
 
-  private TicketOfficeRoute(Shows shows) {
+  private ShowsRoute(Shows shows) {
     this.shows = shows;
   }
 
   static Route of(Shows shows) {
-    return new TicketOfficeRoute(shows).route();
+    return new ShowsRoute(shows).route();
   }
 
   private Route route() {
@@ -70,7 +70,7 @@ final class TicketOfficeRoute extends AllDirectives {
             (name, seatName) ->
                 parameterOptional(
                     "customer",
-                    customer -> onSeat(name, seatName, valid("customer", customer.orElse(""))))));
+                    customer -> onSeat(name, seatName, requireValidName("customer", customer.orElse(""))))));
   }
 
   private Route onSeat(String show, String seat, String customer) {
@@ -89,29 +89,29 @@ final class TicketOfficeRoute extends AllDirectives {
   private CompletionStage<HttpResponse> ask(
       String show, Function<ActorRef<Reply>, Command> command) {
     return shows
-        .ask(valid("show", show), command, TIMEOUT)
-        .handle(TicketOfficeRoute::orProblem)
-        .thenApply(TicketOfficeRoute::response);
+        .ask(requireValidName("show", show), command, ASK_TIMEOUT)
+        .handle(ShowsRoute::replyOrThrow)
+        .thenApply(ShowsRoute::response);
   }
 
   private CompletionStage<HttpResponse> view(String name) {
     return shows
-        .ask(valid("show", name), View::new, TIMEOUT)
-        .handle(TicketOfficeRoute::orProblem)
+        .ask(requireValidName("show", name), View::new, ASK_TIMEOUT)
+        .handle(ShowsRoute::replyOrThrow)
         .thenApply(show -> RaftJson.ok(json(name, show)));
   }
 
   private Route events(String name) {
-    var show = valid("show", name);
+    var show = requireValidName("show", name);
     var changes =
         Source.tick(Duration.ZERO, POLL_INTERVAL, show)
             .mapMaterializedValue(ticking -> NotUsed.getInstance())
             .mapAsync(1, this::poll)
             .statefulMap(
                 () -> UNCHANGED,
-                (before, now) -> Pair.create(now, now.equals(before) ? UNCHANGED : now),
+                (previous, current) -> Pair.create(current, current.equals(previous) ? UNCHANGED : current),
                 last -> Optional.empty())
-            .filter(news -> !news.equals(UNCHANGED));
+            .filter(event -> !event.equals(UNCHANGED));
     return complete(
         StatusCodes.OK,
         ServerSentEvents.live(changes, STALL_TIMEOUT),
@@ -121,11 +121,11 @@ final class TicketOfficeRoute extends AllDirectives {
   private CompletionStage<ServerSentEvent> poll(String show) {
     return shows
         .ask(show, View::new, POLL_TIMEOUT)
-        .thenApply(seen -> ServerSentEvent.create(json(show, seen).toString()))
-        .exceptionally(noAnswer -> SILENT);
+        .thenApply(state -> ServerSentEvent.create(json(show, state).toString()))
+        .exceptionally(noReply -> NO_REPLY);
   }
 
-  private static String valid(String kind, String name) {
+  private static String requireValidName(String kind, String name) {
     if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !PrintableText.isPrintable(name)) {
       throw new ProblemException(
           StatusCodes.BAD_REQUEST,
@@ -140,28 +140,28 @@ final class TicketOfficeRoute extends AllDirectives {
     return name;
   }
 
-  private static <T> T orProblem(T answer, Throwable failure) {
+  private static <T> T replyOrThrow(T reply, Throwable failure) {
     if (failure == null) {
-      return answer;
+      return reply;
     }
     var cause = Causes.unwrapped(failure);
     if (cause instanceof TimeoutException || cause instanceof OutcomeUnknown) {
       throw new ProblemException(
           StatusCodes.GATEWAY_TIMEOUT,
-          "The show did not answer. If the request was to sell or cancel a seat, it may have taken"
+          "The show did not reply. If the request was to sell or cancel a seat, it may have taken"
               + " effect. You can safely repeat the request.");
     }
-    throw failure instanceof RuntimeException known ? known : new CompletionException(failure);
+    throw failure instanceof RuntimeException unchecked ? unchecked : new CompletionException(failure);
   }
 
-  private static HttpResponse response(Reply answer) {
-    if (answer instanceof Sold sold) {
+  private static HttpResponse response(Reply reply) {
+    if (reply instanceof Sold sold) {
       return RaftJson.ok(seat(sold.seat(), sold.customer()));
     }
-    if (answer instanceof Taken taken) {
+    if (reply instanceof Taken taken) {
       return RaftJson.ok(seat(taken.seat(), taken.customer())).withStatus(StatusCodes.CONFLICT);
     }
-    return RaftJson.ok(RaftJson.object().put("seat", ((Free) answer).seat()));
+    return RaftJson.ok(RaftJson.object().put("seat", ((Free) reply).seat()));
   }
 
   private static ObjectNode seat(String seat, String customer) {
