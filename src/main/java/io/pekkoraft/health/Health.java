@@ -59,7 +59,7 @@ public class Health implements Extension {
    * groups and know their leaders, and each {@linkplain #require condition} is met.
    */
   public CompletionStage<HealthReport> ready() {
-    return settledPeers()
+    return checkedPeers()
         .thenApply(reports -> HealthReport.ofReadiness(reports, nodeProblems(reports)));
   }
 
@@ -68,11 +68,11 @@ public class Health implements Extension {
    * solve, such as a group without a reachable majority.
    */
   public CompletionStage<HealthReport> started() {
-    return settledPeers()
-        .thenApply(reports -> HealthReport.ofStart(reports, nodeProblems(reports)));
+    return checkedPeers()
+        .thenApply(reports -> HealthReport.ofStartup(reports, nodeProblems(reports)));
   }
 
-  /** Whether the node should keep running: its peers answer, in whatever state they are. */
+  /** Whether the node should keep running: each peer that has not failed answers, in whatever state it is. */
   public CompletionStage<HealthReport> alive() {
     return LocalPeerStatus.ask(system, timeout).thenApply(HealthReport::ofLiveness);
   }
@@ -81,7 +81,7 @@ public class Health implements Extension {
    * Reports on the peers of this node, except for replicas that are being moved to or from this
    * node and are currently not members of their group.
    */
-  private CompletionStage<List<LocalPeerStatus.PeerReport>> settledPeers() {
+  private CompletionStage<List<LocalPeerStatus.PeerReport>> checkedPeers() {
     return LocalPeerStatus.ask(system, timeout)
         .thenApply(
             reports ->
@@ -96,7 +96,7 @@ public class Health implements Extension {
 
   private List<ReadinessProblem> nodeProblems(List<LocalPeerStatus.PeerReport> reports) {
     return reports.isEmpty() && conditions.isEmpty()
-        ? List.of(ReadinessProblem.here("No peer is running on this node."))
+        ? List.of(ReadinessProblem.local("No peer is running on this node."))
         : conditions.values().stream().flatMap(condition -> condition.get().stream()).toList();
   }
 
@@ -104,9 +104,8 @@ public class Health implements Extension {
    * Adds a condition for readiness. A node without peers can be ready only if it has at least one
    * condition.
    *
-   * @param name the name of the condition; a second one with the same name replaces the first
-   * @param problems returns the problems that prevent readiness; called for each health check, on
-   *     any thread; must not block
+   * @param name the name of the condition; replaces an earlier condition with the same name
+   * @param problems returns the problems that prevent readiness; called for each readiness and startup check, on any thread; must not block
    */
   public void require(String name, Supplier<List<ReadinessProblem>> problems) {
     conditions.put(name, problems);

@@ -37,22 +37,21 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
    * The report of the startup check. It is like {@link #ofReadiness}, but ignores problems that
    * only other nodes or an operator can solve.
    */
-  static HealthReport ofStart(
+  static HealthReport ofStartup(
       List<LocalPeerStatus.PeerReport> reports, List<ReadinessProblem> nodeProblems) {
-    return of(reports, problems(reports, nodeProblems).filter(problem -> !problem.isElsewhere()));
+    return of(reports, problems(reports, nodeProblems).filter(problem -> !problem.isExternal()));
   }
 
   /**
    * The report of the liveness check. It is healthy if each peer answers, except for peers that
-   * have failed. Other problems are ignored, because other nodes may cause them and a restart would
-   * not help.
+   * have failed. Other problems are ignored, because other nodes may cause them and a restart would not help.
    */
   static HealthReport ofLiveness(List<LocalPeerStatus.PeerReport> reports) {
     return of(
         reports,
         reports.stream()
             .filter(report -> report.status().isEmpty() && report.failure().isEmpty())
-            .map(report -> ReadinessProblem.here(name(report) + " does not answer.")));
+            .map(report -> ReadinessProblem.local(name(report) + " does not answer.")));
   }
 
   private static HealthReport of(
@@ -69,40 +68,40 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
 
   private static Optional<ReadinessProblem> problem(LocalPeerStatus.PeerReport report) {
     if (report.failure().isPresent()) {
-      return here(report, "has failed: " + report.failure().get());
+      return local(report, "has failed: " + report.failure().get());
     }
     return report
         .status()
         .map(status -> problem(report, status))
-        .orElseGet(() -> here(report, "does not answer."));
+        .orElseGet(() -> local(report, "does not answer."));
   }
 
   private static Optional<ReadinessProblem> problem(
       LocalPeerStatus.PeerReport report, RaftStatus status) {
     if (status.role() == RaftStatus.Role.RECOVERING) {
-      return here(report, "is reading its journal.");
+      return local(report, "is reading its journal.");
     }
     if (status.groupProblem().isPresent()) {
-      return elsewhere(report, status.groupProblem().get() + ".");
+      return external(report, status.groupProblem().get() + ".");
     }
     if (status.incarnationMismatch()) {
-      return elsewhere(
+      return external(
           report,
           "has lost its disk or was started with another data directory. Restart it with its"
-              + " former one, or remove it from the group and add it again.");
+              + " former data directory, or remove it from the group and add it again.");
     }
     if (!status.isMember()) {
-      return elsewhere(
+      return external(
           report, "does not belong to the group: it was removed or has not been added yet.");
     }
     if (status.leader().isEmpty()) {
       return report.hasQuorum()
-          ? here(report, "knows no leader.")
-          : elsewhere(report, "knows no leader: no majority of the group can be reached.");
+          ? local(report, "knows no leader.")
+          : external(report, "knows no leader: no majority of the group can be reached.");
     }
     return status.hasCaughtUp()
         ? Optional.empty()
-        : here(
+        : local(
             report,
             "has not caught up: it has applied entry "
                 + status.lastApplied()
@@ -111,13 +110,13 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
                 + ".");
   }
 
-  private static Optional<ReadinessProblem> here(LocalPeerStatus.PeerReport report, String text) {
-    return Optional.of(ReadinessProblem.here(name(report) + " " + text));
+  private static Optional<ReadinessProblem> local(LocalPeerStatus.PeerReport report, String text) {
+    return Optional.of(ReadinessProblem.local(name(report) + " " + text));
   }
 
-  private static Optional<ReadinessProblem> elsewhere(
+  private static Optional<ReadinessProblem> external(
       LocalPeerStatus.PeerReport report, String text) {
-    return Optional.of(ReadinessProblem.elsewhere(name(report) + " " + text));
+    return Optional.of(ReadinessProblem.external(name(report) + " " + text));
   }
 
   private static String name(LocalPeerStatus.PeerReport report) {

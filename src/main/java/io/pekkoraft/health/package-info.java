@@ -1,5 +1,6 @@
 /**
- * Startup, readiness and liveness of a node, as a report and as checks for Pekko Management.
+ * The startup, readiness and liveness checks of a node, which correspond to the probes of
+ * Kubernetes. {@code Health} runs them and returns a report; Pekko Management can run them, too.
  *
  * <p>May depend on {@code internal.runtime} and {@code internal.util}.
  */

@@ -48,7 +48,7 @@ final class AdminGuard extends AllDirectives {
 
   private Optional<Problem> refusalOf(HttpRequest request) {
     var authorization = request.getHeader("Authorization").map(HttpHeader::value);
-    return token.filter(required -> !required.isIn(authorization)).map(required -> unauthorized());
+    return token.filter(required -> !required.matches(authorization)).map(required -> unauthorized());
   }
 
   private static Problem unauthorized() {
@@ -101,9 +101,11 @@ final class AdminGuard extends AllDirectives {
     }
 
     /**
-     * @param authorization the header's value: {@code Bearer} and the token
+     * Whether the {@code Authorization} header has the value {@code Bearer} followed by this token.
+     *
+     * @param authorization the header's value; empty if the request has no such header
      */
-    boolean isIn(Optional<String> authorization) {
+    boolean matches(Optional<String> authorization) {
       return authorization
           .map(BEARER::matcher)
           .filter(value -> value.matches())

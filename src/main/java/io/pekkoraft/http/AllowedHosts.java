@@ -30,7 +30,7 @@ final class AllowedHosts extends AllDirectives {
   private final Set<String> configured;
 
   /**
-   * @param configured names besides those of the loopback interface, without ports
+   * @param configured the host names to allow in addition to the loopback names, without ports
    */
   AllowedHosts(Set<String> configured) {
     this.configured = configured.stream().map(AllowedHosts::normalized).collect(Collectors.toSet());
@@ -52,7 +52,7 @@ final class AllowedHosts extends AllDirectives {
       return false;
     }
     var name = normalized(host.group(1));
-    return configured.contains(name) || LOOPBACK.matcher(name).matches() || isLoopback(name);
+    return configured.contains(name) || LOOPBACK.matcher(name).matches() || isIpv6Loopback(name);
   }
 
   /** The name in lower case, without the dot at the end of a fully qualified name. */
@@ -61,8 +61,8 @@ final class AllowedHosts extends AllDirectives {
     return lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
   }
 
-  /** Whether the name is an IPv6 loopback address in brackets. Such names need no DNS. */
-  private static boolean isLoopback(String name) {
+  /** Whether the name is an IPv6 loopback address in brackets. Parsing such an address needs no DNS lookup. */
+  private static boolean isIpv6Loopback(String name) {
     try {
       return name.startsWith("[") && InetAddress.getByName(name).isLoopbackAddress();
     } catch (UnknownHostException e) {

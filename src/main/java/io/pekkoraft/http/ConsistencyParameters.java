@@ -29,10 +29,10 @@ public final class ConsistencyParameters {
    * @throws ProblemException 400 when a parameter is invalid
    */
   public static ReadConsistency of(HttpRequest request) {
-    var maxAge = single(request, MAX_AGE).map(ConsistencyParameters::age);
+    var maxAge = single(request, MAX_AGE).map(ConsistencyParameters::parseAge);
     var read = single(request, READ).orElse("linearizable");
     if (maxAge.isPresent() && !read.equals("stale")) {
-      throw refused("max-age is only allowed with read=stale.");
+      throw badRequest("max-age is only allowed with read=stale.");
     }
     return switch (read) {
       case "linearizable" -> ReadConsistency.linearizable();
@@ -40,7 +40,7 @@ public final class ConsistencyParameters {
       case "follower" -> ReadConsistency.follower();
       case "stale" -> ReadConsistency.stale(maxAge.orElse(DEFAULT_MAX_AGE));
       default ->
-          throw refused(
+          throw badRequest(
               "read must be linearizable, lease, follower or stale, not \"" + read + "\".");
     };
   }
@@ -52,16 +52,16 @@ public final class ConsistencyParameters {
             .map(Pair::second)
             .toList();
     if (values.size() > 1) {
-      throw refused(
+      throw badRequest(
           "The parameter " + name + " may occur once, but occurs " + values.size() + " times.");
     }
     return values.stream().findFirst();
   }
 
-  private static Duration age(String text) {
+  private static Duration parseAge(String text) {
     var age = AGE.matcher(text);
     if (!age.matches()) {
-      throw refused(
+      throw badRequest(
           "max-age must have 1 to 9 digits and the unit ms or s, as in max-age=500ms, not \""
               + text
               + "\".");
@@ -70,7 +70,7 @@ public final class ConsistencyParameters {
     return age.group(2).equals("ms") ? Duration.ofMillis(number) : Duration.ofSeconds(number);
   }
 
-  private static ProblemException refused(String detail) {
+  private static ProblemException badRequest(String detail) {
     return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 }

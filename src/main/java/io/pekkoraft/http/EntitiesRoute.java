@@ -18,14 +18,14 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Repairs single entities of a type. An entity is set aside when its state or events can't be
- * loaded.
+ * The routes with which an operator inspects and repairs single entities of one type. An entity is
+ * set aside, and its commands are refused, when its state or events can't be loaded.
  *
  * <pre>
  *   GET  /raft/entities           the entities that are set aside, with the reasons
  *   POST /raft/entities/export    {"entity": ID} returns its state and events, in base64
- *   POST /raft/entities/replace   the output of export, with a changed state or changed events
- *   POST /raft/entities/delete    the output of export
+ *   POST /raft/entities/replace   replaces an entity; the body is the edited output of export
+ *   POST /raft/entities/delete    deletes an entity; the body is the output of export
  * </pre>
  */
 public final class EntitiesRoute extends AdminDirectives {
@@ -55,7 +55,7 @@ public final class EntitiesRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("entities"),
         () ->
             concat(
-                pathEnd(() -> get(() -> completeWithFuture(setAside()))),
+                pathEnd(() -> get(() -> completeWithFuture(listSetAside()))),
                 action(
                     "export",
                     body ->
@@ -65,13 +65,13 @@ public final class EntitiesRoute extends AdminDirectives {
                     body ->
                         sharding
                             .replaceEntity(type, entity(body))
-                            .thenApply(done -> json("replaced"))),
+                            .thenApply(done -> confirmation("replaced"))),
                 action(
                     "delete",
                     body ->
                         sharding
                             .deleteEntity(type, entity(body))
-                            .thenApply(done -> json("deleted")))));
+                            .thenApply(done -> confirmation("deleted")))));
   }
 
   private Route action(String name, Function<JsonBody, CompletionStage<ObjectNode>> action) {
@@ -95,7 +95,7 @@ public final class EntitiesRoute extends AdminDirectives {
       throw new ProblemException(StatusCodes.UNPROCESSABLE_CONTENT, e.getMessage());
     }
     return json.handle(
-        (done, failure) -> {
+        (result, failure) -> {
           var cause = Causes.unwrapped(failure);
           if (cause instanceof IllegalArgumentException) {
             throw new ProblemException(StatusCodes.NOT_FOUND, cause.getMessage());
@@ -104,11 +104,11 @@ public final class EntitiesRoute extends AdminDirectives {
           } else if (cause != null) {
             throw new CompletionException(cause);
           }
-          return RaftJson.ok(done);
+          return RaftJson.ok(result);
         });
   }
 
-  private CompletionStage<HttpResponse> setAside() {
+  private CompletionStage<HttpResponse> listSetAside() {
     return sharding
         .setAside(type)
         .thenApply(
@@ -120,8 +120,8 @@ public final class EntitiesRoute extends AdminDirectives {
             });
   }
 
-  private static ObjectNode json(String done) {
-    return RaftJson.object().put("done", done);
+  private static ObjectNode confirmation(String action) {
+    return RaftJson.object().put("done", action);
   }
 
   private ObjectNode json(SerializedEntity entity) {
@@ -130,7 +130,7 @@ public final class EntitiesRoute extends AdminDirectives {
         RaftJson.object()
             .put("entity", entity.entityId())
             .put("version", entity.version().number())
-            // As text, because it is too large for the numbers of many JSON tools.
+            // The epoch is a string, because many JSON tools lose precision in 64-bit numbers.
             .put("writerEpoch", Long.toString(entity.version().writerEpoch().value()))
             .put("setAside", entity.setAside())
             .put("state", base64.encodeToString(entity.state()));
@@ -145,7 +145,7 @@ public final class EntitiesRoute extends AdminDirectives {
         new EntityVersion(
             body.requiredNumber("version"), new WriterEpoch(body.numberFromText("writerEpoch"))),
         body.base64("state"),
-        body.base64s("events"),
+        body.base64List("events"),
         /* setAside= */ "");
   }
 }

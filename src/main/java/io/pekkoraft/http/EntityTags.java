@@ -17,7 +17,7 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
   }
 
   /**
-   * Parses a header value: {@code *}, or a list, some of whose elements may be empty.
+   * Parses a header value: {@code *}, or a comma-separated list of tags. Empty list elements are ignored.
    *
    * @throws IllegalArgumentException when the value is malformed or contains no tag. Ignoring such
    *     a value would make a conditional write unconditional
@@ -35,7 +35,7 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
 
   private static final class Parser {
     private final String text;
-    private int at;
+    private int position;
 
     private Parser(String text) {
       this.text = text;
@@ -44,12 +44,12 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
     private List<EntityTag> list() {
       var tags = new ArrayList<EntityTag>();
       skipSpace();
-      while (at < text.length()) {
-        if (text.charAt(at) != ',') {
+      while (position < text.length()) {
+        if (text.charAt(position) != ',') {
           tags.add(tag());
           skipSpace();
         }
-        if (at < text.length()) {
+        if (position < text.length()) {
           expect(',');
           skipSpace();
         }
@@ -58,16 +58,16 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
     }
 
     private EntityTag tag() {
-      var weak = text.startsWith("W/", at);
+      var weak = text.startsWith("W/", position);
       if (weak) {
-        at += 2;
+        position += 2;
       }
       expect('"');
-      var start = at;
-      while (at < text.length() && isTagCharacter(text.charAt(at))) {
-        at++;
+      var start = position;
+      while (position < text.length() && isTagCharacter(text.charAt(position))) {
+        position++;
       }
-      var opaque = text.substring(start, at);
+      var opaque = text.substring(start, position);
       expect('"');
       return new EntityTag(weak, opaque);
     }
@@ -78,15 +78,15 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
     }
 
     private void expect(char c) {
-      if (at == text.length() || text.charAt(at) != c) {
-        throw new IllegalArgumentException("expected " + c + " at position " + (at + 1));
+      if (position == text.length() || text.charAt(position) != c) {
+        throw new IllegalArgumentException("expected " + c + " at position " + (position + 1));
       }
-      at++;
+      position++;
     }
 
     private void skipSpace() {
-      while (at < text.length() && (text.charAt(at) == ' ' || text.charAt(at) == '\t')) {
-        at++;
+      while (position < text.length() && (text.charAt(position) == ' ' || text.charAt(position) == '\t')) {
+        position++;
       }
     }
   }

@@ -18,8 +18,9 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Why peers make no progress, as text and as separate fields. The top-level {@code progressing} is
- * true when a leader reports no obstacle. Times are in milliseconds.
+ * The JSON of {@code GET /raft/explain}: the {@link Explanation} of each peer, as a description and
+ * as separate fields. The top-level {@code progressing} is
+ * true when a leader reports no obstacle. Durations are in milliseconds.
  */
 final class ExplanationJson {
   private static final ObjectMapper JSON =
@@ -28,7 +29,7 @@ final class ExplanationJson {
           .registerModule(
               new SimpleModule()
                   .addSerializer(PeerId.class, new AsText<>())
-                  .addKeySerializer(PeerId.class, new AsField<>())
+                  .addKeySerializer(PeerId.class, new AsFieldName<>())
                   .addSerializer(LogPosition.class, new AsText<>())
                   .addSerializer(Duration.class, new AsMillis()));
 
@@ -36,32 +37,32 @@ final class ExplanationJson {
 
   private static final class AsText<T> extends JsonSerializer<T> {
     @Override
-    public void serialize(T value, JsonGenerator json, SerializerProvider all) throws IOException {
+    public void serialize(T value, JsonGenerator json, SerializerProvider provider) throws IOException {
       json.writeString(value.toString());
     }
   }
 
-  private static final class AsField<T> extends JsonSerializer<T> {
+  private static final class AsFieldName<T> extends JsonSerializer<T> {
     @Override
-    public void serialize(T value, JsonGenerator json, SerializerProvider all) throws IOException {
+    public void serialize(T value, JsonGenerator json, SerializerProvider provider) throws IOException {
       json.writeFieldName(value.toString());
     }
   }
 
   private static final class AsMillis extends JsonSerializer<Duration> {
     @Override
-    public void serialize(Duration value, JsonGenerator json, SerializerProvider all)
+    public void serialize(Duration value, JsonGenerator json, SerializerProvider provider)
         throws IOException {
       json.writeNumber(value.toMillis());
     }
   }
 
-  static ObjectNode of(SortedMap<PeerId, Explanation> explained) {
+  static ObjectNode of(SortedMap<PeerId, Explanation> explanations) {
     var json = JSON.createObjectNode();
     json.put(
-        "progressing", explained.values().stream().anyMatch(ExplanationJson::isProgressingLeader));
+        "progressing", explanations.values().stream().anyMatch(ExplanationJson::isProgressingLeader));
     var peers = json.putObject("peers");
-    explained.forEach((id, explanation) -> peers.set(id.value(), json(explanation)));
+    explanations.forEach((id, explanation) -> peers.set(id.value(), json(explanation)));
     return json;
   }
 

@@ -49,7 +49,7 @@ record HttpSettings(
    * @throws IllegalArgumentException when {@code host} is not a loopback address and there is no
    *     token
    */
-  HttpSettings requireTokenBeyondLoopback(String host) {
+  HttpSettings requireTokenUnlessLoopback(String host) {
     if (token.isEmpty() && !isLoopback(host)) {
       throw new IllegalArgumentException(
           "HTTP on "
@@ -102,7 +102,7 @@ record HttpSettings(
 
   private static String read(Path file) {
     try {
-      // Unlike readString, accepts bytes that are not UTF-8. AdminToken then says what is wrong.
+      // Unlike readString, accepts bytes that are not UTF-8. AdminToken.of rejects them with a clear message.
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
       throw new IllegalArgumentException(

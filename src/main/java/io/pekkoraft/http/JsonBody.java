@@ -40,8 +40,10 @@ final class JsonBody {
   }
 
   /**
+   * Parses the body of a request.
+   *
    * @param fields the names of the fields that the object may have
-   * @throws ProblemException 400 when the body is not such an object, 413 when it is too large
+   * @throws ProblemException 400 when the body is not a JSON object or has an unknown field, 413 when it is larger than {@link #MAX_BYTES}
    */
   static JsonBody of(HttpRequest request, String... fields) {
     var size = bytes(request).length;
@@ -69,7 +71,7 @@ final class JsonBody {
       return new JsonBody(RaftJson.object());
     }
     if (!(parse(bytes) instanceof ObjectNode object)) {
-      throw refused("The body is not a JSON object.");
+      throw badRequest("The body is not a JSON object.");
     }
     object.fieldNames().forEachRemaining(name -> requireKnown(name, Arrays.asList(fields)));
     return new JsonBody(object);
@@ -79,15 +81,15 @@ final class JsonBody {
     try {
       return JSON.readTree(bytes);
     } catch (JsonProcessingException e) {
-      throw refused("The body is not JSON: " + e.getOriginalMessage());
+      throw badRequest("The body is not JSON: " + e.getOriginalMessage());
     } catch (IOException e) { // For example an unsupported encoding.
-      throw refused("The body is not JSON: " + e.getMessage());
+      throw badRequest("The body is not JSON: " + e.getMessage());
     }
   }
 
   private static void requireKnown(String name, List<String> fields) {
     if (!fields.contains(name)) {
-      throw refused("Unknown field \"" + name + "\". The known fields are " + fields + ".");
+      throw badRequest("Unknown field \"" + name + "\". The known fields are " + fields + ".");
     }
   }
 
@@ -106,11 +108,11 @@ final class JsonBody {
       return peers;
     }
     if (!list.isArray()) {
-      throw refused("\"" + field + "\" must be a list of peer ids, as in [\"p4\"].");
+      throw badRequest("\"" + field + "\" must be a list of peer ids, as in [\"p4\"].");
     }
     for (var value : list) {
       if (!peers.add(peer(field, value))) {
-        throw refused("\"" + field + "\" contains " + value + " twice.");
+        throw badRequest("\"" + field + "\" contains " + value + " twice.");
       }
     }
     return peers;
@@ -120,21 +122,21 @@ final class JsonBody {
   String text(String field) {
     var value = object.get(field);
     if (value == null || !value.isTextual() || value.textValue().isBlank()) {
-      throw refused("\"" + field + "\" is missing, blank, or not a string.");
+      throw badRequest("\"" + field + "\" is missing, blank, or not a string.");
     }
     return value.textValue();
   }
 
-  /** The bytes of a required base64 field; they may be empty. */
+  /** The decoded bytes of a required base64 field. An empty string is allowed. */
   byte[] base64(String field) {
     return base64(field, object.path(field));
   }
 
-  /** The bytes of a required list of base64 strings; it may be empty. */
-  List<byte[]> base64s(String field) {
+  /** The decoded elements of a required list of base64 strings. An empty list is allowed. */
+  List<byte[]> base64List(String field) {
     var list = object.path(field);
     if (!list.isArray()) {
-      throw refused("\"" + field + "\" is missing, or is not a list.");
+      throw badRequest("\"" + field + "\" is missing, or is not a list.");
     }
     var all = new ArrayList<byte[]>();
     list.forEach(value -> all.add(base64(field, value)));
@@ -149,54 +151,54 @@ final class JsonBody {
         // Reported below.
       }
     }
-    throw refused("\"" + field + "\" is missing, or is not base64.");
+    throw badRequest("\"" + field + "\" is missing, or is not base64.");
   }
 
-  /** The whole number of a required field. */
+  /** The value of a required integer field. */
   long requiredNumber(String field) {
     var value = object.path(field);
     if (!value.isIntegralNumber() || !value.canConvertToLong()) {
-      throw refused("\"" + field + "\" is missing, or is not a 64-bit integer.");
+      throw badRequest("\"" + field + "\" is missing, or is not a 64-bit integer.");
     }
     return value.longValue();
   }
 
   /**
-   * A whole number that is sent as a string, because many JSON tools lose precision in numbers of
+   * The value of a required integer field that is sent as a string, because many JSON tools lose precision in numbers of
    * more than 53 bits.
    */
   long numberFromText(String field) {
     try {
       return Long.parseLong(text(field));
     } catch (NumberFormatException e) {
-      throw refused("\"" + field + "\" is not a 64-bit integer.");
+      throw badRequest("\"" + field + "\" is not a 64-bit integer.");
     }
   }
 
   private static PeerId peer(String field, JsonNode value) {
     if (!value.isTextual()) {
-      throw refused("\"" + field + "\" must contain peer ids, which are strings.");
+      throw badRequest("\"" + field + "\" must contain peer ids, which are strings.");
     }
     try {
       return PeerId.of(value.textValue());
     } catch (IllegalArgumentException e) {
-      throw refused("\"" + field + "\": " + e.getMessage());
+      throw badRequest("\"" + field + "\": " + e.getMessage());
     }
   }
 
-  /** The number of an optional field; it must not be negative. */
+  /** The value of an optional integer field, which must not be negative. */
   OptionalLong optionalNumber(String field) {
     var value = object.get(field);
     if (value == null) {
       return OptionalLong.empty();
     }
     if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
-      throw refused("\"" + field + "\" must be a 64-bit integer that is not negative.");
+      throw badRequest("\"" + field + "\" must be a 64-bit integer that is not negative.");
     }
     return OptionalLong.of(value.longValue());
   }
 
-  private static ProblemException refused(String detail) {
+  private static ProblemException badRequest(String detail) {
     return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 }

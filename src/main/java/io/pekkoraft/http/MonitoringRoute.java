@@ -18,7 +18,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * Routes for monitoring: {@code GET /health/ready}, {@code /health/started} and {@code
- * /health/alive} return 200 or 503 with the reasons as JSON, {@code GET /metrics} returns metrics
+ * /health/alive} return 200 or 503 with the reasons as JSON. {@code GET /metrics} returns metrics
  * for Prometheus if they are enabled.
  */
 final class MonitoringRoute extends AllDirectives {

@@ -17,17 +17,17 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Shows and controls on which nodes the replicas of entities are.
+ * The routes that show and control the placement: which nodes have the replicas of each group of entities.
  *
  * <pre>
  *   GET  /raft/placement          the replicas and leaders of each node, and the moves
  *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
  *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
- *   POST /raft/placement/pause    moves no further replicas and leaders
- *   POST /raft/placement/resume   moves them again
+ *   POST /raft/placement/pause    stops starting moves of replicas and leaders
+ *   POST /raft/placement/resume   ends the pause
  * </pre>
  *
- * <p>Every successful response contains the placement. It may not reflect the requested change yet.
+ * <p>Every successful response contains the placement. The requested change may not be visible in it yet.
  */
 public final class PlacementRoute extends AdminDirectives {
   private final RaftSharding sharding;
@@ -53,17 +53,17 @@ public final class PlacementRoute extends AdminDirectives {
                                 completeWithFuture(
                                     answer(
                                         admin -> CompletableFuture.completedStage(Done.done()))))),
-                forNode("drain", PlacementAdmin::drain),
-                forNode("undrain", PlacementAdmin::undrain),
-                forAll("pause", PlacementAdmin::pause),
-                forAll("resume", PlacementAdmin::resume)));
+                nodeRoute("drain", PlacementAdmin::drain),
+                nodeRoute("undrain", PlacementAdmin::undrain),
+                clusterRoute("pause", PlacementAdmin::pause),
+                clusterRoute("resume", PlacementAdmin::resume)));
   }
 
   private interface NodeAction {
     CompletionStage<Done> run(PlacementAdmin admin, String node);
   }
 
-  private Route forNode(String name, NodeAction action) {
+  private Route nodeRoute(String name, NodeAction action) {
     return path(
         name,
         () ->
@@ -76,7 +76,7 @@ public final class PlacementRoute extends AdminDirectives {
                         })));
   }
 
-  private Route forAll(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
+  private Route clusterRoute(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
     return path(name, () -> adminPost(() -> completeWithFuture(answer(action))));
   }
 

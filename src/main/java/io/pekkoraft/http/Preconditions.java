@@ -10,13 +10,13 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /**
  * The conditions of a request on the current state of the resource (RFC 9110 §13).
  *
- * @param ifMatch tags of which the resource must have one; empty without this condition
- * @param ifNoneMatch tags of which the resource must have none; empty without this condition
+ * @param ifMatch the resource's tag must be one of these; empty without an {@code If-Match} header
+ * @param ifNoneMatch the resource's tag must not be one of these; empty without an {@code If-None-Match} header
  */
 public record Preconditions(Optional<EntityTags> ifMatch, Optional<EntityTags> ifNoneMatch) {
   /**
-   * Parses the text of the headers, because {@link RaftHttp} turns off the header parsing of Pekko
-   * HTTP.
+   * Returns the preconditions of a request. This method parses the headers itself, because {@link
+   * RaftHttp} turns off the header parsing of Pekko HTTP.
    *
    * @throws ProblemException 400, when a header is malformed
    */
@@ -44,7 +44,7 @@ public record Preconditions(Optional<EntityTags> ifMatch, Optional<EntityTags> i
             });
   }
 
-  /** Several lines with the same name form one list (RFC 9110 §5.3). */
+  /** Several header lines with the same name form one list (RFC 9110 §5.3). */
   private static Optional<String> valueOf(HttpRequest request, String name) {
     var lines =
         StreamSupport.stream(request.getHeaders().spliterator(), false)

@@ -22,7 +22,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
- * The reason why a request failed, for programs and people (RFC 9457).
+ * An HTTP error response in the Problem Details format (RFC 9457).
  *
  * @param detail what has happened, and what the client can do
  * @param headers the headers for this status, such as {@code Allow} or {@code Retry-After}
@@ -31,8 +31,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
   private static final ContentType CONTENT_TYPE =
       MediaTypes.applicationWithFixedCharset("problem+json", HttpCharsets.UTF_8).toContentType();
 
-  /** The value of the {@code Retry-After} header, in seconds. */
-  private static final String RETRY_AFTER = "1";
+  private static final String RETRY_AFTER_SECONDS = "1";
 
   public Problem {
     headers = List.copyOf(headers);
@@ -42,15 +41,17 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
     return new Problem(status, detail, List.of());
   }
 
-  /** 503: the request can be repeated. */
+  /** A problem with status 503 and a {@code Retry-After} header, for a request that can be repeated. */
   public static Problem unavailable(String detail) {
     return of(StatusCodes.SERVICE_UNAVAILABLE, detail)
-        .with(RawHeader.create("Retry-After", RETRY_AFTER));
+        .with(RawHeader.create("Retry-After", RETRY_AFTER_SECONDS));
   }
 
   /**
-   * Converts a failed request to a problem; empty if the failure has no HTTP status of its own,
-   * such as an error in the application.
+   * Converts the failure of a request to a problem.
+   *
+   * @return empty if the failure has no HTTP status of its own, such as an exception in the
+   *     application's command handler
    */
   public static Optional<Problem> of(RaftException failure) {
     if (failure instanceof NotLeader) {
@@ -89,7 +90,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
       case TOO_LARGE -> Optional.of(of(StatusCodes.CONTENT_TOO_LARGE, refused.getMessage()));
       case NO_SUCH_INDEX ->
           Optional.of(of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage()));
-      // Without the message, which quotes an exception of the application.
+      // The message is omitted, because it quotes an exception of the application.
       case SET_ASIDE ->
           Optional.of(
               unavailable(
@@ -108,12 +109,14 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
     };
   }
 
+  /** Returns a copy with an additional header. */
   public Problem with(HttpHeader header) {
     var more = new ArrayList<>(headers);
     more.add(header);
     return new Problem(status, detail, more);
   }
 
+  /** The response, with a body of type {@code application/problem+json}. */
   public HttpResponse response() {
     var json =
         RaftJson.object()

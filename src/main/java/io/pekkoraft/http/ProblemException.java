@@ -2,14 +2,14 @@ package io.pekkoraft.http;
 
 import org.apache.pekko.http.javadsl.model.StatusCode;
 
-/** Ends a request with a problem, from which the {@link ProblemHandler} makes the response. */
+/** Thrown by a route to end a request with a {@link Problem}. A server that {@link RaftHttp} has started sends the problem as the response. */
 public final class ProblemException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final transient Problem problem;
 
   public ProblemException(Problem problem) {
-    // It becomes a response, which needs no stack trace.
+    // No stack trace is captured, because the exception only becomes a response.
     super(problem.detail(), null, false, false);
     this.problem = problem;
   }

@@ -18,7 +18,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts errors of the inner route to a {@link Problem}. */
+/** Converts each exception, rejection and timeout of the inner route to a {@link Problem}. */
 final class ProblemHandler extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(ProblemHandler.class);
 
@@ -33,7 +33,7 @@ final class ProblemHandler extends AllDirectives {
     return Problem.of(
             StatusCodes.GATEWAY_TIMEOUT,
             "The server did not answer in time. A write may or may not have taken effect. Read the"
-                + " state before you repeat it.")
+                + " state before you repeat the write.")
         .response();
   }
 
@@ -46,8 +46,8 @@ final class ProblemHandler extends AllDirectives {
 
   private static Problem problemOf(HttpRequest request, Throwable failure) {
     var cause = Causes.unwrapped(failure);
-    if (cause instanceof ProblemException ended) {
-      return ended.problem();
+    if (cause instanceof ProblemException problemException) {
+      return problemException.problem();
     }
     return cause instanceof RaftException raft
         ? Problem.of(raft).orElseGet(() -> unexpected(request, raft))
@@ -56,7 +56,7 @@ final class ProblemHandler extends AllDirectives {
 
   private static Problem unexpected(HttpRequest request, Throwable failure) {
     LOG.error(
-        "The request {} {} failed, and the response was 500",
+        "The request {} {} failed with an unexpected exception and was answered with status 500. The stack trace shows the cause",
         PrintableText.line(request.method().name()),
         PrintableText.line(request.getUri().path()),
         failure);

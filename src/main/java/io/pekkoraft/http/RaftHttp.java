@@ -20,7 +20,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import scala.concurrent.duration.FiniteDuration;
 
-/** An HTTP server for a route, which sends every error as a {@link Problem}. */
+/** Starts an HTTP server for a route. The server sends every error as a {@link Problem}. */
 public final class RaftHttp {
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(15);
 
@@ -33,13 +33,17 @@ public final class RaftHttp {
   private static final Duration CHANGE_MARGIN = Duration.ofSeconds(15);
 
   /**
-   * The Pekko HTTP settings that the routes need. The URI limit is raised because a URI may contain
-   * a key of the key-value store, whose 1024 bytes become 3072 characters when they are
-   * percent-encoded. Headers are not parsed, because Pekko HTTP would return a parsed header in
-   * another form than the client sent. A chunk may be as large as a body, which {@link
-   * RequestBodyLimit} limits. The send buffer is small: Linux would otherwise buffer megabytes for
-   * a client that has stopped reading, and {@link ServerSentEvents} would not notice that for
-   * minutes.
+   * The Pekko HTTP settings that the routes need.
+   *
+   * <ul>
+   *   <li>The send buffer is small. Linux would otherwise buffer megabytes for a client that has
+   *       stopped reading, and {@link ServerSentEvents} would not notice that for minutes.
+   *   <li>The URI limit is raised, because a URI may contain a key of the key-value store. The 1024
+   *       bytes of a key become up to 3072 characters when they are percent-encoded.
+   *   <li>A chunk may be as large as a whole body; {@link RequestBodyLimit} limits the body.
+   *   <li>Headers are not parsed, because Pekko HTTP would return a parsed header in another form
+   *       than the client sent.
+   * </ul>
    */
   private static final String SETTINGS =
       String.format(
@@ -84,7 +88,7 @@ public final class RaftHttp {
    *
    * @param host the name or address on which the server listens
    * @param port 0 for any free port
-   * @param maxBodyBytes the maximum size of a request body in bytes; 413 for larger ones
+   * @param maxBodyBytes the maximum size of a request body in bytes; a larger body gets status 413
    * @return the binding; fails when the server can't listen on one of its ports. The root cause
    *     tells why; for the probes port, it is a {@link ProbesBindException}
    * @throws IllegalArgumentException when a setting is invalid, or when other machines can reach
@@ -92,7 +96,7 @@ public final class RaftHttp {
    */
   public static CompletionStage<ServerBinding> bind(
       ActorSystem<?> system, String host, int port, Route route, long maxBodyBytes) {
-    var access = HttpSettings.of(system.settings().config()).requireTokenBeyondLoopback(host);
+    var access = HttpSettings.of(system.settings().config()).requireTokenUnlessLoopback(host);
     var monitoring = new MonitoringRoute(system).route();
     var all = Directives.concat(route, monitoring);
     var guarded = new CrossOriginGuard().around(new AdminGuard(access.token()).around(all));
@@ -109,10 +113,10 @@ public final class RaftHttp {
             binding ->
                 bindProbes(system, host, access.probesPort(), access.checkHost(host, monitoring))
                     .thenApply(probes -> binding)
-                    .exceptionallyCompose(failure -> unbind(binding, failure)));
+                    .exceptionallyCompose(failure -> unbindAndFail(binding, failure)));
   }
 
-  private static CompletionStage<ServerBinding> unbind(ServerBinding binding, Throwable cause) {
+  private static CompletionStage<ServerBinding> unbindAndFail(ServerBinding binding, Throwable cause) {
     return binding.unbind().thenCompose(closed -> CompletableFuture.failedStage(cause));
   }
 
@@ -135,8 +139,7 @@ public final class RaftHttp {
 
   /**
    * The server settings. Pekko HTTP's idle timeout also closes connections that are waiting for a
-   * response, so it is raised, if necessary, above the duration of the longest request, a
-   * membership change.
+   * response, so this method raises it, if necessary, above the timeout of a membership change. No other request takes as long.
    */
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));

@@ -13,15 +13,16 @@ import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** The state of a group as JSON. Unknown values are {@code null}. */
+/** Converts the status and the configuration of a group to JSON. Unknown values are {@code null}. */
 public final class RaftJson {
   private RaftJson() {}
 
+  /** A new, empty JSON object. */
   public static ObjectNode object() {
     return JsonNodeFactory.instance.objectNode();
   }
 
-  /** A response with status 200. */
+  /** A response with status 200 and {@code json} as its body. */
   public static HttpResponse ok(JsonNode json) {
     return HttpResponse.create()
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, json.toString()));

@@ -29,7 +29,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   GET  /raft/status        the status of the leader, or of the peer ?peer=p2
  *   GET  /raft/explain       why peers make no progress
  *   GET  /raft/members       the members of the group and the version of the configuration
- *   POST /raft/members       changes them
+ *   POST /raft/members       changes the members
  *   POST /raft/transfer      transfers leadership
  *   POST /raft/snapshot      takes snapshots
  *   POST /raft/skip-entry    makes all peers skip a command that none of them can apply
@@ -37,8 +37,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 public final class RaftRoutes extends AdminDirectives {
   /**
-   * Shorter than Pekko HTTP's default request timeout, so that the client gets the snapshot's own
-   * outcome instead of a generic timeout.
+   * Shorter than Pekko HTTP's default request timeout, so that the client gets the error of the snapshot request instead of a generic HTTP timeout.
    */
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(15);
 
@@ -86,13 +85,13 @@ public final class RaftRoutes extends AdminDirectives {
                         concat(
                             get(() -> answer(admin.members(), RaftJson::of)),
                             // The change has its own timeout, client.change-timeout.
-                            withoutRequestTimeout(() -> change(this::changeMembers)))),
-                path("transfer", () -> change(this::transfer)),
-                path("snapshot", () -> change(this::takeSnapshots)),
-                path("skip-entry", () -> change(this::skipEntry))));
+                            withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
+                path("transfer", () -> adminAction(this::transfer)),
+                path("snapshot", () -> adminAction(this::takeSnapshots)),
+                path("skip-entry", () -> adminAction(this::skipEntry))));
   }
 
-  private Route change(Function<HttpRequest, CompletionStage<ObjectNode>> action) {
+  private Route adminAction(Function<HttpRequest, CompletionStage<ObjectNode>> action) {
     return adminPost(
         () -> extractRequest(request -> answer(action.apply(request), Function.identity())));
   }
@@ -102,8 +101,7 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * The status of the given peer, or else of the leader. While there is no leader, a peer in the
-   * latest term takes its place.
+   * The status of the given peer, or else of the leader. If no leader answers, returns the status of a peer with the highest term.
    */
   private Route status(Optional<String> peer) {
     var status =
@@ -139,7 +137,7 @@ public final class RaftRoutes extends AdminDirectives {
 
   /**
    * Changes the members, as in {@code {"add": ["p4"], "remove": ["p1"], "learners": ["p5"], "from":
-   * 17}}, starting from the version {@code from}.
+   * 17}}. {@code from} is the version of the configuration that the change is based on.
    */
   private CompletionStage<ObjectNode> changeMembers(HttpRequest request) {
     var body = JsonBody.of(request, "add", "remove", "learners", "from");
@@ -148,18 +146,18 @@ public final class RaftRoutes extends AdminDirectives {
         new MembershipChange(body.peers("add"), body.peers("remove"), body.peers("learners"), from);
     return admin
         .members()
-        .thenCompose(now -> spawnNewPeers(now, change))
+        .thenCompose(current -> spawnNewPeers(current, change))
         .thenCompose(spawned -> admin.changeMembership(change))
         .thenApply(RaftJson::of);
   }
 
-  /** Starts new peers, unless {@code from} is outdated and the change will be refused. */
-  private CompletionStage<Done> spawnNewPeers(VersionedConfiguration now, MembershipChange change) {
+  /** Starts new peers, unless the change is based on an outdated configuration and will be refused. */
+  private CompletionStage<Done> spawnNewPeers(VersionedConfiguration current, MembershipChange change) {
     CompletionStage<Done> spawned = CompletableFuture.completedStage(Done.done());
-    if (now.version().equals(change.from())) {
+    if (current.version().equals(change.from())) {
       var newPeers = new TreeSet<>(change.voters());
       newPeers.addAll(change.learners());
-      newPeers.removeIf(now.configuration()::contains);
+      newPeers.removeIf(current.configuration()::contains);
       for (var newPeer : newPeers) {
         spawned = spawned.thenCompose(before -> spawn.apply(newPeer));
       }
@@ -168,8 +166,7 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * Transfers leadership to the peer in the body ({@code {"to": "p2"}}) or, without one, to a voter
-   * of the leader's choice.
+   * Transfers leadership to the peer in the body ({@code {"to": "p2"}}) or, if the body names none, to a voter that the leader chooses.
    */
   private CompletionStage<ObjectNode> transfer(HttpRequest request) {
     return JsonBody.of(request, "to")
@@ -207,16 +204,16 @@ public final class RaftRoutes extends AdminDirectives {
    */
   private CompletionStage<ObjectNode> skipEntry(HttpRequest request) {
     var body = JsonBody.of(request, "group", "index", "without");
-    var named = body.text("group");
-    if (!named.equals(admin.name())) {
+    var group = body.text("group");
+    if (!group.equals(admin.name())) {
       throw new ProblemException(
           StatusCodes.CONFLICT,
           "This endpoint serves group "
               + admin.name()
               + ", not "
-              + named
+              + group
               + ". Nothing was changed. Send the request to an endpoint of "
-              + named
+              + group
               + ".");
     }
     var index = index(body, "index", "GET /raft/explain returns it.");

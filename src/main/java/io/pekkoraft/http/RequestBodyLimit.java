@@ -32,7 +32,7 @@ final class RequestBodyLimit extends AllDirectives {
 
   /**
    * @param maxBytes the maximum size of a body
-   * @param timeout the maximum time for its transfer
+   * @param timeout the maximum time to receive a body
    */
   RequestBodyLimit(long maxBytes, Duration timeout) {
     this.maxBytes = maxBytes;
@@ -46,7 +46,7 @@ final class RequestBodyLimit extends AllDirectives {
                 materializer ->
                     onSuccess(
                         read(request, materializer),
-                        body -> mapRequest(whole -> whole.withEntity(body), () -> inner))));
+                        body -> mapRequest(streamed -> streamed.withEntity(body), () -> inner))));
   }
 
   private CompletionStage<RequestEntity> read(HttpRequest request, Materializer materializer) {
@@ -56,38 +56,39 @@ final class RequestBodyLimit extends AllDirectives {
           ? CompletableFuture.failedStage(tooLarge())
           : CompletableFuture.completedStage(entity);
     }
-    var announced = entity.getContentLengthOption().orElse(0);
-    if (announced > maxBytes
-        && (announced > MAX_READ_FACTOR * maxBytes || awaitsContinue(request))) {
+    var contentLength = entity.getContentLengthOption().orElse(0);
+    if (contentLength > maxBytes
+        && (contentLength > MAX_READ_FACTOR * maxBytes || awaitsContinue(request))) {
       return CompletableFuture.failedStage(tooLarge());
     }
     return entity
         .withSizeLimit(MAX_READ_FACTOR * maxBytes)
         .getDataBytes()
         .completionTimeout(timeout)
-        .runFold(new Collected(), Collected::add, materializer)
-        .handle((collected, failure) -> collected(entity, collected, failure));
+        .runFold(new BodyBuffer(), BodyBuffer::add, materializer)
+        .handle((buffer, failure) -> strictEntity(entity, buffer, failure));
   }
 
   private static boolean awaitsContinue(HttpRequest request) {
     return request.getHeader("Expect").isPresent();
   }
 
-  private RequestEntity collected(RequestEntity entity, Collected collected, Throwable failure) {
+  private RequestEntity strictEntity(RequestEntity entity, BodyBuffer buffer, Throwable failure) {
     if (failure != null) {
       throw refusal(Causes.unwrapped(failure));
     }
-    if (collected.size > maxBytes) {
+    if (buffer.size > maxBytes) {
       throw tooLarge();
     }
-    return HttpEntities.create(entity.getContentType(), collected.bytes);
+    return HttpEntities.create(entity.getContentType(), buffer.bytes);
   }
 
-  private final class Collected {
+  /** Collects the parts of a body. Beyond {@code maxBytes}, it only counts their size. */
+  private final class BodyBuffer {
     private ByteString bytes = ByteString.emptyByteString();
     private long size;
 
-    private Collected add(ByteString part) {
+    private BodyBuffer add(ByteString part) {
       size += part.size();
       bytes = size > maxBytes ? ByteString.emptyByteString() : bytes.concat(part);
       return this;

@@ -10,7 +10,7 @@ import org.apache.pekko.stream.javadsl.Source;
 /** Long-lived streams of server-sent events. */
 public final class ServerSentEvents {
   /** Shorter than the usual idle timeouts of servers and proxies. */
-  private static final Duration HEARTBEAT = Duration.ofSeconds(10);
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
 
   private ServerSentEvents() {}
 
@@ -23,7 +23,7 @@ public final class ServerSentEvents {
   public static <M> Source<ServerSentEvent, M> live(
       Source<ServerSentEvent, M> events, Duration timeout) {
     return events
-        .keepAlive(HEARTBEAT, ServerSentEvent::heartbeat)
+        .keepAlive(HEARTBEAT_INTERVAL, ServerSentEvent::heartbeat)
         .backpressureTimeout(timeout)
         .recoverWithRetries(
             1,

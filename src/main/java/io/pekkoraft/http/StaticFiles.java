@@ -21,11 +21,10 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the files of a web page. Browsers check each time whether a file has changed, so that
- * scripts always match the server.
+ * Serves the files of a web page. The responses tell browsers to revalidate a cached file before each use, so that the scripts always match the version of the server.
  */
 public final class StaticFiles extends AllDirectives {
-  /** Allows neither external nor inline scripts, and no embedding in frames. */
+  /** The headers of each file. They forbid scripts of other origins, inline scripts and embedding in frames. */
   private static final List<HttpHeader> HEADERS =
       List.of(
           RawHeader.create(
@@ -37,7 +36,7 @@ public final class StaticFiles extends AllDirectives {
           RawHeader.create("Referrer-Policy", "no-referrer"),
           RawHeader.create("Cache-Control", "no-cache"));
 
-  /** The length of an entity tag; 22 characters of base64 have 132 bits of the hash. */
+  /** The length of an entity tag; 22 base64 characters hold 132 bits of the file's SHA-256 hash. */
   private static final int TAG_CHARACTERS = 22;
 
   private final Map<String, StaticFile> files = new LinkedHashMap<>();
@@ -45,6 +44,8 @@ public final class StaticFiles extends AllDirectives {
   private record StaticFile(byte[] content, ContentType type, EntityTag tag) {}
 
   /**
+   * Loads the files into memory.
+   *
    * @param owner the class whose package has the files as resources
    * @param names the names of the files
    * @throws IllegalStateException when a file is missing or its type is unknown

@@ -5,7 +5,7 @@
  *
  * <p>Pekko HTTP is an optional dependency.
  *
- * <p>May depend on {@code io.pekkoraft.javadsl}, sharding, health, metrics, tls and {@code
+ * <p>May depend on {@code javadsl}, {@code sharding}, {@code health}, {@code metrics}, {@code tls} and {@code
  * internal.util}.
  */
 @NullMarked

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.apache.pekko.serialization.Serialization;
 
-/** The example of snapshots-and-storage.md: the state is written account by account. */
+/** The example in snapshots-and-storage.md: a snapshot format that streams the state one account at a time. */
 public class LargeAccounts extends Accounts {
   @Override
   public SnapshotFormat<Balances> snapshotFormat(Serialization serialization) {
@@ -31,7 +31,7 @@ public class LargeAccounts extends Accounts {
       public Balances read(InputStream in) throws IOException {
         var data = new DataInputStream(in);
         var cents = new HashMap<String, Long>();
-        for (var left = data.readInt(); left > 0; left--) {
+        for (var remaining = data.readInt(); remaining > 0; remaining--) {
           cents.put(data.readUTF(), data.readLong());
         }
         return new Balances(cents);

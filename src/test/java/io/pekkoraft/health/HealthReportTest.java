@@ -40,7 +40,7 @@ class HealthReportTest {
         true);
   }
 
-  private static LocalPeerStatus.PeerReport following(String leader) {
+  private static LocalPeerStatus.PeerReport followerOf(String leader) {
     return peer(Role.FOLLOWER, leader, PeerId.setOf("p1", "p2", "p3"), false);
   }
 
@@ -54,8 +54,8 @@ class HealthReportTest {
   @DisplayName(
       "a node is not ready while a peer reads its journal, is not a member, or knows no leader")
   void ready() {
-    assertThat(problems(following("p2"), following("p1"))).isEmpty();
-    assertThat(problems(following("p2"), following(null)))
+    assertThat(problems(followerOf("p2"), followerOf("p1"))).isEmpty();
+    assertThat(problems(followerOf("p2"), followerOf(null)))
         .containsExactly("kv/p1 knows no leader.");
     assertThat(problems(peer(Role.RECOVERING, "p2", PeerId.setOf("p1"), false)))
         .containsExactly("kv/p1 is reading its journal.");
@@ -66,13 +66,18 @@ class HealthReportTest {
     assertThat(problems(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true)))
         .containsExactly(
             "kv/p1 has lost its disk or was started with another data directory. Restart it with"
-                + " its former one, or remove it from the group and add it again.");
+                + " its former data directory, or remove it from the group and add it again.");
   }
 
-  private static LocalPeerStatus.PeerReport with(
-      LocalPeerStatus.PeerReport peerReport, Optional<String> failure, boolean hasQuorum) {
+  private static LocalPeerStatus.PeerReport withFailure(
+      LocalPeerStatus.PeerReport report, String failure) {
     return new LocalPeerStatus.PeerReport(
-        peerReport.group(), peerReport.peer(), peerReport.status(), failure, hasQuorum);
+        report.group(), report.peer(), report.status(), Optional.of(failure), report.hasQuorum());
+  }
+
+  private static LocalPeerStatus.PeerReport withoutQuorum(LocalPeerStatus.PeerReport report) {
+    return new LocalPeerStatus.PeerReport(
+        report.group(), report.peer(), report.status(), report.failure(), /* hasQuorum= */ false);
   }
 
   private static LocalPeerStatus.PeerReport behind(LocalPeerStatus.PeerReport peerReport) {
@@ -87,36 +92,36 @@ class HealthReportTest {
   @Test
   @DisplayName("a node is not ready while a peer is behind or has failed, and the report names it")
   void notReady() {
-    assertThat(problems(behind(following("p2"))))
+    assertThat(problems(behind(followerOf("p2"))))
         .containsExactly("kv/p1 has not caught up: it has applied entry 1 of 900.");
-    var failed = with(silent(), Optional.of("can't read the state"), false);
-    assertThat(problems(following("p2"), failed))
+    var failed = withFailure(silent(), "can't read the state");
+    assertThat(problems(followerOf("p2"), failed))
         .containsExactly("kv/p1 has failed: can't read the state");
-    var again = with(following("p2"), Optional.of("can't read the state"), true);
-    assertThat(problems(again))
+    var restarted = withFailure(followerOf("p2"), "can't read the state");
+    assertThat(problems(restarted))
         .as("problems of a peer that has just been restarted after a failure")
         .hasSize(1);
     assertThat(HealthReport.ofLiveness(List.of(failed)).isHealthy())
         .as("liveness of a node with a failed peer, which a restart would not repair")
         .isTrue();
-    var type = ReadinessProblem.here("Entity type Order: set pekko-raft.sharding.groups = 16.");
-    assertThat(HealthReport.ofReadiness(List.of(following("p2")), List.of(type)).problems())
-        .containsExactly(type.description());
+    var entityTypeProblem = ReadinessProblem.local("Entity type Order: set pekko-raft.sharding.groups = 16.");
+    assertThat(HealthReport.ofReadiness(List.of(followerOf("p2")), List.of(entityTypeProblem)).problems())
+        .containsExactly(entityTypeProblem.description());
   }
 
   private static boolean isStarted(
-      LocalPeerStatus.PeerReport peerReport, ReadinessProblem... others) {
-    return HealthReport.ofStart(List.of(peerReport), List.of(others)).isHealthy();
+      LocalPeerStatus.PeerReport peerReport, ReadinessProblem... nodeProblems) {
+    return HealthReport.ofStartup(List.of(peerReport), List.of(nodeProblems)).isHealthy();
   }
 
   @Test
   @DisplayName(
       "a node counts as started when only other nodes or an operator can solve its problems")
   void started() {
-    assertThat(isStarted(following("p2"))).isTrue();
-    assertThat(isStarted(behind(following("p2")))).isFalse();
-    assertThat(isStarted(following(null))).as("started during an election").isFalse();
-    var alone = with(following(null), Optional.empty(), false);
+    assertThat(isStarted(followerOf("p2"))).isTrue();
+    assertThat(isStarted(behind(followerOf("p2")))).isFalse();
+    assertThat(isStarted(followerOf(null))).as("started during an election").isFalse();
+    var alone = withoutQuorum(followerOf(null));
     assertThat(isStarted(alone))
         .as(
             "started without a majority, because the next node may be waiting for this one to"
@@ -126,17 +131,17 @@ class HealthReportTest {
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false))).isTrue();
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true))).isTrue();
     assertThat(isStarted(silent())).isFalse();
-    assertThat(isStarted(following("p2"), ReadinessProblem.elsewhere("3 nodes are needed")))
+    assertThat(isStarted(followerOf("p2"), ReadinessProblem.external("3 nodes are needed")))
         .isTrue();
-    assertThat(isStarted(following("p2"), ReadinessProblem.here("no peer runs"))).isFalse();
+    assertThat(isStarted(followerOf("p2"), ReadinessProblem.local("no peer runs"))).isFalse();
   }
 
   @Test
   @DisplayName("a node is alive while its peers answer, whatever problems they have")
   void alive() {
     assertThat(HealthReport.ofLiveness(List.of()).isHealthy()).isTrue();
-    assertThat(HealthReport.ofLiveness(List.of(following(null))).isHealthy()).isTrue();
-    var oneSilent = HealthReport.ofLiveness(List.of(following("p2"), silent()));
+    assertThat(HealthReport.ofLiveness(List.of(followerOf(null))).isHealthy()).isTrue();
+    var oneSilent = HealthReport.ofLiveness(List.of(followerOf("p2"), silent()));
     assertThat(oneSilent.isHealthy()).isFalse();
     assertThat(oneSilent.peers()).isEqualTo(2);
     assertThat(oneSilent.problems()).containsExactly("kv/p1 does not answer.");

@@ -23,21 +23,21 @@ class HealthTest {
   private final Health health = Health.get(kit.system());
 
   @AfterEach
-  void end() {
+  void shutdown() {
     kit.shutdownTestKit();
   }
 
-  private void awaitAssert(Condition condition) {
+  private void awaitAssert(Assertion assertion) {
     kit.createTestProbe()
         .awaitAssert(
             Duration.ofSeconds(30),
             () -> {
-              condition.check();
+              assertion.check();
               return null;
             });
   }
 
-  private interface Condition {
+  private interface Assertion {
     void check() throws Exception;
   }
 
@@ -52,7 +52,7 @@ class HealthTest {
             PeerId.setOf("p1", "p2", "p3"),
             () -> {
               if (isBroken.get()) {
-                throw new IllegalStateException("the new version can't take the old state");
+                throw new IllegalStateException("the new version can't read the old state");
               }
               return new KeyValue();
             });
@@ -70,7 +70,7 @@ class HealthTest {
                 .singleElement()
                 .asString()
                 .startsWith("kv/p1 has failed: ")
-                .contains("the new version can't take the old state"));
+                .contains("the new version can't read the old state"));
     assertThat(await(health.started()).isHealthy()).isFalse();
     assertThat(await(health.alive()).isHealthy()).isTrue();
 
@@ -79,14 +79,14 @@ class HealthTest {
   }
 
   @Test
-  @DisplayName("a condition of the application affects readiness")
+  @DisplayName("a node without peers is ready only if the application has added a condition that is met")
   void condition() throws Exception {
     assertThat(await(health.ready()).problems())
         .containsExactly("No peer is running on this node.");
     var isWarm = new AtomicBoolean();
     health.require(
         "cache",
-        () -> isWarm.get() ? List.of() : List.of(ReadinessProblem.here("The cache is cold.")));
+        () -> isWarm.get() ? List.of() : List.of(ReadinessProblem.local("The cache is cold.")));
     assertThat(await(health.ready()).problems()).containsExactly("The cache is cold.");
     isWarm.set(true);
     assertThat(await(health.ready()).isHealthy()).isTrue();

@@ -22,14 +22,14 @@ class ManagementTest {
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
 
   @AfterEach
-  void end() {
+  void shutdown() {
     kit.shutdownTestKit();
   }
 
   @Test
   @DisplayName(
-      "a node is ready while it has no group or its group has a leader, and not after the group has"
-          + " stopped")
+      "a node is ready before it starts a group and while the group has a leader, but not after"
+          + " the group has stopped")
   void checks() throws Exception {
     var system = (ExtendedActorSystem) kit.system().classicSystem();
     var checks =

@@ -23,19 +23,19 @@ class AdminGuardTest {
 
   @TempDir Path directory;
 
-  private static Config with(String text) {
+  private static Config config(String text) {
     return ConfigFactory.parseString(text).withFallback(ConfigFactory.load());
   }
 
   private static boolean isAccepted(String settings, String authorization) {
-    return HttpSettings.of(with(settings))
+    return HttpSettings.of(config(settings))
         .token()
         .orElseThrow()
-        .isIn(Optional.ofNullable(authorization));
+        .matches(Optional.ofNullable(authorization));
   }
 
   @Test
-  @DisplayName("a route for changes rejects requests on a server that does not check the token")
+  @DisplayName("an admin route rejects requests on a server that does not check the token")
   void serverWithoutGuard() {
     var request = HttpRequest.POST("/raft/transfer");
     assertThat(AdminGuard.refusal(request).orElseThrow().status())
@@ -71,7 +71,7 @@ class AdminGuardTest {
   })
   void badTokens(String token, String problem) {
     assertThatThrownBy(
-            () -> HttpSettings.of(with("pekko-raft.http.admin-token = \"" + token + "\"")))
+            () -> HttpSettings.of(config("pekko-raft.http.admin-token = \"" + token + "\"")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(problem)
         .hasMessageContaining("openssl rand -hex 32")
@@ -85,22 +85,22 @@ class AdminGuardTest {
     Arrays.fill(bytes, (byte) 0xFF);
     var file = Files.write(directory.resolve("token"), bytes);
     assertThatThrownBy(
-            () -> HttpSettings.of(with("pekko-raft.http.admin-token-file = \"" + file + "\"")))
+            () -> HttpSettings.of(config("pekko-raft.http.admin-token-file = \"" + file + "\"")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("may only have letters");
   }
 
   @Test
-  @DisplayName("two sources for a token, or a missing file, are an error")
+  @DisplayName("settings with both a token and a token file, or with a missing token file, are rejected")
   void badSources() {
-    var file = directory.resolve("none");
+    var file = directory.resolve("missing");
     assertThatThrownBy(
             () ->
                 HttpSettings.of(
-                    with("pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
+                    config("pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
         .hasMessageContaining("Set only one");
     assertThatThrownBy(
-            () -> HttpSettings.of(with("pekko-raft.http.admin-token-file = \"" + file + "\"")))
+            () -> HttpSettings.of(config("pekko-raft.http.admin-token-file = \"" + file + "\"")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(file.toString());
   }
@@ -112,16 +112,16 @@ class AdminGuardTest {
     "0.0.0.0, false", "::, false", "10.1.2.3, false", "192.168.0.1, false"
   })
   void loopbackOnly(String host, boolean isAllowed) {
-    var none = HttpSettings.of(with(""));
+    var withoutToken = HttpSettings.of(config(""));
     if (isAllowed) {
-      assertThat(none.requireTokenBeyondLoopback(host)).isSameAs(none);
+      assertThat(withoutToken.requireTokenUnlessLoopback(host)).isSameAs(withoutToken);
     } else {
-      assertThatThrownBy(() -> none.requireTokenBeyondLoopback(host))
+      assertThatThrownBy(() -> withoutToken.requireTokenUnlessLoopback(host))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(host)
           .hasMessageContaining("pekko-raft.http.admin-token");
     }
-    HttpSettings.of(with("pekko-raft.http.admin-token = " + SECRET))
-        .requireTokenBeyondLoopback(host);
+    HttpSettings.of(config("pekko-raft.http.admin-token = " + SECRET))
+        .requireTokenUnlessLoopback(host);
   }
 }

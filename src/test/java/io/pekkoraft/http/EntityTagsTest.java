@@ -14,13 +14,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class EntityTagsTest {
   @ParameterizedTest(name = "{0}")
-  @DisplayName("RFC 9110 §13.1 accepts * and lists of tags, with empty elements")
+  @DisplayName("a value is * or a list of tags, whose empty elements are ignored (RFC 9110 §13.1)")
   @MethodSource
-  void reads(String value, EntityTags expected) {
+  void validValues(String value, EntityTags expected) {
     assertThat(EntityTags.parse(value)).isEqualTo(expected);
   }
 
-  static Stream<Arguments> reads() {
+  static Stream<Arguments> validValues() {
     return Stream.of(
         Arguments.of("*", new EntityTags(true, List.of())),
         Arguments.of(" * ", new EntityTags(true, List.of())),
@@ -64,7 +64,7 @@ class EntityTagsTest {
         "\"a\u007fb\"",
         "\"a\"b\""
       })
-  void refuses(String value) {
+  void malformedValues(String value) {
     assertThatThrownBy(() -> EntityTags.parse(value)).isInstanceOf(IllegalArgumentException.class);
   }
 

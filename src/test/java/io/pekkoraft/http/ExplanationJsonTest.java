@@ -24,8 +24,8 @@ class ExplanationJsonTest {
 
   @Test
   @DisplayName(
-      "ids are text, times are milliseconds, and obstacles are listed before other findings")
-  void parts() throws Exception {
+      "peer ids are strings, durations are milliseconds, and obstacles are listed before other findings")
+  void format() throws Exception {
     var silent = new TreeMap<>(Map.of(P2, Duration.ofMillis(700)));
     var explanation =
         new Explanation(
@@ -42,7 +42,7 @@ class ExplanationJsonTest {
             "kv",
             Optional.empty(),
             Term.ZERO,
-            List.of(new Diagnostic.Down(Optional.of("full"))));
+            List.of(new Diagnostic.Down(Optional.of("disk full"))));
     var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, explanation, P2, down)));
     assertThat(new ObjectMapper().readTree(json.toString()))
         .isEqualTo(
@@ -61,10 +61,10 @@ class ExplanationJsonTest {
                            "entries": 11, "state": "PROBE",
                            "description": "has a slow follower: p2 is 11 entries behind (PROBE)"}]},
                       "p2": {"role": null, "term": 0, "progressing": false,
-                        "description": "p2 is down: full",
+                        "description": "p2 is down: disk full",
                         "findings": [
-                          {"finding": "Down", "obstacle": true, "reason": "full",
-                           "description": "is down: full"}]}}}
+                          {"finding": "Down", "obstacle": true, "reason": "disk full",
+                           "description": "is down: disk full"}]}}}
                     """));
   }
 

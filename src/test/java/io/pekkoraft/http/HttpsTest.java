@@ -73,7 +73,7 @@ class HttpsTest {
     return HttpClient.newBuilder().sslContext(context).connectTimeout(TIMEOUT).build();
   }
 
-  private HttpResponse<String> ask(HttpClient client, String method, String path, String... headers)
+  private HttpResponse<String> send(HttpClient client, String method, String path, String... headers)
       throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
@@ -85,10 +85,10 @@ class HttpsTest {
   }
 
   @Test
-  @DisplayName("a client or node with a certificate of the authority has access")
-  void member() throws Exception {
+  @DisplayName("a client or node with a certificate of the trusted authority has access")
+  void trustedCertificate() throws Exception {
     for (var name : new String[] {"alice", "n1"}) {
-      var response = ask(client(certificates.of(name).context()), "GET", "/kv/a");
+      var response = send(client(certificates.of(name).context()), "GET", "/kv/a");
       assertThat(response.statusCode()).isEqualTo(200);
       assertThat(response.body()).isEqualTo("served");
     }
@@ -108,7 +108,7 @@ class HttpsTest {
     }
     trust.init(store);
     trusting.init(null, trust.getTrustManagers(), null);
-    assertThatThrownBy(() -> ask(client(trusting), "GET", "/kv/a")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> send(client(trusting), "GET", "/kv/a")).isInstanceOf(IOException.class);
   }
 
   @Test
@@ -118,26 +118,26 @@ class HttpsTest {
     var trusting =
         new TlsFiles(
             theirs.certificate(), theirs.privateKey(), certificates.of("alice").authority());
-    assertThatThrownBy(() -> ask(client(trusting.context()), "GET", "/kv/a"))
+    assertThatThrownBy(() -> send(client(trusting.context()), "GET", "/kv/a"))
         .isInstanceOf(IOException.class);
   }
 
   @Test
   @DisplayName("a client without TLS has no access")
-  void plain() {
+  void withoutTls() {
     var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/kv/a")).build();
     assertThatThrownBy(() -> HttpClient.newHttpClient().send(request, BodyHandlers.ofString()))
         .isInstanceOf(IOException.class);
   }
 
   @Test
-  @DisplayName("a client rejects a server with another address or authority")
+  @DisplayName("a client rejects a server certificate for another address or from another authority")
   void serverIsVerified() throws Exception {
     var ours = certificates.of("alice");
     var theirs = Certificates.in(directory.resolve("fake"), "--client", "alice").of("alice");
     // The server accepts this certificate, so only the client can refuse the connection.
     var distrusting = new TlsFiles(ours.certificate(), ours.privateKey(), theirs.authority());
-    assertThatThrownBy(() -> ask(client(distrusting.context()), "GET", "/kv/a"))
+    assertThatThrownBy(() -> send(client(distrusting.context()), "GET", "/kv/a"))
         .isInstanceOf(IOException.class);
     var client = client(ours.context());
     var byOtherName = HttpRequest.newBuilder(URI.create("https://localhost:" + port + "/")).build();
@@ -150,15 +150,15 @@ class HttpsTest {
       "an admin request needs the token besides the certificate, and gets a 401 problem without it")
   void adminCalls() throws Exception {
     var client = client(certificates.of("alice").context());
-    var refused = ask(client, "POST", "/change");
+    var refused = send(client, "POST", "/change");
     assertThat(refused.statusCode()).isEqualTo(401);
     assertThat(refused.headers().firstValue("WWW-Authenticate"))
         .contains("Bearer realm=\"pekko-raft\"");
     assertThat(refused.headers().firstValue("Content-Type")).contains("application/problem+json");
     assertThat(refused.body()).contains("\"status\":401").doesNotContain(SECRET);
-    var wrong = ask(client, "POST", "/change", "Authorization", "Bearer " + SECRET + "0");
+    var wrong = send(client, "POST", "/change", "Authorization", "Bearer " + SECRET + "0");
     assertThat(wrong.statusCode()).isEqualTo(401);
-    var right = ask(client, "POST", "/change", "Authorization", "Bearer " + SECRET);
+    var right = send(client, "POST", "/change", "Authorization", "Bearer " + SECRET);
     assertThat(right.statusCode()).isEqualTo(200);
   }
 
@@ -166,14 +166,14 @@ class HttpsTest {
   @DisplayName(
       "without a token, a server on an address that other machines can reach does not start")
   void refusesToStart() {
-    var open = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+    var withoutToken = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
     try {
       assertThatThrownBy(
-              () -> RaftHttp.bind(open.system(), "0.0.0.0", 0, Directives.reject(), 1024))
+              () -> RaftHttp.bind(withoutToken.system(), "0.0.0.0", 0, Directives.reject(), 1024))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("admin-token");
     } finally {
-      open.shutdownTestKit();
+      withoutToken.shutdownTestKit();
     }
   }
 }

@@ -18,7 +18,7 @@ class JsonBodyTest {
 
   @Test
   @DisplayName("peers and optional numbers may be missing, and so may the body")
-  void nothing() {
+  void missingFields() {
     for (var empty : new String[] {"", "{}", " { } "}) {
       assertThat(body(empty).peer("to")).isEmpty();
       assertThat(body(empty).peers("add")).isEmpty();
@@ -27,7 +27,7 @@ class JsonBodyTest {
   }
 
   @Test
-  @DisplayName("a peer, a list of peers and a number are read")
+  @DisplayName("a field can be read as a peer id, a list of peer ids or a number")
   void fields() {
     var body = body("{\"to\": \"p2\", \"add\": [\"p5\", \"p4\"], \"from\": 17}");
     assertThat(body.peer("to")).contains(PeerId.of("p2"));
@@ -49,13 +49,13 @@ class JsonBodyTest {
         "{\"to\": 1, \"to\": 1}"
       })
   void noObject(String text) {
-    refused(() -> body(text), 400);
+    assertRejected(() -> body(text), 400);
   }
 
   @Test
   @DisplayName("a body in an unsupported encoding is rejected")
   void unsupportedEncoding() {
-    refused(() -> body("\0{\0\0"), 400);
+    assertRejected(() -> body("\0{\0\0"), 400);
   }
 
   @ParameterizedTest
@@ -69,28 +69,28 @@ class JsonBodyTest {
         "{\"to\": \"a/b\", \"add\": [\"p4\", \"p4\"], \"from\": 1e99}"
       })
   void invalidValue(String text) {
-    refused(() -> body(text).peer("to"), 400);
-    refused(() -> body(text).peers("add"), 400);
-    refused(() -> body(text).optionalNumber("from"), 400);
+    assertRejected(() -> body(text).peer("to"), 400);
+    assertRejected(() -> body(text).peers("add"), 400);
+    assertRejected(() -> body(text).optionalNumber("from"), 400);
   }
 
   @ParameterizedTest
   @DisplayName("a list of base64 strings may be empty, but not missing")
   @ValueSource(strings = {"{}", "{\"add\": null}", "{\"add\": \"AA==\"}", "{\"add\": {}}"})
   void requiredList(String text) {
-    assertThat(body("{\"add\": []}").base64s("add")).isEmpty();
-    assertThat(body("{\"add\": [\"AA==\"]}").base64s("add")).containsExactly(new byte[1]);
-    refused(() -> body(text).base64s("add"), 400);
+    assertThat(body("{\"add\": []}").base64List("add")).isEmpty();
+    assertThat(body("{\"add\": [\"AA==\"]}").base64List("add")).containsExactly(new byte[1]);
+    assertRejected(() -> body(text).base64List("add"), 400);
   }
 
   @Test
-  @DisplayName("the size of a body is limited")
+  @DisplayName("a body above the size limit is rejected with 413, and a deeply nested one with 400")
   void tooLarge() {
-    refused(() -> body(" ".repeat(JsonBody.MAX_BYTES - 1) + "{}"), 413);
-    refused(() -> body("[".repeat(JsonBody.MAX_BYTES)), 400);
+    assertRejected(() -> body(" ".repeat(JsonBody.MAX_BYTES - 1) + "{}"), 413);
+    assertRejected(() -> body("[".repeat(JsonBody.MAX_BYTES)), 400);
   }
 
-  private static void refused(Runnable reading, int status) {
+  private static void assertRejected(Runnable reading, int status) {
     assertThatThrownBy(reading::run)
         .isInstanceOfSatisfying(
             ProblemException.class,

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The monitoring routes on a separate port without client certificates. */
+/** Tests the monitoring routes on the probes port, which needs no client certificate. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MonitoringRouteTest {
   @TempDir static Path directory;
@@ -107,7 +107,7 @@ class MonitoringRouteTest {
   }
 
   @Test
-  @DisplayName("if the probes port is in use, the error names it, and the main port is closed")
+  @DisplayName("if the probes port is in use, binding fails with an error that names the port, and the main port is closed")
   void probesPortInUse() {
     var port = FreePorts.next();
     assertThat(RaftHttp.bind(kit.system(), "127.0.0.1", port, Directives.reject(), 1024))

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class PreconditionsTest {
   @Test
   @DisplayName(
-      "RFC 9110 §5.3 several lines of one header form one list, whatever the case of its name")
+      "header lines with the same name, ignoring case, form one list (RFC 9110 §5.3)")
   void joinsLines() {
     var request =
         HttpRequest.PUT("/")

@@ -25,13 +25,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class ProblemTest {
   @ParameterizedTest(name = "{0} is {1}")
-  @DisplayName("each error has its status, and 503 has Retry-After")
+  @DisplayName("each RaftException maps to an HTTP status, and only status 503 has Retry-After")
   @MethodSource
-  void mapsFailures(RaftException failure, int status, boolean retry) {
+  void mapsFailures(RaftException failure, int status, boolean hasRetryAfter) {
     var problem = Problem.of(failure).orElseThrow();
     assertThat(problem.status().intValue()).isEqualTo(status);
     assertThat(problem.headers().stream().map(HttpHeader::lowercaseName))
-        .isEqualTo(retry ? List.of("retry-after") : List.of());
+        .isEqualTo(hasRetryAfter ? List.of("retry-after") : List.of());
   }
 
   static Stream<Arguments> mapsFailures() {
@@ -54,7 +54,7 @@ class ProblemTest {
   }
 
   @Test
-  @DisplayName("RFC 9457 a problem is sent as application/problem+json")
+  @DisplayName("a problem is sent as application/problem+json (RFC 9457)")
   void isAProblemDocument() throws Exception {
     var response = Problem.of(StatusCodes.NOT_FOUND, "There is no \"x\".").response();
     assertThat(response.status()).isEqualTo(StatusCodes.NOT_FOUND);

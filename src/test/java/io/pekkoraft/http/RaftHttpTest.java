@@ -11,15 +11,15 @@ class RaftHttpTest {
   @ParameterizedTest
   @CsvSource({"10s, 60s, 60", "60s, 60s, 75", "10m, 60s, 615"})
   @DisplayName("the idle timeout of a connection is longer than the timeout of a membership change")
-  void idleTimeout(String changeTimeout, String configured, long expected) {
+  void idleTimeout(String changeTimeout, String configuredIdleTimeout, long expectedSeconds) {
     var config =
         ConfigFactory.parseString(
                 "pekko-raft.client.change-timeout = "
                     + changeTimeout
                     + ", pekko.http.server.idle-timeout = "
-                    + configured)
+                    + configuredIdleTimeout)
             .withFallback(ConfigFactory.load());
     assertThat(RaftHttp.settings(config).getTimeouts().idleTimeout().toSeconds())
-        .isEqualTo(expected);
+        .isEqualTo(expectedSeconds);
   }
 }

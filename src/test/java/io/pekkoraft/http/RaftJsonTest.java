@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class RaftJsonTest {
   @Test
-  @DisplayName("a leader's status has its followers by id")
+  @DisplayName("the status of a leader contains the replication progress of each follower")
   void leader() throws Exception {
     var p2 = new FollowerStatus(LogIndex.of(7), LogIndex.of(9), State.REPLICATE);
     var status = status(Role.LEADER, Optional.of(PeerId.of("p1")), Map.of(PeerId.of("p2"), p2));

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RequestBodyLimitTest {
-  private static final String CHUNKED =
+  private static final String CHUNKED_HEADERS =
       "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
-  private static final String CLOSE = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+  private static final String CLOSING_REQUEST = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
 
   private final ActorTestKit kit =
-      ActorTestKit.create("bounded-body", ConfigFactory.load("in-memory.conf"));
+      ActorTestKit.create("request-body-limit", ConfigFactory.load("in-memory.conf"));
   private int port;
   private int portWithShortTimeout;
 
@@ -37,10 +37,10 @@ class RequestBodyLimitTest {
   /** Starts a server that returns the body of each request, which may have at most ten bytes. */
   private int serve(Duration timeout) {
     var echo = Directives.entity(Unmarshaller.entityToString(), Directives::complete);
-    var bounded = new RequestBodyLimit(10, timeout).around(echo);
+    var limited = new RequestBodyLimit(10, timeout).around(echo);
     return Http.get(kit.system())
         .newServerAt("127.0.0.1", 0)
-        .bind(new ProblemHandler().around(bounded))
+        .bind(new ProblemHandler().around(limited))
         .toCompletableFuture()
         .join()
         .localAddress()
@@ -53,9 +53,9 @@ class RequestBodyLimitTest {
   }
 
   @Test
-  @DisplayName("a body that arrives in several parts is passed to the route as one")
+  @DisplayName("a body that arrives in several parts is passed to the route as a whole")
   void collects() throws IOException {
-    assertThat(send(port, CHUNKED + "3\r\nabc\r\n", "7\r\ndefghij\r\n0\r\n\r\n", CLOSE))
+    assertThat(send(port, CHUNKED_HEADERS + "3\r\nabc\r\n", "7\r\ndefghij\r\n0\r\n\r\n", CLOSING_REQUEST))
         .startsWith("HTTP/1.1 200 ")
         .contains("abcdefghij");
   }
@@ -64,7 +64,7 @@ class RequestBodyLimitTest {
   @DisplayName(
       "a body of up to eight times the limit is read before the 413, and the connection stays open")
   void readsToTheEnd() throws IOException {
-    assertThat(send(port, CHUNKED + "3\r\nabc\r\n", "8\r\ndefghijk\r\n0\r\n\r\n", CLOSE))
+    assertThat(send(port, CHUNKED_HEADERS + "3\r\nabc\r\n", "8\r\ndefghijk\r\n0\r\n\r\n", CLOSING_REQUEST))
         .startsWith("HTTP/1.1 413 ")
         .contains("The body may have at most 10 bytes.")
         .contains("HTTP/1.1 200 ");
@@ -74,7 +74,7 @@ class RequestBodyLimitTest {
   @DisplayName(
       "a body of more than eight times the limit is rejected with 413 before all of it has arrived")
   void stopsReading() throws IOException {
-    assertThat(send(port, CHUNKED + "51\r\n" + "x".repeat(81) + "\r\n0\r\n\r\n"))
+    assertThat(send(port, CHUNKED_HEADERS + "51\r\n" + "x".repeat(81) + "\r\n0\r\n\r\n"))
         .startsWith("HTTP/1.1 413 ");
     assertThat(send(port, "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 81\r\n\r\nx"))
         .startsWith("HTTP/1.1 413 ");
@@ -92,12 +92,12 @@ class RequestBodyLimitTest {
   @Test
   @DisplayName("a request with invalid chunks is rejected with 400")
   void malformed() throws IOException {
-    assertThat(send(port, CHUNKED + "zz\r\n"))
+    assertThat(send(port, CHUNKED_HEADERS + "zz\r\n"))
         .startsWith("HTTP/1.1 400 ")
         .contains("application/problem+json");
   }
 
-  /** The responses of the server until it closes the connection. */
+  /** Sends the parts and returns everything that the server sends until it closes the connection. */
   private static String send(int port, String... parts) throws IOException {
     try (var socket = new Socket("127.0.0.1", port)) {
       socket.setSoTimeout((int) Duration.ofSeconds(20).toMillis());

@@ -17,12 +17,12 @@ class ServerSentEventsTest {
   private static ActorTestKit kit;
 
   @BeforeAll
-  static void begin() {
+  static void start() {
     kit = ActorTestKit.create();
   }
 
   @AfterAll
-  static void end() {
+  static void shutdown() {
     kit.shutdownTestKit();
   }
 
@@ -30,11 +30,11 @@ class ServerSentEventsTest {
   @DisplayName("the stream ends for a client that has stopped reading, and continues for others")
   void stalled() {
     var timeout = Duration.ofMillis(200);
-    var reads =
+    var readingClient =
         ServerSentEvents.live(Source.<ServerSentEvent>queue(4), timeout)
             .toMat(Sink.ignore(), Keep.left())
             .run(kit.system());
-    var stalls =
+    var stalledClient =
         ServerSentEvents.live(Source.<ServerSentEvent>queue(4), timeout)
             .toMat(Sink.queue(), Keep.left()) // Buffers some events, and then reads no more.
             .run(kit.system());
@@ -42,11 +42,11 @@ class ServerSentEventsTest {
         .awaitAssert(
             Duration.ofSeconds(20),
             () -> {
-              reads.offer(ServerSentEvent.create("x"));
-              stalls.offer(ServerSentEvent.create("x"));
-              assertThat(stalls.isCompleted()).isTrue();
+              readingClient.offer(ServerSentEvent.create("x"));
+              stalledClient.offer(ServerSentEvent.create("x"));
+              assertThat(stalledClient.isCompleted()).isTrue();
               return null;
             });
-    assertThat(reads.isCompleted()).isFalse();
+    assertThat(readingClient.isCompleted()).isFalse();
   }
 }

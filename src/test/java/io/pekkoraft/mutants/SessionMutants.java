@@ -96,8 +96,8 @@ final class SessionMutants {
                 Story.SESSIONS,
                 edit(
                     "internal/client/ClientCommands.java",
-                    "commandSequence.serial(sequence)",
-                    "commandSequence.serial(commandSequence.take())"))
+                    "commandSequence.serialNumber(sequence)",
+                    "commandSequence.serialNumber(commandSequence.nextSequence())"))
             .from(3),
         mutant(
                 "a command that may have taken effect is sent again in a new session",
@@ -111,8 +111,8 @@ final class SessionMutants {
                 Story.SESSIONS,
                 edit(
                     "internal/client/ClientCommands.java",
-                    "hadNoEffect ? requests.notServed(refusal) : requests.unknown()",
-                    "requests.notServed(refusal)"))
+                    "hadNoEffect ? requests.noEffectError(refusal) : requests.outcomeUnknownError()",
+                    "requests.noEffectError(refusal)"))
             .from(11),
         mutant(
             "an attempt without a reply counts as one without effect",
@@ -120,17 +120,17 @@ final class SessionMutants {
             Story.EVICTED_SESSION,
             edit(
                 "internal/client/PendingRequest.java",
-                "void lost(int attempt, long again) {",
-                "void lost(int attempt, long again) { unresolved--;")),
+                "void outcomeUnknown(int attempt, long retryAt) {",
+                "void outcomeUnknown(int attempt, long retryAt) { unresolvedAttempts--;")),
         mutant(
                 "a client sends a command again after its timeout",
                 "§8",
                 Story.SESSIONS,
                 edit(
                     "internal/client/RequestRetrier.java",
-                    "if (request.isLate(now)) { pending.remove(number);",
-                    "if (request.isLate(now) && request.asked().isEmpty()) { "
-                        + "request.timedOut(); } else if (request.isLate(now)) { "
+                    "if (request.isPastDeadline(now)) { pending.remove(number);",
+                    "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
+                        + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
                         + "pending.remove(number);"))
             .from(11),
         mutant(
@@ -146,11 +146,11 @@ final class SessionMutants {
             "a read ignores the client's own writes",
             SESSION_READS,
             Story.READS_OWN_WRITES,
-            edit("internal/client/ClientCommands.java", "reads.saw(reply.index());", "")),
+            edit("internal/client/ClientCommands.java", "reads.recordSeen(reply.index());", "")),
         mutant(
             "a read ignores the client's earlier reads",
             SESSION_READS,
             Story.MONOTONIC_READS,
-            edit("internal/client/ClientReads.java", "saw(reply.index()); request", "request")));
+            edit("internal/client/ClientReads.java", "recordSeen(reply.index()); request", "request")));
   }
 }

@@ -34,7 +34,7 @@ public final class Applier<State> {
   private State state;
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastTerm = Term.ZERO;
-  private Optional<Stopped> stopped = Optional.empty();
+  private Optional<FailedEntry> failedEntry = Optional.empty();
 
   public Applier(StateMachine<State> machine, CommandCodec codec) {
     this.machine = machine;
@@ -68,7 +68,7 @@ public final class Applier<State> {
     return lastApplied;
   }
 
-  /** The parts of the state that the state machine reports as unavailable: name to reason. */
+  /** The parts of the state that the state machine reports as unavailable, each with the reason. */
   public SortedMap<String, String> unavailableParts() {
     try {
       return ApplicationCode.call(() -> Objects.requireNonNull(machine.unavailableParts(state)));
@@ -116,23 +116,21 @@ public final class Applier<State> {
     sessions.restore(SessionTable.decode(snapshot.sessions()));
     lastApplied = snapshot.position().index();
     lastTerm = snapshot.position().term();
-    stopped = Optional.empty();
+    failedEntry = Optional.empty();
   }
 
   /**
-   * The committed entry that this peer cannot apply, with the reason. Other peers may have applied
-   * it, so this peer applies no later entry.
+   * The committed entry that this peer cannot apply, with the reason. Other peers may have applied the entry, so skipping it could make the states diverge.
    */
-  public record Stopped(LogIndex index, String reason) {}
+  public record FailedEntry(LogIndex index, String reason) {}
 
   /** The entry at which the last call of {@link #applyCommitted} failed; empty if it succeeded. */
-  public Optional<Stopped> stopped() {
-    return stopped;
+  public Optional<FailedEntry> failedEntry() {
+    return failedEntry;
   }
 
   /**
-   * Applies committed entries. It stops at an entry that cannot be applied; the state is then as
-   * before that entry, and the next call tries it again.
+   * Applies committed entries. Applying stops at an entry that cannot be applied. That entry does not change the state, and the next call tries the entry again.
    *
    * <p>A command that a committed {@code SKIP} entry names is not applied. While the {@code SKIP}
    * entry is in the log but not committed, applying stops before the command, because it is
@@ -143,21 +141,21 @@ public final class Applier<State> {
    * @return whether more entries can be applied now
    */
   public boolean applyCommitted(RaftLog log, IntPredicate mayContinue, Listener listener) {
-    stopped = Optional.empty();
+    failedEntry = Optional.empty();
     for (var i = 0; (i == 0 || mayContinue.test(i)) && log.committed().isAfter(lastApplied); i++) {
       var index = lastApplied.next();
       var entry = log.entry(index);
-      var skipped = log.skippedBy(index);
-      if (skipped.isPresent() && skipped.get().isAfter(log.committed())) {
+      var skipIndex = log.skippedBy(index);
+      if (skipIndex.isPresent() && skipIndex.get().isAfter(log.committed())) {
         return false;
       }
       var before = state;
       Outcome outcome;
       try {
-        outcome = apply(index, entry, skipped.isPresent());
+        outcome = apply(index, entry, skipIndex.isPresent());
       } catch (CannotApplyException e) {
         state = before;
-        stopped = Optional.of(new Stopped(index, e.getMessage()));
+        failedEntry = Optional.of(new FailedEntry(index, e.getMessage()));
         return false;
       }
       lastApplied = index;

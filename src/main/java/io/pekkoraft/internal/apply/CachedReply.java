@@ -11,13 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The outcome of a session's command in the binary format that is cached for repeated requests.
+ * The binary format in which a session caches the outcome of a command, so that a repeated command gets the same reply.
  * Cached replies are part of snapshots, so every change of the format needs a new code (the first
  * byte). Below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is the value 0 in one
  * byte.
  *
  * <pre>
- *   result        0:1 result, as the codec writes it
+ *   result        0:1 result                      the bytes that the codec writes
  *   failed        1:1 text:250                    the message of the handler's exception
  *   result lost   2:1 text:250                    applied, but the result can't be serialized
  * </pre>
@@ -36,7 +36,7 @@ final class CachedReply {
 
   static Bytes of(Outcome outcome, CommandCodec codec) {
     if (outcome.failure() != null) {
-      return text(FAILED, outcome.failure().getMessage());
+      return encodeText(FAILED, outcome.failure().getMessage());
     }
     try {
       var result = codec.encode(outcome.result());
@@ -47,7 +47,7 @@ final class CachedReply {
         throw new CannotApplyException(
             "The command's result can't be serialized: " + e.getMessage(), e);
       }
-      return text(
+      return encodeText(
           LOST,
           "The command took effect, but its result can't be serialized. Let the result implement"
               + " CborSerializable or bind a serializer: "
@@ -55,16 +55,16 @@ final class CachedReply {
     }
   }
 
-  private static Bytes text(byte code, String text) {
+  private static Bytes encodeText(byte code, String text) {
     var bytes = text.getBytes(StandardCharsets.UTF_8);
     var end = Math.min(bytes.length, TEXT_BYTES);
-    while (end < bytes.length && isInsideCharacter(bytes[end])) {
+    while (end < bytes.length && isUtf8Continuation(bytes[end])) {
       end--;
     }
     return Bytes.wrap(ByteBuffer.allocate(1 + TEXT_BYTES).put(code).put(bytes, 0, end).array());
   }
 
-  private static boolean isInsideCharacter(byte next) {
+  private static boolean isUtf8Continuation(byte next) {
     return (next & 0xC0) == 0x80;
   }
 
@@ -79,9 +79,9 @@ final class CachedReply {
   static Outcome outcome(Bytes reply, CommandCodec codec) {
     var rest = new Bytes(reply.array(), reply.offset() + 1, reply.size() - 1);
     return switch (code(reply)) {
-      case RESULT -> result(rest, codec);
-      case FAILED -> new Outcome(null, new CommandFailed(text(rest), null));
-      case LOST -> new Outcome(null, new ResultLost(text(rest)));
+      case RESULT -> decodeResult(rest, codec);
+      case FAILED -> new Outcome(null, new CommandFailed(decodeText(rest), null));
+      case LOST -> new Outcome(null, new ResultLost(decodeText(rest)));
       default ->
           throw new IllegalArgumentException(
               "A cached reply has the unknown code "
@@ -95,7 +95,7 @@ final class CachedReply {
    * The decoded result is only a reply to the client and not part of the state. A failure to decode
    * it is therefore returned to the client and does not stop the peer.
    */
-  private static Outcome result(Bytes result, CommandCodec codec) {
+  private static Outcome decodeResult(Bytes result, CommandCodec codec) {
     try {
       return new Outcome(codec.decode(result), null);
     } catch (Exception e) {
@@ -105,7 +105,7 @@ final class CachedReply {
     }
   }
 
-  private static String text(Bytes padded) {
+  private static String decodeText(Bytes padded) {
     var bytes =
         Arrays.copyOfRange(padded.array(), padded.offset(), padded.offset() + padded.size());
     var end = bytes.length;

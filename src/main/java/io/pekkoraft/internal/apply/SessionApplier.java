@@ -34,32 +34,34 @@ final class SessionApplier {
   }
 
   /**
-   * @param machine applies the serialized command to the state machine
+   * Applies a session entry: a command, or the opening, keep-alive or closing of a session.
+   *
+   * @param applyCommand applies a serialized command to the state machine
    */
-  Outcome apply(LogEntry entry, Function<Bytes, Outcome> machine) {
-    var decoded = read(entry);
+  Outcome apply(LogEntry entry, Function<Bytes, Outcome> applyCommand) {
+    var decoded = decode(entry);
     if (decoded instanceof SessionEntry.Command command) {
-      return apply(command, machine);
+      return apply(command, applyCommand);
     }
     if (decoded instanceof SessionEntry.Open open) {
       sessions.open(open.session(), open.limits(), open.stamp());
-      return done(open.session());
+      return succeeded(open.session());
     }
-    if (decoded instanceof SessionEntry.KeepAlive alive) {
-      return sessions.keepAlive(alive.session(), alive.lowestUnanswered(), alive.stamp())
-          ? done(alive.session())
-          : failed(expired(alive.session()));
+    if (decoded instanceof SessionEntry.KeepAlive keepAlive) {
+      return sessions.keepAlive(keepAlive.session(), keepAlive.lowestUnanswered(), keepAlive.stamp())
+          ? succeeded(keepAlive.session())
+          : failed(expired(keepAlive.session()));
     }
     var close = (SessionEntry.Close) decoded;
     sessions.close(close.session(), close.stamp());
-    return done(close.session());
+    return succeeded(close.session());
   }
 
   /**
-   * An entry that can't be decoded must not be skipped: another peer may have applied it, and the
+   * Decodes a session entry. An entry that can't be decoded must not be skipped: another peer may have applied it, and the
    * states of the two peers would diverge.
    */
-  private static SessionEntry read(LogEntry entry) {
+  private static SessionEntry decode(LogEntry entry) {
     try {
       return SessionEntry.of(entry);
     } catch (IllegalArgumentException e) {
@@ -67,7 +69,7 @@ final class SessionApplier {
     }
   }
 
-  private Outcome apply(SessionEntry.Command command, Function<Bytes, Outcome> machine) {
+  private Outcome apply(SessionEntry.Command command, Function<Bytes, Outcome> applyCommand) {
     var number = command.number();
     var decision = sessions.decide(number, command.stamp());
     return switch (decision.kind()) {
@@ -75,7 +77,7 @@ final class SessionApplier {
         Outcome outcome;
         Bytes reply;
         try {
-          outcome = machine.apply(command.command());
+          outcome = applyCommand.apply(command.command());
           reply = CachedReply.of(outcome, codec);
         } catch (CannotApplyException e) {
           sessions.notApplied();
@@ -117,7 +119,7 @@ final class SessionApplier {
             + " max-sessions and max-total-reply-size allow (pekko-raft.sessions).");
   }
 
-  private static Outcome done(Object result) {
+  private static Outcome succeeded(Object result) {
     return new Outcome(result, null);
   }
 

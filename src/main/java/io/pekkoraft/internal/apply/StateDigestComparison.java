@@ -16,7 +16,7 @@ public final class StateDigestComparison {
 
   private final PeerId leader;
 
-  /** The digests of the last {@link #MAX_INDEXES} indexes, by index and peer. */
+  /** The digests at the {@link #MAX_INDEXES} highest log indexes, by index and peer. */
   private final TreeMap<LogIndex, Map<PeerId, Long>> digests = new TreeMap<>();
 
   private final Map<PeerId, LogIndex> lastCompared = new TreeMap<>();
@@ -28,8 +28,7 @@ public final class StateDigestComparison {
    *
    * @param equalAt the index of the last comparison with equal states; {@link LogIndex#ZERO} if
    *     there was none
-   * @param differentAt the index of the first comparison after {@code equalAt}, at which the states
-   *     differed
+   * @param differentAt the index of the first comparison after {@code equalAt} that found different states
    */
   public record Difference(PeerId follower, LogIndex equalAt, LogIndex differentAt) {}
 
@@ -57,14 +56,14 @@ public final class StateDigestComparison {
     }
     var newDifferences = new ArrayList<Difference>();
     for (var follower : peer.equals(leader) ? List.copyOf(atIndex.keySet()) : List.of(peer)) {
-      if (!follower.equals(leader) && isNewest(follower, index)) {
+      if (!follower.equals(leader) && isAfterLastComparison(follower, index)) {
         compare(follower, index, atIndex, newDifferences);
       }
     }
     return newDifferences;
   }
 
-  private boolean isNewest(PeerId follower, LogIndex index) {
+  private boolean isAfterLastComparison(PeerId follower, LogIndex index) {
     return index.isAfter(lastCompared.getOrDefault(follower, LogIndex.ZERO));
   }
 

@@ -11,8 +11,7 @@ import java.util.TreeMap;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The commands of a client, each with a serial number of the session (thesis §6.3). If the session
- * is lost, a command that has certainly not taken effect is sent again in the next session.
+ * The commands of a client, each with a serial number of the session (thesis §6.3). If the session expires, a command that has certainly not taken effect is sent again in the next session.
  */
 final class ClientCommands {
   private final ClientSetup setup;
@@ -21,15 +20,18 @@ final class ClientCommands {
   private final ClientReads reads;
 
   /** The commands that wait for a session or for earlier replies, in the order of their arrival. */
-  private final SortedMap<Long, Waiting<?>> waiting = new TreeMap<>();
+  private final SortedMap<Long, Submission<?>> waiting = new TreeMap<>();
 
   private long arrivals;
-  private boolean ended;
+  private boolean isStopped;
 
   /**
-   * @param deadline the time at which the command fails, by {@link System#nanoTime}
+   * A command that a caller has submitted.
+   *
+   * @param arrival numbers the commands in the order of their arrival
+   * @param deadline the time at which the command times out, by {@link System#nanoTime}
    */
-  private record Waiting<R>(long arrival, Propose<R> request, long deadline) {}
+  private record Submission<R>(long arrival, Propose<R> request, long deadline) {}
 
   ClientCommands(
       ClientSetup setup, RequestRetrier requests, ClientSession session, ClientReads reads) {
@@ -45,16 +47,16 @@ final class ClientCommands {
   }
 
   void propose(Propose<?> request, long deadline) {
-    waiting.put(++arrivals, new Waiting<>(arrivals, request, deadline));
-    advance();
+    waiting.put(++arrivals, new Submission<>(arrivals, request, deadline));
+    sendWaiting();
   }
 
-  private void advance() {
-    if (ended || waiting.isEmpty()) {
+  private void sendWaiting() {
+    if (isStopped || waiting.isEmpty()) {
       return;
     }
     if (session.current().isEmpty()) {
-      session.open(this::advance, this::failAll);
+      session.open(this::sendWaiting, this::failAll);
       return;
     }
     var current = session.current().get();
@@ -63,17 +65,17 @@ final class ClientCommands {
     }
   }
 
-  private <R> void send(CommandSequence commandSequence, Waiting<R> next) {
-    var sequence = commandSequence.take();
+  private <R> void send(CommandSequence commandSequence, Submission<R> next) {
+    var sequence = commandSequence.nextSequence();
     requests.add(
         new PendingRequest<IndexedResult<R>>(
             replyTo ->
                 new ProposeOnce<>(
-                    commandSequence.serial(sequence), next.request().command(), replyTo),
+                    commandSequence.serialNumber(sequence), next.request().command(), replyTo),
             PendingRequest.Target.LEADER,
-            PendingRequest.Retry.SESSION,
+            PendingRequest.Retry.UNTIL_DEADLINE,
             next.deadline(),
-            new Proposing<>(commandSequence, sequence, next)));
+            new CommandCallback<>(commandSequence, sequence, next)));
   }
 
   /** Fails the commands that have timed out while they waited, and sends those that can be sent. */
@@ -83,36 +85,36 @@ final class ClientCommands {
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }
-    advance();
+    sendWaiting();
   }
 
-  private void failWithoutEffect(Waiting<?> command) {
-    tell(command, StatusReply.error(requests.notServed(session.refusal())));
+  private void failWithoutEffect(Submission<?> command) {
+    reply(command, StatusReply.error(requests.noEffectError(session.openingRefusal())));
   }
 
   private void failAll(Throwable failure) {
     for (var next : List.copyOf(waiting.values())) {
       waiting.remove(next.arrival());
-      tell(next, StatusReply.error(failure));
+      reply(next, StatusReply.error(failure));
     }
   }
 
-  void end() {
-    ended = true;
+  void stop() {
+    isStopped = true;
     waiting.values().forEach(this::failWithoutEffect);
     waiting.clear();
   }
 
-  private static <R> void tell(Waiting<R> command, StatusReply<R> reply) {
+  private static <R> void reply(Submission<R> command, StatusReply<R> reply) {
     command.request().replyTo().tell(reply);
   }
 
-  private final class Proposing<R> implements PendingRequest.Callback<IndexedResult<R>> {
+  private final class CommandCallback<R> implements PendingRequest.Callback<IndexedResult<R>> {
     private final CommandSequence commandSequence;
     private final long sequence;
-    private final Waiting<R> command;
+    private final Submission<R> command;
 
-    private Proposing(CommandSequence commandSequence, long sequence, Waiting<R> command) {
+    private CommandCallback(CommandSequence commandSequence, long sequence, Submission<R> command) {
       this.commandSequence = commandSequence;
       this.sequence = sequence;
       this.command = command;
@@ -120,41 +122,40 @@ final class ClientCommands {
 
     @Override
     public void succeeded(IndexedResult<R> reply) {
-      session.answered(commandSequence);
-      reads.saw(reply.index());
-      settle(StatusReply.success(reply.result()));
+      session.commandAnswered(commandSequence);
+      reads.recordSeen(reply.index());
+      complete(StatusReply.success(reply.result()));
     }
 
     @Override
     public void failed(Throwable failure) {
-      settle(StatusReply.error(failure));
+      complete(StatusReply.error(failure));
     }
 
     @Override
     public void expired(boolean hadNoEffect) {
-      session.lost(commandSequence);
+      session.markExpired(commandSequence);
       if (hadNoEffect) {
-        commandSequence.settled(sequence);
+        commandSequence.markEnded(sequence);
         waiting.put(command.arrival(), command);
-        advance();
+        sendWaiting();
       } else {
-        settle(StatusReply.error(requests.unknown()));
+        complete(StatusReply.error(requests.outcomeUnknownError()));
       }
     }
 
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-      settle(StatusReply.error(hadNoEffect ? requests.notServed(refusal) : requests.unknown()));
+      complete(StatusReply.error(hadNoEffect ? requests.noEffectError(refusal) : requests.outcomeUnknownError()));
     }
 
     /**
-     * Replies to the caller. The command is not sent again, so the peers may discard the reply that
-     * they keep for it.
+     * Replies to the caller. The command is not sent again, so the peers may discard their cached reply to it.
      */
-    private void settle(StatusReply<R> reply) {
-      commandSequence.settled(sequence);
-      tell(command, reply);
-      advance();
+    private void complete(StatusReply<R> reply) {
+      commandSequence.markEnded(sequence);
+      reply(command, reply);
+      sendWaiting();
     }
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.client;
 import io.pekkoraft.PeerId;
 import org.apache.pekko.pattern.StatusReply;
 
-/** A message that a client's actor receives, besides requests. */
+/** An internal message of {@link RaftClientActor}: a reply of a peer, or a timer. */
 public sealed interface ClientEvent {
   /**
    * A reply of a peer.
@@ -17,6 +17,7 @@ public sealed interface ClientEvent {
   enum TimerKey implements ClientEvent {
     /** Checks whether requests have to be sent again or have timed out. */
     TICK,
+    /** Checks whether the session needs a keep-alive. */
     KEEP_ALIVE
   }
 }

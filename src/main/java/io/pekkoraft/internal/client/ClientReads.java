@@ -10,25 +10,25 @@ import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The reads of a client, and the highest log index that it has seen. A read with session
+ * The reads of a client, and the highest log index that the client has seen in a reply. A read with session
  * consistency waits until the peer has applied this index (thesis §6.4).
  */
 final class ClientReads {
   private final RequestRetrier requests;
-  private LogIndex seen = LogIndex.ZERO;
+  private LogIndex highestSeen = LogIndex.ZERO;
 
   ClientReads(RequestRetrier requests) {
     this.requests = requests;
   }
 
-  void saw(LogIndex index) {
-    seen = seen.max(index);
+  void recordSeen(LogIndex index) {
+    highestSeen = highestSeen.max(index);
   }
 
   <R> void read(Read<R> request, long deadline) {
     var consistency =
         request.consistency() instanceof ReadConsistency.Session
-            ? ReadConsistency.atLeast(seen)
+            ? ReadConsistency.atLeast(highestSeen)
             : request.consistency();
     var needsLeader =
         consistency instanceof ReadConsistency.Linearizable
@@ -37,21 +37,21 @@ final class ClientReads {
         new PendingRequest<IndexedResult<R>>(
             replyTo -> new ReadWithIndex<>(request.query(), consistency, replyTo),
             needsLeader ? PendingRequest.Target.LEADER : PendingRequest.Target.ANY_PEER,
-            PendingRequest.Retry.SESSION,
+            PendingRequest.Retry.UNTIL_DEADLINE,
             deadline,
-            new Reading<>(request)));
+            new ReadCallback<>(request)));
   }
 
-  private final class Reading<R> implements PendingRequest.Callback<IndexedResult<R>> {
+  private final class ReadCallback<R> implements PendingRequest.Callback<IndexedResult<R>> {
     private final Read<R> request;
 
-    private Reading(Read<R> request) {
+    private ReadCallback(Read<R> request) {
       this.request = request;
     }
 
     @Override
     public void succeeded(IndexedResult<R> reply) {
-      saw(reply.index());
+      recordSeen(reply.index());
       request.replyTo().tell(StatusReply.success(reply.result()));
     }
 
@@ -63,7 +63,7 @@ final class ClientReads {
     /** A read never has an effect, however often it was sent. */
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-      request.replyTo().tell(StatusReply.error(requests.notServed(refusal)));
+      request.replyTo().tell(StatusReply.error(requests.noEffectError(refusal)));
     }
   }
 }

@@ -26,7 +26,7 @@ final class ClientSession {
     this.requests = requests;
   }
 
-  /** The session; empty while none is open. */
+  /** The command sequence of the open session; empty while no session is open. */
   Optional<CommandSequence> current() {
     return current;
   }
@@ -69,20 +69,20 @@ final class ClientSession {
     requests.add(request);
   }
 
-  /** The last error of a peer while the session is being opened; empty if there was none. */
-  Optional<RaftException> refusal() {
+  /** The error with which a peer last refused the pending request to open a session, if any. */
+  Optional<RaftException> openingRefusal() {
     return opening.flatMap(PendingRequest::refusal);
   }
 
   /**
    * Records that a peer has answered a command of this session, which also keeps the session alive.
    */
-  void answered(CommandSequence session) {
+  void commandAnswered(CommandSequence session) {
     answeredSinceKeepAlive |= isCurrent(session);
   }
 
   /** Records that the session has expired. */
-  void lost(CommandSequence session) {
+  void markExpired(CommandSequence session) {
     if (isCurrent(session)) {
       current = Optional.empty();
     }
@@ -92,7 +92,7 @@ final class ClientSession {
     return current.filter(open -> open == session).isPresent();
   }
 
-  /** Called periodically. A session whose commands are answered needs no keep-alive. */
+  /** Sends a keep-alive, unless one is in flight or a command was answered since the last call. Called periodically. */
   void keepAlive() {
     if (!answeredSinceKeepAlive && !keepAliveInFlight) {
       current.ifPresent(this::sendKeepAlive);
@@ -108,7 +108,7 @@ final class ClientSession {
             new SessionCallback(() -> keepAliveInFlight = false) {
               @Override
               public void expired(boolean hadNoEffect) {
-                lost(session);
+                markExpired(session);
                 super.expired(hadNoEffect);
               }
             }));
@@ -132,7 +132,7 @@ final class ClientSession {
     return new PendingRequest<>(
         request,
         PendingRequest.Target.LEADER,
-        PendingRequest.Retry.SESSION,
+        PendingRequest.Retry.UNTIL_DEADLINE,
         setup.nanoTime().getAsLong() + setup.settings().client().timeout().toNanos(),
         callback);
   }

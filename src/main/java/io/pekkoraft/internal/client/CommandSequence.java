@@ -20,7 +20,7 @@ final class CommandSequence {
   }
 
   /**
-   * The lowest sequence number that still waits for a reply. The client needs no replies to
+   * The lowest sequence number of a command that still waits for a reply. The client needs no replies to
    * commands with lower numbers.
    */
   long lowestUnanswered() {
@@ -35,7 +35,8 @@ final class CommandSequence {
     return next - lowestUnanswered() < maxInFlight;
   }
 
-  long take() {
+  /** Assigns the next sequence number to a command, which then counts as unanswered. */
+  long nextSequence() {
     unanswered.add(next);
     return next++;
   }
@@ -44,12 +45,12 @@ final class CommandSequence {
    * The serial number for the next attempt to send a command. Later attempts may have a higher
    * {@code lowestUnanswered}.
    */
-  SerialNumber serial(long sequence) {
+  SerialNumber serialNumber(long sequence) {
     return new SerialNumber(session, sequence, lowestUnanswered());
   }
 
   /** Records that the command with this number has ended and will not be sent again. */
-  void settled(long sequence) {
+  void markEnded(long sequence) {
     unanswered.remove(sequence);
   }
 }

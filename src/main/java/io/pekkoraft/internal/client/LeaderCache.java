@@ -9,27 +9,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers which peer leads. While the leader is unknown, one request at a time is sent as a probe
  * to find it, and the others wait. If thousands of requests searched individually, they would delay
- * the election that they wait for. Times are in nanoseconds of one clock.
+ * the election that they wait for. Each {@code now} is a reading of the same monotonic clock, in nanoseconds.
  */
 public final class LeaderCache {
   private final Supplier<List<PeerId>> peers;
-  private final long backoff;
-  private final long timeout;
+  private final long backoffNanos;
+  private final long replyTimeoutNanos;
   private @Nullable PeerId likelyLeader;
   private boolean isKnown;
-  private Optional<Long> nextProbe = Optional.empty();
+  private Optional<Long> nextProbeAt = Optional.empty();
   private boolean isProbing;
   private int hintsFollowed;
 
   /**
    * @param peers returns the known peers, possibly none yet
-   * @param backoff how long to wait before the next probe when no peer seems to lead
-   * @param timeout how long to wait for a reply
+   * @param backoffNanos how long to wait before the next probe when no peer seems to lead
+   * @param replyTimeoutNanos how long to wait for the reply to a probe
    */
-  public LeaderCache(Supplier<List<PeerId>> peers, long backoff, long timeout) {
+  public LeaderCache(Supplier<List<PeerId>> peers, long backoffNanos, long replyTimeoutNanos) {
     this.peers = peers;
-    this.backoff = backoff;
-    this.timeout = timeout;
+    this.backoffNanos = backoffNanos;
+    this.replyTimeoutNanos = replyTimeoutNanos;
   }
 
   /** The leader; empty while it is unknown. */
@@ -40,29 +40,29 @@ public final class LeaderCache {
   /** The peer to send a request to; empty if the request has to wait. */
   public Optional<PeerId> peerToAsk(long now) {
     if (likelyLeader == null) {
-      likelyLeader = next();
+      likelyLeader = nextPeer();
     }
-    if (!isKnown && nextProbe.isPresent() && now - nextProbe.get() < 0) {
+    if (!isKnown && nextProbeAt.isPresent() && now - nextProbeAt.get() < 0) {
       return Optional.empty();
     }
     if (isProbing) { // The last probe was not answered.
-      tryNext(next(), now);
+      scheduleProbe(nextPeer(), now);
     }
     return Optional.ofNullable(likelyLeader);
   }
 
   /** Records that a request was sent to the peer that {@link #peerToAsk} has returned. */
-  public void sent(long now) {
+  public void requestSent(long now) {
     if (!isKnown) {
       isProbing = true;
-      nextProbe = Optional.of(now + timeout);
+      nextProbeAt = Optional.of(now + replyTimeoutNanos);
     }
   }
 
   /**
    * Records that a peer leads.
    *
-   * @return whether this is new information
+   * @return whether the leader was unknown, or was another peer
    */
   public boolean markLeader(PeerId peer) {
     var isNew = !isKnown || !peer.equals(likelyLeader);
@@ -78,9 +78,9 @@ public final class LeaderCache {
    *
    * @param leader the new leader, if it is known
    */
-  public void changed(Optional<PeerId> leader, long now) {
+  public void leaderChanged(Optional<PeerId> leader, long now) {
     hintsFollowed = 0;
-    tryNext(leader.orElseGet(this::next), now);
+    scheduleProbe(leader.orElseGet(this::nextPeer), now);
   }
 
   /**
@@ -96,10 +96,10 @@ public final class LeaderCache {
     var other = hint.filter(peers.get()::contains).filter(id -> !id.equals(peer));
     if (other.isPresent() && hintsFollowed < peers.get().size()) {
       hintsFollowed++;
-      tryNext(other.get(), now);
+      scheduleProbe(other.get(), now);
     } else {
       hintsFollowed = 0;
-      tryNext(next(), now + backoff);
+      scheduleProbe(nextPeer(), now + backoffNanos);
     }
   }
 
@@ -109,7 +109,7 @@ public final class LeaderCache {
    */
   public void mayHaveSteppedDown(PeerId peer, long now) {
     if (peer.equals(likelyLeader)) {
-      tryNext(peer, now);
+      scheduleProbe(peer, now);
     }
   }
 
@@ -117,23 +117,24 @@ public final class LeaderCache {
   public void markSilent(PeerId peer, long now) {
     if (peer.equals(likelyLeader)) {
       var isLastPeer = peers.get().indexOf(peer) == peers.get().size() - 1;
-      tryNext(next(), isLastPeer ? now + backoff : now);
+      scheduleProbe(nextPeer(), isLastPeer ? now + backoffNanos : now);
     }
   }
 
   /**
-   * Records that a peer, or its node, is overloaded, which does not show whether the peer leads.
+   * Records that a peer, or its node, is overloaded. This does not show whether the peer leads: a
+   * known leader is kept, and a search for the leader continues with the next peer.
    *
    * @return whether the leader is unknown
    */
-  public boolean overloaded(PeerId peer, long now) {
+  public boolean markOverloaded(PeerId peer, long now) {
     if (!isKnown) {
       markSilent(peer, now);
     }
     return !isKnown;
   }
 
-  private @Nullable PeerId next() {
+  private @Nullable PeerId nextPeer() {
     var all = peers.get();
     if (all.isEmpty()) {
       return null;
@@ -142,10 +143,10 @@ public final class LeaderCache {
     return all.get((previous + 1) % all.size());
   }
 
-  private void tryNext(@Nullable PeerId peer, long notBefore) {
+  private void scheduleProbe(@Nullable PeerId peer, long notBefore) {
     likelyLeader = peer;
     isKnown = false;
     isProbing = false;
-    nextProbe = Optional.of(notBefore);
+    nextProbeAt = Optional.of(notBefore);
   }
 }

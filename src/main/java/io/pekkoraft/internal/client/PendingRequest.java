@@ -10,7 +10,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request of a client, with the state of its attempts. Times are in nanoseconds of one clock.
+ * A request of a client, with the state of its attempts. Times are readings of the same monotonic clock, in nanoseconds.
  *
  * @param <A> the type of the reply
  */
@@ -27,9 +27,11 @@ public final class PendingRequest<A> {
   /**
    * The number of attempts that were not refused, and so may have taken effect or may still do so.
    */
-  private int unresolved;
+  private int unresolvedAttempts;
 
   private int failedAttempts;
+  
+  /** The time of the next attempt. */
   private long due;
 
   /** Which peers can serve a request. */
@@ -40,20 +42,20 @@ public final class PendingRequest<A> {
 
   /** When a request is sent again. */
   public enum Retry {
-    /** After {@code NotLeader}, which means that the request had no effect. */
+    /** Only after {@code NotLeader}, which means that the request had no effect. */
     AT_MOST_ONCE,
 
-    /** Also after {@code OutcomeUnknown}, because the request changes nothing. */
+    /** After {@code NotLeader} or {@code OutcomeUnknown}. For requests that change nothing. */
     IDEMPOTENT,
 
     /**
-     * Also after {@code Overloaded}, and when there is no reply in time. For requests that may
-     * safely arrive twice.
+     * After {@code NotLeader}, {@code OutcomeUnknown} or {@code Overloaded}, and when there is no reply
+     * in time. For requests that may safely arrive twice, such as reads and the commands of a session.
      */
-    SESSION
+    UNTIL_DEADLINE
   }
 
-  /** Called when the request has ended. */
+  /** Receives the outcome of the request. One method is called, once. */
   public interface Callback<A> {
     void succeeded(A reply);
 
@@ -108,7 +110,7 @@ public final class PendingRequest<A> {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;
   }
 
-  void sendToLeader() {
+  void redirectToLeader() {
     target = Target.LEADER;
   }
 
@@ -120,7 +122,7 @@ public final class PendingRequest<A> {
     return now - due >= 0;
   }
 
-  boolean isLate(long now) {
+  boolean isPastDeadline(long now) {
     return timeLeft(now) <= 0;
   }
 
@@ -128,7 +130,7 @@ public final class PendingRequest<A> {
     return deadline - now;
   }
 
-  /** The peer that was asked in the last attempt, while there is no reply. */
+  /** The peer whose reply to the last attempt is outstanding; empty if there is none. */
   Optional<PeerId> asked() {
     return asked;
   }
@@ -138,7 +140,7 @@ public final class PendingRequest<A> {
    * or has to be sent again if no reply arrives in time.
    */
   boolean needsTick() {
-    return asked.isEmpty() || retry == Retry.SESSION;
+    return asked.isEmpty() || retry == Retry.UNTIL_DEADLINE;
   }
 
   int nextAttempt() {
@@ -148,13 +150,13 @@ public final class PendingRequest<A> {
   /**
    * Records an attempt.
    *
-   * @param again the time of the next attempt if no reply arrives; only for {@link Retry#SESSION}
+   * @param retryAt the time of the next attempt if no reply arrives; only for {@link Retry#UNTIL_DEADLINE}
    */
-  void sent(PeerId to, long again) {
+  void sent(PeerId to, long retryAt) {
     asked = Optional.of(to);
     attempts++;
-    unresolved++;
-    due = retry == Retry.SESSION ? again : deadline;
+    unresolvedAttempts++;
+    due = retry == Retry.UNTIL_DEADLINE ? retryAt : deadline;
   }
 
   void schedule(long time) {
@@ -163,11 +165,11 @@ public final class PendingRequest<A> {
   }
 
   /** Records that an attempt was refused and has no effect. */
-  void refused(int attempt, RaftException reason, long again) {
-    unresolved--;
+  void refused(int attempt, RaftException reason, long retryAt) {
+    unresolvedAttempts--;
     failedAttempts++;
     refusal = Optional.of(reason);
-    askAgain(attempt, again);
+    scheduleRetry(attempt, retryAt);
   }
 
   Optional<RaftException> refusal() {
@@ -180,15 +182,15 @@ public final class PendingRequest<A> {
   }
 
   /** Records that the outcome of an attempt is unknown. */
-  void lost(int attempt, long again) {
+  void outcomeUnknown(int attempt, long retryAt) {
     failedAttempts++;
-    askAgain(attempt, again);
+    scheduleRetry(attempt, retryAt);
   }
 
   /** Schedules the next attempt, unless a later one has already been made. */
-  private void askAgain(int attempt, long again) {
+  private void scheduleRetry(int attempt, long retryAt) {
     if (attempt == attempts) {
-      schedule(again);
+      schedule(retryAt);
     }
   }
 
@@ -197,12 +199,11 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other
-   * attempts of a session request may have taken effect, the request is reported as timed out with
+   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other attempts of an {@link Retry#UNTIL_DEADLINE} request may have taken effect, the request is reported as timed out with
    * an unknown outcome. An error of the state machine applies to all attempts.
    */
   void failed(Throwable failure) {
-    if (failure instanceof CommandRefused refused && unresolved > 1 && retry == Retry.SESSION) {
+    if (failure instanceof CommandRefused refused && unresolvedAttempts > 1 && retry == Retry.UNTIL_DEADLINE) {
       callback.timedOut(false, Optional.of(refused));
     } else {
       callback.failed(failure);
@@ -211,11 +212,11 @@ public final class PendingRequest<A> {
 
   /** Records that an attempt had no effect because the session has expired. */
   void expired() {
-    unresolved--;
-    callback.expired(unresolved == 0);
+    unresolvedAttempts--;
+    callback.expired(unresolvedAttempts == 0);
   }
 
   void timedOut() {
-    callback.timedOut(unresolved == 0, refusal);
+    callback.timedOut(unresolvedAttempts == 0, refusal);
   }
 }

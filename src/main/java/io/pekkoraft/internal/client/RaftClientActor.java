@@ -23,7 +23,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The actor of a client: accepts requests within the limits of the settings, and runs the timers.
+ * The actor behind a {@code RaftClient}. It accepts up to {@code pekko-raft.client.max-pending}
+ * requests, passes them to {@link ClientCommands} and {@link ClientReads}, and runs the timers for
+ * retries and keep-alives.
  */
 public final class RaftClientActor extends AbstractBehavior<Object> {
   private static final int KEEP_ALIVES_PER_EXPIRY = 3;
@@ -35,7 +37,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   private final ClientSession session;
   private final ClientReads reads;
   private final ClientCommands commands;
-  private final List<ActorRef<Done>> closing = new ArrayList<>();
+  private final List<ActorRef<Done>> closeWaiters = new ArrayList<>();
   private boolean isSessionClosing;
 
   private RaftClientActor(
@@ -44,7 +46,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     this.timers = timers;
     this.setup = setup;
     this.settings = setup.settings().client();
-    this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::keepTicking);
+    this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::ensureTickTimer);
     this.session = new ClientSession(setup, requests);
     this.reads = new ClientReads(requests);
     this.commands = new ClientCommands(setup, requests, session, reads);
@@ -71,7 +73,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
         .onMessageEquals(TimerKey.TICK, this::onTick)
         .onMessageEquals(TimerKey.KEEP_ALIVE, this::onKeepAlive)
         .onMessage(Close.class, this::onClose)
-        .onSignal(PostStop.class, stop -> onEnd())
+        .onSignal(PostStop.class, stop -> onPostStop())
         .build();
   }
 
@@ -93,7 +95,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   /** Returns whether the client accepts a request; otherwise replies with the reason. */
   private <R> boolean admit(ActorRef<StatusReply<R>> replyTo) {
-    if (!closing.isEmpty()) {
+    if (!closeWaiters.isEmpty()) {
       replyTo.tell(StatusReply.error(closedClient(setup.group())));
       return false;
     }
@@ -118,7 +120,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onClose(Close request) {
-    closing.add(request.replyTo());
+    closeWaiters.add(request.replyTo());
     return closeWhenIdle();
   }
 
@@ -127,7 +129,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
    * could not be closed.
    */
   private Behavior<Object> closeWhenIdle() {
-    if (closing.isEmpty() || requests.size() + commands.waiting() > 0) {
+    if (closeWaiters.isEmpty() || requests.size() + commands.waiting() > 0) {
       return this;
     }
     if (!isSessionClosing) {
@@ -135,7 +137,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
       session.close();
       return closeWhenIdle();
     }
-    return Behaviors.stopped(() -> closing.forEach(caller -> caller.tell(Done.done())));
+    return Behaviors.stopped(() -> closeWaiters.forEach(caller -> caller.tell(Done.done())));
   }
 
   // Replies and timers.
@@ -146,8 +148,8 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onTick() {
-    // Commands come first: a command that times out reports why no session could be opened, and
-    // requests.tick() may discard that reason.
+    // commands.tick() must run first. A command that times out reports why no session could be
+    // opened, and requests.tick() may discard that reason.
     commands.tick();
     requests.tick();
     if (requests.size() + commands.waiting() == 0) {
@@ -156,22 +158,22 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return closeWhenIdle();
   }
 
-  private void keepTicking() {
+  private void ensureTickTimer() {
     if (!timers.isTimerActive(TimerKey.TICK)) {
       timers.startTimerWithFixedDelay(TimerKey.TICK, TimerKey.TICK, settings.retryBackoff());
     }
   }
 
   private Behavior<Object> onKeepAlive() {
-    if (closing.isEmpty()) {
+    if (closeWaiters.isEmpty()) {
       session.keepAlive();
     }
     return this;
   }
 
-  private Behavior<Object> onEnd() {
-    commands.end();
-    requests.end();
+  private Behavior<Object> onPostStop() {
+    commands.stop();
+    requests.stop();
     return this;
   }
 

@@ -27,36 +27,35 @@ import org.apache.pekko.pattern.StatusReply;
  */
 public final class RequestRetrier {
   /**
-   * The maximum number of times that the backoff is doubled, which limits the shift that computes
-   * it.
+   * The maximum number of times that the backoff is doubled.
    */
   private static final int MAX_DOUBLINGS = 20;
 
   private final ClientSetup setup;
   private final Client settings;
   private final Consumer<PeerReply> onReply;
-  private final Runnable tickLater;
-  private final LeaderCache leader;
+  private final Runnable scheduleTick;
+  private final LeaderCache leaderCache;
   private final SortedMap<Long, PendingRequest<?>> pending = new TreeMap<>();
   private List<PeerId> peers;
 
   /** The request that searches for the leader; empty if there is none. */
   private Optional<PendingRequest<?>> search = Optional.empty();
 
-  private long lastNumber;
-  private int turn;
+  private long lastRequestNumber;
+  private int roundRobinIndex;
 
   /**
-   * @param onReply called with each reply, on any thread; has to pass it to {@link #answered}
-   * @param tickLater called when a request needs another {@link #tick}
+   * @param onReply called with each reply, on any thread; must pass the reply to {@link #answered}
+   * @param scheduleTick called when a request needs another {@link #tick}
    */
-  public RequestRetrier(ClientSetup setup, Consumer<PeerReply> onReply, Runnable tickLater) {
+  public RequestRetrier(ClientSetup setup, Consumer<PeerReply> onReply, Runnable scheduleTick) {
     this.setup = setup;
     this.settings = setup.settings().client();
     this.onReply = onReply;
-    this.tickLater = tickLater;
+    this.scheduleTick = scheduleTick;
     this.peers = setup.peers().get();
-    this.leader =
+    this.leaderCache =
         new LeaderCache(
             () -> peers, settings.retryBackoff().toNanos(), settings.resendAfter().toNanos());
   }
@@ -66,23 +65,24 @@ public final class RequestRetrier {
     return pending.size();
   }
 
+  /** Adds a request, and sends it at once if possible. */
   public void add(PendingRequest<?> request) {
-    pending.put(++lastNumber, request);
+    pending.put(++lastRequestNumber, request);
     request.schedule(now());
-    advance(lastNumber);
+    advance(lastRequestNumber);
   }
 
   /** Adds a request that was sent to {@code asked} and has failed there. */
   public void addFailed(PendingRequest<?> request, PeerId asked, StatusReply<?> reply) {
-    pending.put(++lastNumber, request);
+    pending.put(++lastRequestNumber, request);
     var attempt = request.nextAttempt();
     request.sent(asked, now() + settings.resendAfter().toNanos());
-    answered(new PeerReply(lastNumber, attempt, asked, reply));
+    answered(new PeerReply(lastRequestNumber, attempt, asked, reply));
   }
 
   /** The leader; empty while it is unknown. */
   public Optional<PeerId> leader() {
-    return leader.known();
+    return leaderCache.known();
   }
 
   // Sending.
@@ -97,40 +97,41 @@ public final class RequestRetrier {
     List.copyOf(pending.keySet()).forEach(this::advance);
   }
 
+  /** Ends the request if its deadline has passed, or else sends it if an attempt is due. */
   private void advance(long number) {
     var now = now();
     var request = pending.get(number);
     if (request == null) {
-      return; // It has ended meanwhile.
+      return; // The request has ended.
     }
-    if (request.isLate(now)) {
+    if (request.isPastDeadline(now)) {
       pending.remove(number);
       request.timedOut();
       return;
     }
     if (request.isDue(now)) {
       if (request.isForLeader()) {
-        request.asked().ifPresent(silent -> leader.markSilent(silent, now));
+        request.asked().ifPresent(silent -> leaderCache.markSilent(silent, now));
       }
       send(number, request, now);
     }
     if (request.needsTick()) {
-      tickLater.run();
+      scheduleTick.run();
     }
   }
 
   private void send(long number, PendingRequest<?> request, long now) {
     for (var tried = 0; tried < peers.size(); tried++) {
-      if (request.needsKnownLeader() && leader.known().isEmpty()) {
+      if (request.needsKnownLeader() && leaderCache.known().isEmpty()) {
         findLeader(number, request, now);
         return;
       }
-      var to = request.isForLeader() ? leader.peerToAsk(now) : Optional.of(nextInTurn());
+      var to = request.isForLeader() ? leaderCache.peerToAsk(now) : Optional.of(nextRoundRobinPeer());
       if (to.isEmpty() || trySend(number, request, to.get(), now)) {
         return;
       }
       if (request.isForLeader()) {
-        leader.markSilent(to.get(), now);
+        leaderCache.markSilent(to.get(), now);
       }
     }
     request.schedule(now + settings.retryBackoff().toNanos());
@@ -146,7 +147,7 @@ public final class RequestRetrier {
       var deadline = now + settings.timeout().toNanos();
       var next =
           new PendingRequest<>(
-              GetMembers::new, Target.LEADER, Retry.SESSION, deadline, new SearchResult());
+              GetMembers::new, Target.LEADER, Retry.UNTIL_DEADLINE, deadline, new SearchCallback());
       search = Optional.of(next);
       add(next);
       return;
@@ -161,7 +162,7 @@ public final class RequestRetrier {
             });
   }
 
-  private final class SearchResult implements PendingRequest.Callback<VersionedConfiguration> {
+  private final class SearchCallback implements PendingRequest.Callback<VersionedConfiguration> {
     @Override
     public void succeeded(VersionedConfiguration members) {
       search = Optional.empty();
@@ -190,23 +191,23 @@ public final class RequestRetrier {
                 reply -> onReply.accept(new PeerReply(number, attempt, to, reply)));
     if (isReachable) {
       if (request.isForLeader()) {
-        leader.sent(now);
+        leaderCache.requestSent(now);
       }
       request.sent(to, now + settings.resendAfter().toNanos());
     }
     return isReachable;
   }
 
-  private PeerId nextInTurn() {
-    turn = (turn + 1) % peers.size();
-    return peers.get(turn);
+  private PeerId nextRoundRobinPeer() {
+    roundRobinIndex = (roundRobinIndex + 1) % peers.size();
+    return peers.get(roundRobinIndex);
   }
 
   // Replies.
 
   /** Records that this peer is probably the leader. */
-  public void hint(PeerId peer) {
-    if (leader.markLeader(peer)) {
+  public void markLeader(PeerId peer) {
+    if (leaderCache.markLeader(peer)) {
       advanceAll();
     }
   }
@@ -218,7 +219,7 @@ public final class RequestRetrier {
     }
     if (peerReply.reply().isSuccess()) {
       pending.remove(peerReply.request());
-      leads(request, peerReply.from());
+      recordServedBy(request, peerReply.from());
       succeed(request, peerReply.reply().getValue());
     } else {
       failed(request, peerReply, peerReply.reply().getError());
@@ -239,7 +240,7 @@ public final class RequestRetrier {
       onOutcomeUnknown(request, peerReply, unknown);
     } else {
       pending.remove(peerReply.request());
-      leads(request, peerReply.from());
+      recordServedBy(request, peerReply.from());
       if (failure instanceof SessionExpired) {
         request.expired();
       } else {
@@ -250,21 +251,21 @@ public final class RequestRetrier {
 
   private void onNotLeader(PendingRequest<?> request, PeerReply peerReply, NotLeader notLeader) {
     var now = now();
-    leader.doesNotLead(peerReply.from(), notLeader.leader(), now);
-    notLeader.leader().ifPresent(named -> request.sendToLeader());
+    leaderCache.doesNotLead(peerReply.from(), notLeader.leader(), now);
+    notLeader.leader().ifPresent(named -> request.redirectToLeader());
     request.refused(peerReply.attempt(), notLeader, now + waitAfterNotLeader(request));
     advance(peerReply.request());
   }
 
   private void onOverloaded(PendingRequest<?> request, PeerReply peerReply, Overloaded overloaded) {
     var now = now();
-    if (request.retry() == Retry.SESSION) {
+    if (request.retry() == Retry.UNTIL_DEADLINE) {
       request.refused(peerReply.attempt(), overloaded, now + backoff(request));
     } else {
       pending.remove(peerReply.request());
       request.failed(overloaded);
     }
-    if (request.isForLeader() && leader.overloaded(peerReply.from(), now)) {
+    if (request.isForLeader() && leaderCache.markOverloaded(peerReply.from(), now)) {
       advanceAll();
     }
   }
@@ -272,13 +273,13 @@ public final class RequestRetrier {
   private void onOutcomeUnknown(
       PendingRequest<?> request, PeerReply peerReply, OutcomeUnknown unknown) {
     var now = now();
-    leader.mayHaveSteppedDown(peerReply.from(), now);
+    leaderCache.mayHaveSteppedDown(peerReply.from(), now);
     if (request.retry() == Retry.AT_MOST_ONCE) {
       pending.remove(peerReply.request());
       request.failed(unknown);
     } else {
       // The first retry is immediate, because usually the leader has only stepped down.
-      request.lost(
+      request.outcomeUnknown(
           peerReply.attempt(), request.failedAttempts() == 0 ? now : now + backoff(request));
       advance(peerReply.request());
     }
@@ -298,13 +299,14 @@ public final class RequestRetrier {
         : 0;
   }
 
-  private void leads(PendingRequest<?> request, PeerId peer) {
+  /** Records that {@code peer} leads if it has served a request that only a leader can serve. */
+  private void recordServedBy(PendingRequest<?> request, PeerId peer) {
     if (request.isForLeader()) {
-      hint(peer);
+      markLeader(peer);
     }
   }
 
-  /** An exponential backoff with jitter. */
+  /** An exponential backoff with jitter, in nanoseconds. */
   private long backoff(PendingRequest<?> request) {
     var longest = settings.resendAfter().toNanos();
     var wait =
@@ -318,9 +320,9 @@ public final class RequestRetrier {
   }
 
   /** Ends all requests when the client stops. */
-  public void end() {
-    for (var each : List.copyOf(pending.keySet())) {
-      pending.remove(each).timedOut();
+  public void stop() {
+    for (var number : List.copyOf(pending.keySet())) {
+      pending.remove(number).timedOut();
     }
   }
 
@@ -328,7 +330,7 @@ public final class RequestRetrier {
    * The error for a request that had no effect within the timeout, with the reason that a peer has
    * given, if any.
    */
-  RaftException notServed(Optional<RaftException> refusal) {
+  RaftException noEffectError(Optional<RaftException> refusal) {
     return refusal
         .filter(reason -> !(reason instanceof NotLeader))
         .orElseGet(
@@ -345,7 +347,8 @@ public final class RequestRetrier {
                     Optional.empty()));
   }
 
-  OutcomeUnknown unknown() {
+  /** The error for a command that may have taken effect. */
+  OutcomeUnknown outcomeUnknownError() {
     return new OutcomeUnknown(
         "The command was sent to group "
             + setup.group()

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 public final class Diagnosis {
   private final PeerFacts facts;
   private final RaftSettings settings;
-  private final List<Diagnostic> findings = new ArrayList<>();
+  private final List<Diagnostic> diagnostics = new ArrayList<>();
 
   private Diagnosis(PeerFacts facts, RaftSettings settings) {
     this.facts = facts;
@@ -29,7 +29,7 @@ public final class Diagnosis {
   }
 
   /**
-   * Returns the reasons that follow from {@code facts}.
+   * Returns an explanation with the diagnostics that follow from {@code facts}.
    *
    * @param settings the limits and timeouts with which the facts are compared
    */
@@ -39,7 +39,7 @@ public final class Diagnosis {
     facts.leader().ifPresent(diagnosis::addLeaderDiagnostics);
     var status = facts.status();
     return new Explanation(
-        status.id(), status.group(), Optional.of(status.role()), status.term(), diagnosis.findings);
+        status.id(), status.group(), Optional.of(status.role()), status.term(), diagnosis.diagnostics);
   }
 
   private Configuration configuration() {
@@ -48,67 +48,67 @@ public final class Diagnosis {
 
   private void addPeerDiagnostics() {
     var status = facts.status();
-    status.groupProblem().ifPresent(problem -> findings.add(new Diagnostic.GroupProblem(problem)));
+    status.groupProblem().ifPresent(problem -> diagnostics.add(new Diagnostic.GroupProblem(problem)));
     facts
         .otherGroups()
-        .forEach((from, id) -> findings.add(new Diagnostic.OtherGroupDetected(from, id)));
+        .forEach((from, id) -> diagnostics.add(new Diagnostic.OtherGroupDetected(from, id)));
     if (!status.isMember()) {
-      findings.add(new Diagnostic.NotAMember());
+      diagnostics.add(new Diagnostic.NotAMember());
       return;
     }
     if (status.incarnationMismatch()) {
-      findings.add(new Diagnostic.IncarnationMismatch());
+      diagnostics.add(new Diagnostic.IncarnationMismatch());
     }
     if (facts.diskWaitingFor().compareTo(settings.leadership().diskTimeout()) >= 0) {
-      findings.add(new Diagnostic.DiskStalled(facts.diskWaitingFor()));
+      diagnostics.add(new Diagnostic.DiskStalled(facts.diskWaitingFor()));
     }
     if (facts.memory().used() >= facts.memory().max()) {
-      findings.add(new Diagnostic.MemoryFull(facts.memory().used(), facts.memory().max()));
+      diagnostics.add(new Diagnostic.MemoryFull(facts.memory().used(), facts.memory().max()));
     }
-    findings.addAll(facts.failures());
+    diagnostics.addAll(facts.failures());
     if (status.quiescent()) {
-      findings.add(new Diagnostic.Quiescent());
+      diagnostics.add(new Diagnostic.Quiescent());
     }
     if (facts.preparingToStop()) {
-      findings.add(new Diagnostic.PreparingToStop());
+      diagnostics.add(new Diagnostic.PreparingToStop());
     }
-    var toApply = entries(status.lastApplied(), status.commitIndex());
-    if (toApply > settings.monitoring().lagThreshold()) {
-      findings.add(new Diagnostic.ApplyingBacklog(toApply));
+    var unapplied = entriesBetween(status.lastApplied(), status.commitIndex());
+    if (unapplied > settings.monitoring().lagThreshold()) {
+      diagnostics.add(new Diagnostic.ApplyingBacklog(unapplied));
     }
-    facts.leaderless().ifPresent(since -> findings.add(new Diagnostic.NoLeader(since)));
+    facts.leaderlessFor().ifPresent(duration -> diagnostics.add(new Diagnostic.NoLeader(duration)));
     facts
         .votes()
         .ifPresent(
             votes -> {
               var missing = new TreeSet<>(configuration().allVoters());
               missing.removeAll(votes);
-              findings.add(new Diagnostic.ElectionUndecided(missing));
+              diagnostics.add(new Diagnostic.ElectionUndecided(missing));
             });
-    facts.receiving().ifPresent(at -> findings.add(new Diagnostic.ReceivingSnapshot(at)));
+    facts.incomingSnapshot().ifPresent(at -> diagnostics.add(new Diagnostic.ReceivingSnapshot(at)));
   }
 
   private void addLeaderDiagnostics(LeaderFacts leaderFacts) {
-    if (!facts.status().commitIndex().isAtLeast(leaderFacts.firstOwn())) {
-      findings.add(new Diagnostic.NothingCommitted());
+    if (!facts.status().commitIndex().isAtLeast(leaderFacts.firstIndexOfTerm())) {
+      diagnostics.add(new Diagnostic.NothingCommitted());
     }
-    if (leaderFacts.pending() >= settings.proposals().maxPending()) {
-      findings.add(new Diagnostic.TooManyPending(leaderFacts.pending()));
+    if (leaderFacts.pendingCommands() >= settings.proposals().maxPending()) {
+      diagnostics.add(new Diagnostic.TooManyPending(leaderFacts.pendingCommands()));
     }
-    for (var difference : leaderFacts.differing()) {
-      findings.add(
+    for (var difference : leaderFacts.stateDifferences()) {
+      diagnostics.add(
           new Diagnostic.StateDiverged(
               difference.follower(), difference.equalAt(), difference.differentAt()));
     }
     leaderFacts
         .successor()
-        .ifPresent(to -> findings.add(new Diagnostic.TransferringLeadership(to)));
+        .ifPresent(to -> diagnostics.add(new Diagnostic.TransferringLeadership(to)));
     if (configuration().isJoint()) {
-      findings.add(
+      diagnostics.add(
           new Diagnostic.ChangingMembership(configuration().outgoing(), configuration().voters()));
     }
     if (!facts.status().quiescent()) {
-      addSilentFollowers(silent(leaderFacts));
+      addSilentFollowers(silentFollowers(leaderFacts));
     }
     facts.status().followers().forEach(this::addFollowerDiagnostics);
   }
@@ -117,9 +117,9 @@ public final class Diagnosis {
    * The followers that have not answered for an election timeout, with the time since their last
    * reply.
    */
-  private SortedMap<PeerId, Duration> silent(LeaderFacts leaderFacts) {
+  private SortedMap<PeerId, Duration> silentFollowers(LeaderFacts leaderFacts) {
     var silent = new TreeMap<>(leaderFacts.silentFor());
-    silent.values().removeIf(since -> since.compareTo(settings.electionTimeout().max()) < 0);
+    silent.values().removeIf(duration -> duration.compareTo(settings.electionTimeout().max()) < 0);
     return silent;
   }
 
@@ -127,24 +127,24 @@ public final class Diagnosis {
     var reachable = new TreeSet<>(configuration().allVoters());
     reachable.removeAll(silent.keySet());
     if (configuration().isMajority(reachable)) {
-      silent.forEach((peer, since) -> findings.add(new Diagnostic.FollowerSilent(peer, since)));
+      silent.forEach((peer, duration) -> diagnostics.add(new Diagnostic.FollowerSilent(peer, duration)));
       return;
     }
     var voters = new TreeMap<>(silent);
     voters.keySet().removeIf(peer -> !configuration().isVoter(peer));
-    findings.add(new Diagnostic.NoQuorum(voters));
+    diagnostics.add(new Diagnostic.NoQuorum(voters));
   }
 
   private void addFollowerDiagnostics(PeerId follower, FollowerStatus status) {
-    var behind = entries(status.matchIndex(), facts.status().lastIndex());
+    var behind = entriesBetween(status.matchIndex(), facts.status().lastIndex());
     if (status.state() == State.SNAPSHOT) {
-      findings.add(new Diagnostic.SendingSnapshot(follower, behind));
+      diagnostics.add(new Diagnostic.SendingSnapshot(follower, behind));
     } else if (behind > settings.monitoring().lagThreshold()) {
-      findings.add(new Diagnostic.FollowerLagging(follower, behind, status.state()));
+      diagnostics.add(new Diagnostic.FollowerLagging(follower, behind, status.state()));
     }
   }
 
-  private static long entries(LogIndex from, LogIndex to) {
+  private static long entriesBetween(LogIndex from, LogIndex to) {
     return to.value() - from.value();
   }
 }

@@ -13,11 +13,10 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * Computes a digest of the values that Jackson writes. The digest does not depend on the order of
+ * A Jackson generator that computes a digest of the written values instead of producing output. The digest does not depend on the order of
  * an array's elements or an object's fields.
  *
- * <p>A field of a bean or a record that is null, false, zero or empty counts as absent: during a
- * rolling upgrade the old version of a state lacks the fields of the new one.
+ * <p>A field of a bean or a record that is null, false, zero or empty counts as absent: during a rolling upgrade, peers with the old version lack the fields that the new version has added, and their digests must still be equal.
  */
 final class DigestGenerator extends GeneratorBase {
   /** The multiplier of the FNV-1a hash. */
@@ -30,28 +29,29 @@ final class DigestGenerator extends GeneratorBase {
   private static final long BINARY = 0x8CB92BA72F3D8DD7L;
 
   /** The hash of null, false, zero and empty values. */
-  private static final long DEFAULT = mix(0);
+  private static final long EMPTY_HASH = mix(0);
 
   /**
-   * {@code sums}, {@code names} and {@code beans} are stacks with one element for each open array
-   * or object. They hold the sum of the hashes of its elements or fields, the hash of the current
-   * field's name, and whether it is a bean.
+   * {@code sums}, {@code nameHashes} and {@code isBean} are stacks with one element for each open array
+   * or object. For that array or object, {@code sums} holds the sum of the hashes of its elements or
+   * fields, {@code nameHashes} the hash of the current field's name, and {@code isBean} whether it is
+   * a bean or a record.
    */
   private long[] sums = new long[8];
 
-  private long[] names = new long[8];
-  private boolean[] beans = new boolean[8];
+  private long[] nameHashes = new long[8];
+  private boolean[] isBean = new boolean[8];
   private int depth;
-  private long remaining;
+  private long remainingBytes;
 
   /** Thrown when the content is larger than the maximum size. */
-  static final class TooLarge extends IOException {
+  static final class TooLargeException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
   DigestGenerator(long maxSize) {
     super(0, null, (IOContext) null);
-    remaining = maxSize;
+    remainingBytes = maxSize;
   }
 
   long digest() {
@@ -66,54 +66,54 @@ final class DigestGenerator extends GeneratorBase {
     return z ^ z >>> 31;
   }
 
-  private void value(long hash, int size) throws IOException {
-    remaining -= size;
-    if (remaining < 0) {
-      throw new TooLarge();
+  private void addValue(long hash, int size) throws IOException {
+    remainingBytes -= size;
+    if (remainingBytes < 0) {
+      throw new TooLargeException();
     }
-    if (!beans[depth] || hash != DEFAULT) {
-      sums[depth] += mix(names[depth] ^ hash);
+    if (!isBean[depth] || hash != EMPTY_HASH) {
+      sums[depth] += mix(nameHashes[depth] ^ hash);
     }
   }
 
-  private void open() {
+  private void push() {
     if (++depth == sums.length) {
       sums = Arrays.copyOf(sums, 2 * depth);
-      names = Arrays.copyOf(names, 2 * depth);
-      beans = Arrays.copyOf(beans, 2 * depth);
+      nameHashes = Arrays.copyOf(nameHashes, 2 * depth);
+      isBean = Arrays.copyOf(isBean, 2 * depth);
     }
     sums[depth] = 0;
-    names[depth] = 0;
-    beans[depth] = false;
+    nameHashes[depth] = 0;
+    isBean[depth] = false;
   }
 
-  private void close(long kind) throws IOException {
+  private void pop(long kind) throws IOException {
     var sum = sums[depth--];
-    value(sum == 0 ? DEFAULT : mix(kind ^ sum), 1);
+    addValue(sum == 0 ? EMPTY_HASH : mix(kind ^ sum), 1);
   }
 
   @Override
   public void writeStartArray() {
-    open();
+    push();
     _writeContext = _writeContext.createChildArrayContext();
   }
 
   @Override
   public void writeEndArray() throws IOException {
     _writeContext = _writeContext.getParent();
-    close(ARRAY);
+    pop(ARRAY);
   }
 
   @Override
   public void writeStartObject() {
-    open();
+    push();
     _writeContext = _writeContext.createChildObjectContext();
   }
 
   @Override
   public void writeStartObject(Object forValue) {
     writeStartObject();
-    beans[depth] = forValue != null && !(forValue instanceof Map);
+    isBean[depth] = forValue != null && !(forValue instanceof Map);
     assignCurrentValue(forValue);
   }
 
@@ -125,17 +125,17 @@ final class DigestGenerator extends GeneratorBase {
   @Override
   public void writeEndObject() throws IOException {
     _writeContext = _writeContext.getParent();
-    close(OBJECT);
+    pop(OBJECT);
   }
 
   @Override
   public void writeFieldName(String name) throws IOException {
     _writeContext.writeFieldName(name);
-    remaining -= name.length();
-    names[depth] = text(name);
+    remainingBytes -= name.length();
+    nameHashes[depth] = hashOf(name);
   }
 
-  private static long text(String text) {
+  private static long hashOf(String text) {
     var hash = TEXT;
     for (var i = 0; i < text.length(); i++) {
       hash = (hash ^ text.charAt(i)) * FNV_PRIME;
@@ -148,7 +148,7 @@ final class DigestGenerator extends GeneratorBase {
     if (text == null) {
       writeNull();
     } else {
-      value(text.isEmpty() ? DEFAULT : text(text), text.length() + 1);
+      addValue(text.isEmpty() ? EMPTY_HASH : hashOf(text), text.length() + 1);
     }
   }
 
@@ -214,7 +214,7 @@ final class DigestGenerator extends GeneratorBase {
     for (var i = offset; i < offset + length; i++) {
       hash = (hash ^ data[i]) * FNV_PRIME;
     }
-    value(length == 0 ? DEFAULT : mix(hash), length + 1);
+    addValue(length == 0 ? EMPTY_HASH : mix(hash), length + 1);
   }
 
   @Override
@@ -226,12 +226,12 @@ final class DigestGenerator extends GeneratorBase {
 
   @Override
   public void writeNumber(int number) throws IOException {
-    value(mix(number), 4);
+    addValue(mix(number), 4);
   }
 
   @Override
   public void writeNumber(long number) throws IOException {
-    value(mix(number), 8);
+    addValue(mix(number), 8);
   }
 
   /**
@@ -240,7 +240,7 @@ final class DigestGenerator extends GeneratorBase {
    */
   @Override
   public void writeNumber(double number) throws IOException {
-    value(mix(number == (long) number ? (long) number : Double.doubleToLongBits(number)), 8);
+    addValue(mix(number == (long) number ? (long) number : Double.doubleToLongBits(number)), 8);
   }
 
   @Override
@@ -255,7 +255,7 @@ final class DigestGenerator extends GeneratorBase {
     } else if (number.bitLength() < Long.SIZE) {
       writeNumber(number.longValue());
     } else {
-      value(text(number.toString()), number.bitLength() / Byte.SIZE);
+      addValue(hashOf(number.toString()), number.bitLength() / Byte.SIZE);
     }
   }
 
@@ -275,12 +275,12 @@ final class DigestGenerator extends GeneratorBase {
 
   @Override
   public void writeBoolean(boolean state) throws IOException {
-    value(mix(state ? 1 : 0), 1);
+    addValue(mix(state ? 1 : 0), 1);
   }
 
   @Override
   public void writeNull() throws IOException {
-    value(DEFAULT, 1);
+    addValue(EMPTY_HASH, 1);
   }
 
   @Override

@@ -24,8 +24,8 @@ public final class StateDigest {
   private StateDigest() {}
 
   /**
-   * Computes the digest of a plain value, or of a state with a Jackson serializer. Other states
-   * have no digest, because the order of their sets and maps is not known.
+   * Computes the digest of a state that has a Jackson serializer, or is a {@code byte[]}, {@code String}, {@code Boolean}, {@code Long} or {@code Integer}. Other states
+   * have no digest, because their serialized bytes may depend on the iteration order of sets and maps.
    *
    * @param maxSize the largest content to digest, in bytes
    * @return empty if the state has no digest or more than {@code maxSize} bytes
@@ -33,60 +33,60 @@ public final class StateDigest {
    */
   public static OptionalLong of(Serialization serialization, Object state, long maxSize)
       throws IOException {
-    var content = new DigestGenerator(maxSize);
+    var generator = new DigestGenerator(maxSize);
     try {
       if (state instanceof byte[] bytes) {
-        content.writeBinary(bytes);
+        generator.writeBinary(bytes);
       } else if (PLAIN_TYPES.contains(state.getClass())) {
-        PLAIN_VALUES.writeValue(content, state);
+        PLAIN_VALUES.writeValue(generator, state);
       } else if (serialization.findSerializerFor(state) instanceof JacksonSerializer jackson) {
-        jackson.objectMapper().writeValue((JsonGenerator) content, state);
+        jackson.objectMapper().writeValue((JsonGenerator) generator, state);
       } else {
         return OptionalLong.empty();
       }
-    } catch (DigestGenerator.TooLarge e) {
+    } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();
     }
-    return OptionalLong.of(content.digest());
+    return OptionalLong.of(generator.digest());
   }
 
   /** Writes a state as bytes that are equal for equal states. */
   @FunctionalInterface
-  public interface Writing {
-    void to(OutputStream out) throws IOException;
+  public interface StateWriter {
+    void writeTo(OutputStream out) throws IOException;
   }
 
   /**
-   * Computes the digest of the bytes that {@code writing} writes.
+   * Computes the digest of the bytes that {@code writer} writes.
    *
    * @param maxSize the largest content to digest, in bytes
    * @return empty if there are more than {@code maxSize} bytes
    */
-  public static OptionalLong ofBytes(Writing writing, long maxSize) throws IOException {
-    var written = new DigestStream(maxSize);
+  public static OptionalLong ofBytes(StateWriter writer, long maxSize) throws IOException {
+    var stream = new DigestStream(maxSize);
     try {
-      writing.to(written);
-    } catch (DigestGenerator.TooLarge e) {
+      writer.writeTo(stream);
+    } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();
     }
-    return OptionalLong.of(written.hash);
+    return OptionalLong.of(stream.hash);
   }
 
   /** Computes the FNV-1a hash of the written bytes. */
   private static final class DigestStream extends OutputStream {
-    private long remaining;
+    private long remainingBytes;
     private long hash = 0xCBF29CE484222325L;
 
     private DigestStream(long maxSize) {
-      remaining = maxSize;
+      remainingBytes = maxSize;
     }
 
     @Override
-    public void write(int written) throws IOException {
-      if (--remaining < 0) {
-        throw new DigestGenerator.TooLarge();
+    public void write(int value) throws IOException {
+      if (--remainingBytes < 0) {
+        throw new DigestGenerator.TooLargeException();
       }
-      hash = (hash ^ written & 0xFF) * DigestGenerator.FNV_PRIME;
+      hash = (hash ^ value & 0xFF) * DigestGenerator.FNV_PRIME;
     }
   }
 }

@@ -1,5 +1,6 @@
 /**
- * A 64-bit digest of a state, by which peers compare their states.
+ * Computes a 64-bit digest of a state. Peers compare their digests to detect state divergence, as
+ * CockroachDB's consistency checker does.
  *
  * <p>May depend on Jackson and Pekko Serialization.
  */

@@ -6,49 +6,48 @@ import java.util.function.LongSupplier;
 
 /**
  * A clock for deciding whether another peer or node is silent. The clock stops while the actor that
- * owns it is busy, paused or short of CPU time, because the messages of the others wait unread in
- * the actor's mailbox meanwhile.
+ * owns it is busy, paused or short of CPU time, because messages from other peers or nodes may be waiting unread in the actor's mailbox during that time.
  *
- * <p>The clock follows the monotonic clock, but stops when the actor's next timer is due. It
+ * <p>The clock follows the monotonic clock, but stops when the actor's next timer is overdue by a grace period. It
  * continues when the actor handles that timer's message.
  *
- * <p>Leases are measured in real time instead.
+ * <p>Leases must not use this clock, because they expire in real time.
  */
 public final class MailboxClock {
   private final LongSupplier nanoTime;
   private final long grace;
-  private final LongConsumer whenLate;
-  private long notCounted;
-  private long due;
+  private final LongConsumer onLateTimer;
+  private long stoppedNanos;
+  private long stopsAt;
   private boolean isTimerSet;
 
   /**
    * @param nanoTime a monotonic clock, in nanoseconds
-   * @param grace the usual delay of a timer on an idle machine, for which the clock does not stop
+   * @param grace how late a timer may be before the clock stops: the usual delay of a timer on an idle machine
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace) {
     this(nanoTime, grace, late -> {});
   }
 
   /**
-   * @param whenLate receives the delay beyond {@code grace} of each late timer, in nanoseconds
+   * @param onLateTimer receives the delay beyond {@code grace} of each late timer, in nanoseconds
    */
-  public MailboxClock(LongSupplier nanoTime, Duration grace, LongConsumer whenLate) {
-    this.whenLate = whenLate;
+  public MailboxClock(LongSupplier nanoTime, Duration grace, LongConsumer onLateTimer) {
+    this.onLateTimer = onLateTimer;
     this.nanoTime = nanoTime;
     this.grace = grace.toNanos();
   }
 
   /** The current time in nanoseconds. Only differences between two readings are meaningful. */
   public long now() {
-    var now = nanoTime.getAsLong() - notCounted;
-    return isTimerSet && now - due > 0 ? due : now;
+    var now = nanoTime.getAsLong() - stoppedNanos;
+    return isTimerSet && now - stopsAt > 0 ? stopsAt : now;
   }
 
-  /** Records that a timer was set to fire after {@code wait}. It replaces the previous timer. */
+  /** Records that a timer was set to fire after {@code wait}. The new timer replaces the previous one. */
   public void expect(Duration wait) {
     timerFired();
-    due = now() + wait.toNanos() + grace;
+    stopsAt = now() + wait.toNanos() + grace;
     isTimerSet = true;
   }
 
@@ -58,13 +57,13 @@ public final class MailboxClock {
    * @return the delay beyond {@code grace}; zero if the timer was on time
    */
   public Duration timerFired() {
-    var late = isTimerSet ? nanoTime.getAsLong() - notCounted - due : 0;
+    var late = isTimerSet ? nanoTime.getAsLong() - stoppedNanos - stopsAt : 0;
     isTimerSet = false;
     if (late <= 0) {
       return Duration.ZERO;
     }
-    notCounted += late;
-    whenLate.accept(late);
+    stoppedNanos += late;
+    onLateTimer.accept(late);
     return Duration.ofNanos(late);
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.election;
 import java.time.Duration;
 
 /**
- * Tracks the longest delay of the last 10 to 20 seconds, so that timeouts can be adapted to it. A
+ * Tracks the longest delay in the current and the previous window of 10 seconds, so that timeouts can be adapted to that delay. A
  * mean would hide rare stalls among thousands of short delays.
  */
 public final class RecentDelays {

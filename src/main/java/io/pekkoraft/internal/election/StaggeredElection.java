@@ -5,22 +5,21 @@ import java.util.SortedSet;
 
 /**
  * The order in which the voters of a group become candidates when all of them learn at once that
- * they have no leader. This avoids split votes. The order depends on the group, so that one node
- * does not become the leader of all groups.
+ * they have no leader. This avoids split votes. The order depends on the group's name, so that no single node becomes the leader of all groups.
  */
 public final class StaggeredElection {
   private StaggeredElection() {}
 
   /**
-   * Returns how many of {@code successors} become candidates before {@code self}.
+   * Returns how many of {@code eligibleVoters} become candidates before {@code self}: all of them if {@code self} is not eligible.
    *
-   * @param successors the voters, except the former leader if it is down
+   * @param eligibleVoters the voters, except the former leader if it is down
    */
-  public static int place(String group, SortedSet<PeerId> successors, PeerId self) {
-    if (!successors.contains(self)) {
-      return successors.size();
+  public static int place(String group, SortedSet<PeerId> eligibleVoters, PeerId self) {
+    if (!eligibleVoters.contains(self)) {
+      return eligibleVoters.size();
     }
-    var first = Math.floorMod(group.hashCode(), successors.size());
-    return Math.floorMod(successors.headSet(self).size() - first, successors.size());
+    var first = Math.floorMod(group.hashCode(), eligibleVoters.size());
+    return Math.floorMod(eligibleVoters.headSet(self).size() - first, eligibleVoters.size());
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.role;
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftEvent;
-import io.pekkoraft.internal.apply.Applier.Stopped;
+import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.protocol.SelfMessage.RetryApply;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,7 +15,7 @@ import java.util.Optional;
 final class ApplyRetry {
   private final Peer peer;
   private final PeerState state;
-  private Optional<Stopped> failure = Optional.empty();
+  private Optional<FailedEntry> failure = Optional.empty();
   private long failingSince;
   private int attempts;
   private boolean due;
@@ -26,7 +26,7 @@ final class ApplyRetry {
   }
 
   /** The entry that could not be applied, with the reason; empty if there is none. */
-  Optional<Stopped> failure() {
+  Optional<FailedEntry> failure() {
     return failure;
   }
 
@@ -41,7 +41,7 @@ final class ApplyRetry {
 
   /** Whether the peer waits for the end of the backoff. */
   boolean isWaiting() {
-    return !due && failure.map(Stopped::index).filter(this::isNext).isPresent();
+    return !due && failure.map(FailedEntry::index).filter(this::isNext).isPresent();
   }
 
   /**
@@ -63,16 +63,16 @@ final class ApplyRetry {
    */
   boolean recordResult() {
     due = false;
-    var stopped = peer.applier().stopped();
+    var stopped = peer.applier().failedEntry();
     if (stopped.isEmpty()) {
-      failure.map(Stopped::index).ifPresent(this::endIfPassed);
+      failure.map(FailedEntry::index).ifPresent(this::endIfPassed);
       if (failure.isPresent()) {
         // A SKIP entry for the failed entry is not committed yet, and a new leader may truncate it.
         scheduleRetry();
       }
       return false;
     }
-    var isNew = !failure.map(Stopped::index).equals(stopped.map(Stopped::index));
+    var isNew = !failure.map(FailedEntry::index).equals(stopped.map(FailedEntry::index));
     if (isNew) {
       failingSince = peer.nanoTime();
       attempts = 0;

@@ -18,7 +18,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier.Outcome;
-import io.pekkoraft.internal.apply.Applier.Stopped;
+import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.role.PendingReplies.Replying;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.util.EnumMap;
@@ -136,7 +136,7 @@ final class LeaderCommands {
    */
   private void requireStoppedAt(LogIndex index) {
     var failure = peer.applyRetry().failure();
-    if (!failure.map(Stopped::index).equals(Optional.of(index))) {
+    if (!failure.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
           ChangeRefused.Reason.STALE,
           state.id()

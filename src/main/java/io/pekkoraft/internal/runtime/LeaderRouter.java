@@ -126,7 +126,7 @@ public final class LeaderRouter {
     }
     registry.atTermination().add(end); // Before the check, so that no termination is missed.
     if (registry.hasTerminated()) {
-      requests.end();
+      requests.stop();
     }
   }
 
@@ -136,7 +136,7 @@ public final class LeaderRouter {
 
   /** Sends the next requests to this peer, because it is probably the leader. */
   public void hint(PeerId peer) {
-    update(() -> requests.hint(peer));
+    update(() -> requests.markLeader(peer));
   }
 
   private void tickLater() {

@@ -316,7 +316,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       return Next.WAIT_FOR_LEADER;
     }
     remoteCommands.sent(delivery.entityId(), stream.id());
-    leaderCache.sent(now);
+    leaderCache.requestSent(now);
     if (stream.opens()) {
       lastStream = stream.id();
       group.streamOpened(stream.id());
@@ -366,7 +366,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       group.streamRefused();
       leaderCache.doesNotLead(receiver, notLeader.leader(), now);
     } else if (returned.status().getError() instanceof Overloaded) {
-      leaderCache.overloaded(receiver, now);
+      leaderCache.markOverloaded(receiver, now);
     } else if (returned.status().getError() instanceof OutcomeUnknown) {
       leaderCache.mayHaveSteppedDown(receiver, now);
     } else {

@@ -72,7 +72,7 @@ final class GroupRoute {
   void leaderChanged(Optional<RoleChanged> next, long nowNanos) {
     report = next;
     stream = Optional.empty(); // Its commands went to the previous leader.
-    leaderCache().changed(reportedLeader(), nowNanos);
+    leaderCache().leaderChanged(reportedLeader(), nowNanos);
   }
 
   boolean isLedHere() {

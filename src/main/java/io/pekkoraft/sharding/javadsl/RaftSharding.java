@@ -147,7 +147,7 @@ public class RaftSharding implements Extension {
       requireForHealth(name, () -> problems(type));
       return type;
     } catch (RuntimeException e) {
-      requireForHealth(name, () -> List.of(ReadinessProblem.here(String.valueOf(e.getMessage()))));
+      requireForHealth(name, () -> List.of(ReadinessProblem.local(String.valueOf(e.getMessage()))));
       throw e;
     }
   }
@@ -162,7 +162,7 @@ public class RaftSharding implements Extension {
                         each ->
                             new ReadinessProblem(
                                 "Entity type " + type + ": " + each.description(),
-                                each.isElsewhere()))
+                                each.isExternal()))
                     .toList());
   }
 
@@ -177,10 +177,10 @@ public class RaftSharding implements Extension {
               (done, failure) ->
                   failure == null
                       ? List.<ReadinessProblem>of()
-                      : List.of(ReadinessProblem.here(String.valueOf(failure.getMessage()))))
+                      : List.of(ReadinessProblem.local(String.valueOf(failure.getMessage()))))
           .join();
     }
-    return List.of(ReadinessProblem.here("its first group has not answered yet."));
+    return List.of(ReadinessProblem.local("its first group has not answered yet."));
   }
 
   /**

@@ -27,6 +27,10 @@ class ApplierTest {
   private final Applier<String> applier =
       new Applier<>(new RecordingStateMachine(), new TextCodec());
 
+  /**
+   * Appends each command to the state as command, index and term, such as {@code a1@1}. Some commands
+   * fail instead.
+   */
   private final class RecordingStateMachine extends StateMachine<String> {
     @Override
     public String emptyState() {
@@ -44,7 +48,7 @@ class ApplierTest {
               if (overflows) {
                 throw new StackOverflowError();
               }
-              yield Effect().persist(state + "overflow ").thenReply("was deep");
+              yield Effect().persist(state + "overflow ").thenReply("no overflow");
             }
             default -> {
               var next = state + command + context.index() + "@" + context.term() + " ";
@@ -99,12 +103,12 @@ class ApplierTest {
     log.commitThrough(LogIndex.of(3));
     apply(log, 10);
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(3));
-    assertThat(applier.answer(new Text("look"))).isEqualTo("a1@1 b2@1 c3@1 ");
+    assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 b2@1 c3@1 ");
   }
 
   @Test
   @DisplayName(
-      "no more entries are applied than allowed, and the result tells whether there are more")
+      "a call applies entries up to its limit, and returns whether committed entries remain")
   void limit() {
     var log = log(3, command("a"), command("b"), command("c"));
 
@@ -148,11 +152,11 @@ class ApplierTest {
 
     assertThat(apply(log, 10)).isFalse();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(1));
-    assertThat(applier.stopped())
+    assertThat(applier.failedEntry())
         .hasValueSatisfying(
-            stopped -> {
-              assertThat(stopped.index()).isEqualTo(LogIndex.of(2));
-              assertThat(stopped.reason())
+            failed -> {
+              assertThat(failed.index()).isEqualTo(LogIndex.of(2));
+              assertThat(failed.reason())
                   .contains("can't be deserialized")
                   .contains("no such class");
             });
@@ -163,28 +167,28 @@ class ApplierTest {
   void overflow() {
     var log = log(3, command("a"), command("overflow"), command("b"));
     apply(log, 10);
-    assertThat(applier.stopped().orElseThrow().reason()).contains("StackOverflowError");
-    assertThat(applier.answer(new Text("look"))).isEqualTo("a1@1 ");
+    assertThat(applier.failedEntry().orElseThrow().reason()).contains("StackOverflowError");
+    assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 ");
 
     overflows = false;
     apply(log, 10);
-    assertThat(applier.stopped()).isEmpty();
-    assertThat(applied).containsExactly("1:a1@1 ", "2:was deep", "3:a1@1 overflow b3@1 ");
+    assertThat(applier.failedEntry()).isEmpty();
+    assertThat(applied).containsExactly("1:a1@1 ", "2:no overflow", "3:a1@1 overflow b3@1 ");
   }
 
   @Test
-  @DisplayName("a command that a committed entry skips is not applied")
+  @DisplayName("a command that a committed SKIP entry names is not applied")
   void skipped() {
     var skip = LogEntry.skip(Term.of(1), LogIndex.of(2));
     apply(log(4, command("a"), command("overflow"), command("b"), skip), 10);
 
     assertThat(applied.get(1)).contains("CommandFailed").contains("skip");
-    assertThat(applier.answer(new Text("look"))).isEqualTo("a1@1 b3@1 ");
+    assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 b3@1 ");
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(4));
   }
 
   @Test
-  @DisplayName("a command waits while the entry that skips it is not committed")
+  @DisplayName("applying stops before a command while an uncommitted SKIP entry names it")
   void skipNotCommitted() {
     overflows = false;
     var skip = LogEntry.skip(Term.of(1), LogIndex.of(1));
@@ -195,7 +199,7 @@ class ApplierTest {
     // Replaces the uncommitted skip entry.
     log.append(LogPosition.of(1, 1), EntryBatch.of(LogEntry.noOp(Term.of(2))));
     apply(log, 10);
-    assertThat(applied).containsExactly("1:was deep");
+    assertThat(applied).containsExactly("1:no overflow");
   }
 
   @Test
@@ -205,6 +209,6 @@ class ApplierTest {
 
     assertThatThrownBy(() -> applier.answer(new Text("throw"))).isInstanceOf(CommandFailed.class);
     assertThatThrownBy(() -> applier.answer(new Text("null"))).isInstanceOf(CommandFailed.class);
-    assertThat(applier.answer(new Text("look"))).isEqualTo("a1@1 ");
+    assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 ");
   }
 }

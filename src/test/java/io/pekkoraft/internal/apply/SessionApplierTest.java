@@ -49,7 +49,7 @@ class SessionApplierTest {
     }
 
     Object state() {
-      return applier.answer(new Text("look"));
+      return applier.answer(new Text("state"));
     }
   }
 
@@ -74,7 +74,7 @@ class SessionApplierTest {
 
     @Override
     public QueryHandler<String> queryHandler() {
-      return (state, look) -> state;
+      return (state, query) -> state;
     }
   }
 
@@ -82,13 +82,13 @@ class SessionApplierTest {
     return new SessionEntry.Open(SESSION, LIMITS, stamp).in(TERM);
   }
 
-  private LogEntry command(long sequence, long lowest, long stamp, String command) {
-    var number = new SerialNumber(SESSION, sequence, lowest);
+  private LogEntry command(long sequence, long lowestUnanswered, long stamp, String command) {
+    var number = new SerialNumber(SESSION, sequence, lowestUnanswered);
     return new SessionEntry.Command(number, stamp, codec.encode(new Text(command))).in(TERM);
   }
 
-  private static LogEntry keepAlive(long lowest, long stamp) {
-    return new SessionEntry.KeepAlive(SESSION, lowest, stamp).in(TERM);
+  private static LogEntry keepAlive(long lowestUnanswered, long stamp) {
+    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, stamp).in(TERM);
   }
 
   private static void assertFailure(Outcome outcome, Class<? extends RaftException> type) {
@@ -127,7 +127,7 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName("a keep-alive postpones the expiry of a session, after which nothing is applied")
+  @DisplayName("a keep-alive postpones the expiry of a session, and an expired session applies no commands")
   void expires() {
     peer.apply(open(0));
     assertThat(peer.apply(keepAlive(1, 900)).result()).isEqualTo(SESSION);
@@ -139,7 +139,7 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName("a session can be closed twice")
+  @DisplayName("closing a session twice succeeds, and a closed session applies no commands")
   void close() {
     peer.apply(open(0));
     var close = new SessionEntry.Close(SESSION, 1).in(TERM);
@@ -198,7 +198,7 @@ class SessionApplierTest {
         peer.log.append(new LogEntry(TERM, LogEntry.Kind.KEEP_ALIVE, Bytes.wrap(new byte[] {9}))));
     peer.applier.applyCommitted(peer.log, applied -> false, (index, entry, outcome) -> {});
 
-    assertThat(peer.applier.stopped().orElseThrow().index()).isEqualTo(LogIndex.of(1));
+    assertThat(peer.applier.failedEntry().orElseThrow().index()).isEqualTo(LogIndex.of(1));
     assertThat(peer.applier.lastApplied()).isEqualTo(LogIndex.ZERO);
   }
 
@@ -209,7 +209,7 @@ class SessionApplierTest {
     var overflow = command(1, 1, 0, "overflow");
     peer.log.commitThrough(peer.log.append(overflow));
     peer.applier.applyCommitted(peer.log, applied -> false, (index, entry, outcome) -> {});
-    assertThat(peer.applier.stopped()).isPresent();
+    assertThat(peer.applier.failedEntry()).isPresent();
 
     var outcomes = new ArrayList<Outcome>();
     peer.log.commitThrough(peer.log.append(LogEntry.skip(TERM, LogIndex.of(2))));
@@ -223,7 +223,7 @@ class SessionApplierTest {
 
   @Test
   @DisplayName("the binary format of cached replies is unchanged")
-  void golden() {
+  void cachedReplyFormat() {
     var result = CachedReply.of(new Outcome("ab", null), codec);
     assertThat(result).isEqualTo(Bytes.wrap(new byte[] {0, '=', 'a', 'b'}));
 

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.util.ApplicationCode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A codec for commands that are texts, with results that are strings. The text "unreadable" can be
+ * A test codec for {@link Text} commands and {@code String} results. The text "unreadable" can be
  * serialized, but not deserialized.
  */
 public final class TextCodec implements CommandCodec {

@@ -43,7 +43,7 @@ final class ClientUnderTest {
   private final BehaviorTestKit<Object> kit;
   private long now = 1_000_000_000L;
 
-  /** A message of the client, with a function for the reply. */
+  /** A request that the client has sent, with the function through which the test replies. */
   record Sent(PeerId to, Request<?> message, Consumer<StatusReply<Object>> onReply) {}
 
   ClientUnderTest(String settings) {
@@ -110,22 +110,22 @@ final class ClientUnderTest {
     return inbox;
   }
 
-  void disconnects(PeerId peer) {
+  void cannotReach(PeerId peer) {
     unreachable.add(peer);
   }
 
   private void receives(Object event) {
     kit.run(event);
-    settle();
+    processMailbox();
   }
 
-  private void settle() {
+  private void processMailbox() {
     while (kit.isAlive() && kit.selfInbox().hasMessages()) {
       kit.run(kit.selfInbox().receiveMessage());
     }
   }
 
-  void advanceTime(long millis) {
+  void advanceMillis(long millis) {
     now += Duration.ofMillis(millis).toNanos();
     receives(TimerKey.TICK);
   }
@@ -136,12 +136,12 @@ final class ClientUnderTest {
 
   void getsReply(Sent request, Object result) {
     request.onReply().accept(StatusReply.success(result));
-    settle();
+    processMailbox();
   }
 
   void getsError(Sent request, RaftException error) {
     request.onReply().accept(StatusReply.error(error));
-    settle();
+    processMailbox();
   }
 
   void getsReply(Class<?> type, Object result) {
@@ -150,7 +150,7 @@ final class ClientUnderTest {
 
   // Messages that the client sends, and the client's state.
 
-  /** Requires that the client has sent exactly one message since the last call, and returns it. */
+  /** Asserts that the client has sent exactly one new request, of this type, and returns it. */
   <M> Sent sends(Class<M> type) {
     assertThat(sent).hasSize(1);
     var message = sent.remove(0);
@@ -158,7 +158,8 @@ final class ClientUnderTest {
     return message;
   }
 
-  List<Sent> sendsAll() {
+  /** Removes and returns the requests that the client has sent so far. */
+  List<Sent> takeSent() {
     var all = List.copyOf(sent);
     sent.clear();
     return all;

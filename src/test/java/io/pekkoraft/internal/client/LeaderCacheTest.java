@@ -13,14 +13,18 @@ class LeaderCacheTest {
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
 
-  private final LeaderCache cache = new LeaderCache(() -> List.of(P1, P2, P3), 20, 1000);
+  private static final long BACKOFF_NANOS = 20;
+  private static final long REPLY_TIMEOUT_NANOS = 1000;
 
-  private void asks(long now, PeerId peer) {
+  private final LeaderCache cache =
+      new LeaderCache(() -> List.of(P1, P2, P3), BACKOFF_NANOS, REPLY_TIMEOUT_NANOS);
+
+  private void assertAsks(long now, PeerId peer) {
     assertThat(cache.peerToAsk(now)).contains(peer);
-    cache.sent(now);
+    cache.requestSent(now);
   }
 
-  private void asksNone(long now) {
+  private void assertWaits(long now) {
     assertThat(cache.peerToAsk(now)).isEmpty();
   }
 
@@ -29,11 +33,11 @@ class LeaderCacheTest {
       "one request at a time searches for the leader; once the leader is found, all requests are"
           + " sent to it")
   void oneProbe() {
-    asks(0, P1);
-    asksNone(1);
+    assertAsks(0, P1);
+    assertWaits(1);
     assertThat(cache.markLeader(P1)).isTrue();
-    asks(2, P1);
-    asks(2, P1);
+    assertAsks(2, P1);
+    assertAsks(2, P1);
     assertThat(cache.markLeader(P1)).isFalse();
   }
 
@@ -41,30 +45,30 @@ class LeaderCacheTest {
   @DisplayName(
       "a leader hint is followed at once; without one, the next peer is asked after the backoff")
   void hints() {
-    asks(0, P1);
+    assertAsks(0, P1);
     cache.doesNotLead(P1, Optional.of(P3), 1);
-    asks(1, P3);
+    assertAsks(1, P3);
     cache.doesNotLead(P3, Optional.empty(), 2);
-    asksNone(21);
-    asks(22, P1);
+    assertWaits(21);
+    assertAsks(22, P1);
     cache.doesNotLead(P1, Optional.of(PeerId.of("unknown")), 22);
-    asksNone(22);
-    asks(42, P2);
+    assertWaits(22);
+    assertAsks(42, P2);
   }
 
   @Test
   @DisplayName("leader hints are not followed forever if peers name each other as the leader")
-  void circle() {
-    asks(0, P1);
+  void hintCycle() {
+    assertAsks(0, P1);
     cache.doesNotLead(P1, Optional.of(P2), 0);
-    asks(0, P2);
+    assertAsks(0, P2);
     cache.doesNotLead(P2, Optional.of(P1), 0);
-    asks(0, P1);
+    assertAsks(0, P1);
     cache.doesNotLead(P1, Optional.of(P2), 0);
-    asks(0, P2);
+    assertAsks(0, P2);
     cache.doesNotLead(P2, Optional.of(P1), 0);
-    asksNone(19);
-    asks(20, P3);
+    assertWaits(19);
+    assertAsks(20, P3);
   }
 
   @Test
@@ -74,61 +78,61 @@ class LeaderCacheTest {
     cache.doesNotLead(P1, Optional.of(P3), 0);
     cache.markSilent(P3, 0);
     cache.mayHaveSteppedDown(P1, 0);
-    asks(0, P2);
-    asks(0, P2);
+    assertAsks(0, P2);
+    assertAsks(0, P2);
   }
 
   @Test
-  @DisplayName("an overloaded peer is not taken for the leader, and an overloaded leader is kept")
+  @DisplayName("an overloaded peer does not become the cached leader, but an overloaded leader stays cached")
   void overloaded() {
-    asks(0, P1);
-    assertThat(cache.overloaded(P1, 0)).isTrue();
+    assertAsks(0, P1);
+    assertThat(cache.markOverloaded(P1, 0)).isTrue();
     assertThat(cache.known()).isEmpty();
-    asks(0, P2);
+    assertAsks(0, P2);
     cache.markLeader(P2);
-    assertThat(cache.overloaded(P2, 0)).isFalse();
+    assertThat(cache.markOverloaded(P2, 0)).isFalse();
     assertThat(cache.known()).contains(P2);
   }
 
   @Test
-  @DisplayName("silent peers are skipped; if all are silent, the client waits")
+  @DisplayName("silent peers are skipped; if all are silent, the next probe waits for the backoff")
   void silence() {
-    asks(0, P1);
+    assertAsks(0, P1);
     cache.markSilent(P1, 0);
-    asks(0, P2);
+    assertAsks(0, P2);
     cache.markSilent(P2, 0);
-    asks(0, P3);
+    assertAsks(0, P3);
     cache.markSilent(P3, 0);
-    asksNone(19);
-    asks(20, P1);
+    assertWaits(19);
+    assertAsks(20, P1);
   }
 
   @Test
   @DisplayName("after a probe without a reply, the next peer is asked")
   void lostProbe() {
-    asks(0, P1);
-    asksNone(999);
-    asks(1000, P2);
+    assertAsks(0, P1);
+    assertWaits(999);
+    assertAsks(1000, P2);
   }
 
   @Test
   @DisplayName("a probe that was not sent does not delay the next one")
   void notSent() {
     assertThat(cache.peerToAsk(0)).contains(P1);
-    asks(0, P1);
+    assertAsks(0, P1);
   }
 
   @Test
   @DisplayName(
       "after a change of the leader, one request at a time is sent to the new one as a probe")
-  void changed() {
+  void leaderChanged() {
     cache.markLeader(P1);
-    cache.changed(Optional.of(P3), 5);
+    cache.leaderChanged(Optional.of(P3), 5);
     assertThat(cache.known()).isEmpty();
-    asks(5, P3);
-    asksNone(5);
-    cache.changed(Optional.empty(), 6);
-    asks(6, P1);
+    assertAsks(5, P3);
+    assertWaits(5);
+    cache.leaderChanged(Optional.empty(), 6);
+    assertAsks(6, P1);
   }
 
   @Test
@@ -136,7 +140,7 @@ class LeaderCacheTest {
   void steppedDown() {
     cache.markLeader(P2);
     cache.mayHaveSteppedDown(P2, 5);
-    asks(5, P2);
-    asksNone(5);
+    assertAsks(5, P2);
+    assertWaits(5);
   }
 }

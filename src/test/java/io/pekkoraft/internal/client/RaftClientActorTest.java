@@ -47,7 +47,7 @@ class RaftClientActorTest {
     return new NotLeader(hint.length == 0 ? Optional.empty() : Optional.of(hint[0]));
   }
 
-  private static void fails(
+  private static void assertFailed(
       TestInbox<StatusReply<String>> caller, Class<? extends RaftException> type) {
     assertThat(caller.receiveMessage().getError()).isInstanceOf(type);
   }
@@ -64,7 +64,7 @@ class RaftClientActorTest {
       client.proposes("a");
       client.proposes("b");
       client.getsReply(OpenSession.class, SESSION);
-      var both = client.sendsAll();
+      var both = client.takeSent();
       assertThat(serial(both.get(0))).isEqualTo(new SerialNumber(SESSION, 1, 1));
       assertThat(serial(both.get(1))).isEqualTo(new SerialNumber(SESSION, 2, 1));
       client.getsReply(both.get(1), resultAt("b", 4));
@@ -85,7 +85,7 @@ class RaftClientActorTest {
       client.proposes("a");
       client.proposes("b");
       client.proposes("c");
-      var both = client.sendsAll();
+      var both = client.takeSent();
       assertThat(both).hasSize(2);
       client.getsReply(both.get(1), resultAt("b", 4));
       client.sendsNothing();
@@ -94,13 +94,13 @@ class RaftClientActorTest {
     }
 
     @Test
-    @DisplayName("requests beyond the limit are refused at once")
+    @DisplayName("requests beyond max-pending are refused at once")
     void bounds() {
       var client = ClientUnderTest.withSession("client.max-pending = 2");
       client.proposes("a");
       client.reads(ReadConsistency.linearizable());
-      fails(client.proposes("b"), Overloaded.class);
-      fails(client.reads(ReadConsistency.linearizable()), Overloaded.class);
+      assertFailed(client.proposes("b"), Overloaded.class);
+      assertFailed(client.reads(ReadConsistency.linearizable()), Overloaded.class);
     }
   }
 
@@ -114,9 +114,9 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       var first = client.sends(ProposeOnce.class);
-      client.advanceTime(999);
+      client.advanceMillis(999);
       client.sendsNothing();
-      client.advanceTime(1);
+      client.advanceMillis(1);
       var second = client.sends(ProposeOnce.class);
       assertThat(List.of(first.to(), second.to())).containsExactly(P1, P2);
       assertThat(serial(second)).isEqualTo(serial(first));
@@ -134,7 +134,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
       client.proposes("b");
-      var both = client.sendsAll();
+      var both = client.takeSent();
       client.getsError(both.get(0), notLeader(P3));
       client.getsError(both.get(1), notLeader(P3));
       var probe = client.sends(ProposeOnce.class);
@@ -149,9 +149,9 @@ class RaftClientActorTest {
       var client = new ClientUnderTest();
       client.proposes("a");
       client.getsError(client.sends(OpenSession.class), notLeader());
-      client.advanceTime(19);
+      client.advanceMillis(19);
       client.sendsNothing();
-      client.advanceTime(1);
+      client.advanceMillis(1);
       assertThat(client.sends(OpenSession.class).to()).isEqualTo(P2);
     }
 
@@ -159,7 +159,7 @@ class RaftClientActorTest {
     @DisplayName("an unreachable peer is skipped at once")
     void unreachable() {
       var client = new ClientUnderTest();
-      client.disconnects(P1);
+      client.cannotReach(P1);
       client.proposes("a");
       assertThat(client.sends(OpenSession.class).to()).isEqualTo(P2);
     }
@@ -170,27 +170,27 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
       client.getsError(client.sends(ProposeOnce.class), new Overloaded("full"));
-      client.advanceTime(9);
+      client.advanceMillis(9);
       client.sendsNothing();
-      client.advanceTime(11);
+      client.advanceMillis(11);
       client.getsError(client.sends(ProposeOnce.class), new Overloaded("full"));
-      client.advanceTime(19);
+      client.advanceMillis(19);
       client.sendsNothing();
-      client.advanceTime(21);
+      client.advanceMillis(21);
       assertThat(client.sends(ProposeOnce.class).to()).isEqualTo(P1);
     }
 
     @Test
     @DisplayName(
-        "a command to a leader that stepped down is sent again; without a result, its outcome is"
-            + " unknown")
+        "a command is sent again after its leader has stepped down, and fails with OutcomeUnknown if"
+            + " no result arrives")
     void deposed() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       client.getsError(client.sends(ProposeOnce.class), new OutcomeUnknown("deposed"));
       client.getsError(client.sends(ProposeOnce.class), notLeader());
-      client.advanceTime(5_000);
-      fails(caller, OutcomeUnknown.class);
+      client.advanceMillis(5_000);
+      assertFailed(caller, OutcomeUnknown.class);
     }
   }
 
@@ -202,10 +202,10 @@ class RaftClientActorTest {
     void neverAccepted() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      var waiting = client.sends(ProposeOnce.class);
-      client.getsError(waiting, notLeader());
-      client.advanceTime(5_000);
-      fails(caller, NotLeader.class);
+      var attempt = client.sends(ProposeOnce.class);
+      client.getsError(attempt, notLeader());
+      client.advanceMillis(5_000);
+      assertFailed(caller, NotLeader.class);
       client.sendsNothing();
     }
 
@@ -217,8 +217,8 @@ class RaftClientActorTest {
       var client = new ClientUnderTest();
       var caller = client.proposes("a");
       client.getsError(client.sends(OpenSession.class), new Overloaded("full"));
-      client.advanceTime(5_000);
-      fails(caller, Overloaded.class);
+      client.advanceMillis(5_000);
+      assertFailed(caller, Overloaded.class);
     }
 
     @Test
@@ -228,9 +228,9 @@ class RaftClientActorTest {
     void unknown() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.sendsAll();
-      client.advanceTime(5_000);
-      fails(caller, OutcomeUnknown.class);
+      client.takeSent();
+      client.advanceMillis(5_000);
+      assertFailed(caller, OutcomeUnknown.class);
       client.sendsNothing();
       client.proposes("b");
       assertThat(serial(client.sends(ProposeOnce.class)))
@@ -238,25 +238,25 @@ class RaftClientActorTest {
     }
 
     @Test
-    @DisplayName("the caller gets an error of the state machine")
+    @DisplayName("an error of the state machine is passed to the caller")
     void failure() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       client.getsError(client.sends(ProposeOnce.class), new CommandFailed("no", null));
-      fails(caller, CommandFailed.class);
+      assertFailed(caller, CommandFailed.class);
     }
 
     @Test
     @DisplayName(
-        "if an attempt is refused, the outcome of an earlier one without a reply is still unknown")
+        "a command's outcome is unknown if its retry is refused and its first attempt has no reply")
     void refusedCopy() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.sendsAll();
-      client.advanceTime(1_000);
+      client.takeSent();
+      client.advanceMillis(1_000);
       var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
       client.getsError(client.sends(ProposeOnce.class), tooLarge);
-      fails(caller, OutcomeUnknown.class);
+      assertFailed(caller, OutcomeUnknown.class);
     }
 
     @Test
@@ -284,9 +284,9 @@ class RaftClientActorTest {
       var waiting = client.proposes("b");
       var reading = client.reads(ReadConsistency.linearizable());
       client.stops();
-      fails(sent, OutcomeUnknown.class);
-      fails(waiting, NotLeader.class);
-      fails(reading, NotLeader.class);
+      assertFailed(sent, OutcomeUnknown.class);
+      assertFailed(waiting, NotLeader.class);
+      assertFailed(reading, NotLeader.class);
     }
   }
 
@@ -299,11 +299,11 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
       client.proposes("b");
-      var both = client.sendsAll();
+      var both = client.takeSent();
       client.getsError(both.get(1), new SessionExpired("gone"));
       client.getsError(both.get(0), new SessionExpired("gone"));
       client.getsReply(OpenSession.class, SessionId.of(9));
-      var again = client.sendsAll();
+      var again = client.takeSent();
       assertThat(again)
           .extracting(sent -> ((ProposeOnce<?>) sent.message()).command().toString())
           .containsExactly("a", "b");
@@ -317,10 +317,10 @@ class RaftClientActorTest {
     void sentTwice() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.sendsAll();
-      client.advanceTime(1_000);
+      client.takeSent();
+      client.advanceMillis(1_000);
       client.getsError(client.sends(ProposeOnce.class), new SessionExpired("gone"));
-      fails(caller, OutcomeUnknown.class);
+      assertFailed(caller, OutcomeUnknown.class);
       client.sendsNothing();
     }
 
@@ -343,7 +343,7 @@ class RaftClientActorTest {
     void keepsAlive() {
       var client = ClientUnderTest.withSession("");
       client.keepAliveIsDue();
-      client.sendsNothing(); // A command was answered since the session was opened.
+      client.sendsNothing(); // A command was answered in this keep-alive interval.
       client.keepAliveIsDue();
       var keepAlive = client.sends(KeepAlive.class);
       client.keepAliveIsDue();
@@ -380,13 +380,13 @@ class RaftClientActorTest {
     }
 
     @Test
-    @DisplayName("a linearizable read goes to the leader and can always be repeated")
+    @DisplayName("a linearizable read follows a leader hint and is sent again if no reply arrives")
     void repeated() {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
       client.getsError(client.sends(ReadWithIndex.class), notLeader(P2));
-      client.advanceTime(1_000);
-      var repeated = client.sendsAll();
+      client.advanceMillis(1_000);
+      var repeated = client.takeSent();
       assertThat(repeated.get(0).to()).isEqualTo(P2);
       client.getsReply(repeated.get(repeated.size() - 1), resultAt("x", 7));
       assertThat(caller.receiveMessage().getValue()).isEqualTo("x");
@@ -397,11 +397,11 @@ class RaftClientActorTest {
     void refused() {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
-      client.sendsAll();
-      client.advanceTime(1_000);
+      client.takeSent();
+      client.advanceMillis(1_000);
       var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
       client.getsError(client.sends(ReadWithIndex.class), tooLarge);
-      fails(caller, CommandRefused.class);
+      assertFailed(caller, CommandRefused.class);
     }
 
     @Test
@@ -409,8 +409,8 @@ class RaftClientActorTest {
     void timedOut() {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
-      client.advanceTime(5_000);
-      fails(caller, NotLeader.class);
+      client.advanceMillis(5_000);
+      assertFailed(caller, NotLeader.class);
     }
   }
 }

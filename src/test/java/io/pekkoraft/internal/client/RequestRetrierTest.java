@@ -41,8 +41,7 @@ class RequestRetrierTest {
   private final Deque<Sent> sent = new ArrayDeque<>();
 
   /**
-   * The outcomes of the requests: a reply, an exception, or for a timeout whether the request had
-   * no effect.
+   * The outcomes of the requests. Each is a reply, an exception or a {@link TimedOut}.
    */
   private final List<Object> outcomes = new ArrayList<>();
 
@@ -61,6 +60,11 @@ class RequestRetrierTest {
   private long now;
 
   private record Sent(PeerId to, Request<?> request, Consumer<StatusReply<Object>> onReply) {}
+
+  private enum TimedOut {
+    WITHOUT_EFFECT,
+    OUTCOME_UNKNOWN
+  }
 
   private final class Transport implements PeerTransport {
     @Override
@@ -92,7 +96,7 @@ class RequestRetrierTest {
 
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-      outcomes.add(hadNoEffect);
+      outcomes.add(hadNoEffect ? TimedOut.WITHOUT_EFFECT : TimedOut.OUTCOME_UNKNOWN);
     }
   }
 
@@ -106,7 +110,7 @@ class RequestRetrierTest {
             TakeSnapshot::new, target, retry, now + TIMEOUT.toNanos(), new Callback()));
   }
 
-  private void refuseNext(RaftException reason) {
+  private void failOldest(RaftException reason) {
     sent.remove().onReply().accept(StatusReply.error(reason));
   }
 
@@ -118,16 +122,16 @@ class RequestRetrierTest {
   @Test
   @DisplayName("a request that must not be repeated is sent again only if it had no effect")
   void once() {
-    requests.hint(PEERS.get(0));
+    requests.markLeader(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);
-    refuseNext(new NotLeader(Optional.of(PEERS.get(1))));
-    requests.hint(PEERS.get(1));
+    failOldest(new NotLeader(Optional.of(PEERS.get(1))));
+    requests.markLeader(PEERS.get(1));
     sent.remove(); // Removes the request that searches for the leader.
     assertThat(sent).hasSize(1);
     advanceTime(TIMEOUT.minusNanos(1));
     assertThat(sent).hasSize(1);
     var unknown = new OutcomeUnknown("The leader has stepped down.");
-    refuseNext(unknown);
+    failOldest(unknown);
     assertThat(sent).isEmpty();
     assertThat(outcomes).containsExactly(unknown);
   }
@@ -137,17 +141,17 @@ class RequestRetrierTest {
   void findsLeaderFirst() {
     ask(Retry.AT_MOST_ONCE);
     ask(Retry.AT_MOST_ONCE);
-    refuseNext(new OutcomeUnknown("The node does not answer."));
+    failOldest(new OutcomeUnknown("The node does not answer."));
     assertThat(sent).extracting(Sent::request).hasExactlyElementsOfTypes(GetMembers.class);
     assertThat(outcomes).isEmpty();
-    leadsNext();
+    answerLeaderSearch();
     assertThat(sent)
         .extracting(Sent::request)
         .hasExactlyElementsOfTypes(TakeSnapshot.class, TakeSnapshot.class);
   }
 
-  /** The peer that was asked for the leader replies that it is the leader itself. */
-  private void leadsNext() {
+  /** Answers the {@code GetMembers} request that searches for the leader, as a leader would. */
+  private void answerLeaderSearch() {
     sent.remove()
         .onReply()
         .accept(StatusReply.success(VersionedConfiguration.bootstrap(Configuration.of(PEERS))));
@@ -157,16 +161,16 @@ class RequestRetrierTest {
   @DisplayName(
       "a request that a leader refuses repeatedly, as during a transfer, waits between attempts")
   void transfer() {
-    requests.hint(PEERS.get(0));
+    requests.markLeader(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);
     var transferring = new NotLeader(Optional.of(PEERS.get(1)));
-    refuseNext(transferring);
-    leadsNext();
+    failOldest(transferring);
+    answerLeaderSearch();
     assertThat(sent).extracting(Sent::request).hasExactlyElementsOfTypes(TakeSnapshot.class);
-    refuseNext(transferring);
+    failOldest(transferring);
     advanceTime(Duration.ofMillis(20));
-    leadsNext();
-    refuseNext(transferring);
+    answerLeaderSearch();
+    failOldest(transferring);
     assertThat(sent).isEmpty();
     advanceTime(Duration.ofMillis(20));
     assertThat(sent).hasSize(1);
@@ -177,7 +181,7 @@ class RequestRetrierTest {
   void overloadedSearch() {
     ask(Retry.AT_MOST_ONCE);
     var overloaded = new Overloaded("full");
-    refuseNext(overloaded);
+    failOldest(overloaded);
     assertThat(outcomes).containsExactly(overloaded);
   }
 
@@ -185,7 +189,7 @@ class RequestRetrierTest {
   @DisplayName("a request that changes nothing is sent again when its outcome is unknown")
   void repeatable() {
     ask(Retry.IDEMPOTENT);
-    refuseNext(new OutcomeUnknown("The leader has stepped down."));
+    failOldest(new OutcomeUnknown("The leader has stepped down."));
     assertThat(sent).hasSize(1);
     assertThat(outcomes).isEmpty();
   }
@@ -195,8 +199,8 @@ class RequestRetrierTest {
   void repeatedlyUnknown() {
     ask(Retry.IDEMPOTENT);
     var unknown = new OutcomeUnknown("The reply can't be deserialized.");
-    refuseNext(unknown);
-    refuseNext(unknown);
+    failOldest(unknown);
+    failOldest(unknown);
     assertThat(sent).isEmpty();
     advanceTime(Duration.ofMillis(40));
     assertThat(sent).hasSize(1);
@@ -209,33 +213,34 @@ class RequestRetrierTest {
     ask(Retry.IDEMPOTENT, Target.ANY_PEER);
     var follower = sent.element().to();
     var leader = PEERS.stream().filter(peer -> !peer.equals(follower)).findFirst().orElseThrow();
-    refuseNext(new NotLeader(Optional.of(leader)));
+    failOldest(new NotLeader(Optional.of(leader)));
     assertThat(sent.element().to()).isEqualTo(leader);
   }
 
   @Test
   @DisplayName("a request fails if the leader is overloaded")
   void overloaded() {
-    requests.hint(PEERS.get(0));
+    requests.markLeader(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);
     ask(Retry.IDEMPOTENT);
     var overloaded = new Overloaded("full");
-    refuseNext(overloaded);
-    refuseNext(overloaded);
+    failOldest(overloaded);
+    failOldest(overloaded);
     assertThat(sent).isEmpty();
     assertThat(outcomes).containsExactly(overloaded, overloaded);
   }
 
   @Test
   @DisplayName(
-      "a request without a reply may have taken effect, and one that was never sent has not")
+      "a timeout reports no effect if the request was never sent, and an unknown outcome if it was")
   void timedOut() {
     ask(Retry.AT_MOST_ONCE);
     advanceTime(TIMEOUT);
-    assertThat(outcomes).containsExactly(true); // Only the search for the leader was sent.
-    requests.hint(PEERS.get(0));
+    // Only the search for the leader was sent.
+    assertThat(outcomes).containsExactly(TimedOut.WITHOUT_EFFECT);
+    requests.markLeader(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);
     advanceTime(TIMEOUT);
-    assertThat(outcomes).containsExactly(true, false);
+    assertThat(outcomes).containsExactly(TimedOut.WITHOUT_EFFECT, TimedOut.OUTCOME_UNKNOWN);
   }
 }

@@ -30,8 +30,8 @@ class DiagnosisTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
-  private static final Duration LONG = Duration.ofMillis(2100);
-  private static final Duration SHORT = Duration.ofMillis(40);
+  private static final Duration ABOVE_TIMEOUT = Duration.ofMillis(2100);
+  private static final Duration BELOW_TIMEOUT = Duration.ofMillis(40);
   private static final RaftSettings SETTINGS =
       RaftSettings.create(
           ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
@@ -41,41 +41,41 @@ class DiagnosisTest {
   private long lastIndex = 100;
   private long commitIndex = 100;
   private long lastApplied = 100;
-  private FollowerStatus follower2 = follower(100, State.REPLICATE);
-  private Optional<Duration> leaderless = Optional.empty();
-  private Duration diskWaits = Duration.ZERO;
+  private FollowerStatus p2Status = follower(100, State.REPLICATE);
+  private Optional<Duration> leaderlessFor = Optional.empty();
+  private Duration diskWaitingFor = Duration.ZERO;
   private PeerFacts.Memory memory = new PeerFacts.Memory(1, 2);
   private boolean preparingToStop;
   private boolean incarnationMismatch;
   private Optional<SortedSet<PeerId>> votes = Optional.empty();
-  private Optional<LogPosition> receiving = Optional.empty();
-  private Duration silence2 = SHORT;
-  private Duration silence3 = SHORT;
+  private Optional<LogPosition> incomingSnapshot = Optional.empty();
+  private Duration p2SilentFor = BELOW_TIMEOUT;
+  private Duration p3SilentFor = BELOW_TIMEOUT;
   private int pending;
   private Optional<PeerId> successor = Optional.empty();
-  private List<Difference> differing = List.of();
+  private List<Difference> stateDifferences = List.of();
 
   private static FollowerStatus follower(long match, State state) {
     return new FollowerStatus(LogIndex.of(match), LogIndex.of(match + 1), state);
   }
 
-  private Explanation leader() {
-    var silent = new TreeMap<>(Map.of(P2, silence2, P3, silence3));
-    return explained(
+  private Explanation explainLeader() {
+    var silent = new TreeMap<>(Map.of(P2, p2SilentFor, P3, p3SilentFor));
+    return explain(
         Role.LEADER,
         Optional.of(
-            new PeerFacts.LeaderFacts(silent, LogIndex.of(90), pending, successor, differing)));
+            new PeerFacts.LeaderFacts(silent, LogIndex.of(90), pending, successor, stateDifferences)));
   }
 
-  private Explanation notLeading(Role role) {
-    return explained(role, Optional.empty());
+  private Explanation explainAs(Role role) {
+    return explain(role, Optional.empty());
   }
 
-  private Explanation explained(Role role, Optional<PeerFacts.LeaderFacts> leaderFacts) {
+  private Explanation explain(Role role, Optional<PeerFacts.LeaderFacts> leaderFacts) {
     var followers = new TreeMap<PeerId, FollowerStatus>();
     leaderFacts.ifPresent(
         present -> {
-          followers.put(P2, follower2);
+          followers.put(P2, p2Status);
           followers.put(P3, follower(100, State.REPLICATE));
         });
     var status =
@@ -91,12 +91,12 @@ class DiagnosisTest {
     return Diagnosis.about(
         new PeerFacts(
             status,
-            leaderless,
-            diskWaits,
+            leaderlessFor,
+            diskWaitingFor,
             memory,
             preparingToStop,
             votes,
-            receiving,
+            incomingSnapshot,
             leaderFacts,
             List.of(),
             new TreeMap<>()),
@@ -116,20 +116,20 @@ class DiagnosisTest {
   @Test
   @DisplayName("a healthy peer has no diagnostics")
   void healthy() {
-    assertProgressing(leader());
-    assertProgressing(notLeading(Role.FOLLOWER));
-    assertThat(leader().description()).isEqualTo("p1 (LEADER): no problems found");
+    assertProgressing(explainLeader());
+    assertProgressing(explainAs(Role.FOLLOWER));
+    assertThat(explainLeader().description()).isEqualTo("p1 (LEADER): no problems found");
   }
 
   @Test
   @DisplayName("a silent follower is reported; a silent majority is reported as a lost quorum")
   void silence() {
-    silence3 = LONG;
-    assertProgressing(leader(), new Diagnostic.FollowerSilent(P3, LONG));
+    p3SilentFor = ABOVE_TIMEOUT;
+    assertProgressing(explainLeader(), new Diagnostic.FollowerSilent(P3, ABOVE_TIMEOUT));
 
-    silence2 = LONG;
-    assertBlocked(leader(), new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, LONG, P3, LONG))));
-    assertThat(leader().description())
+    p2SilentFor = ABOVE_TIMEOUT;
+    assertBlocked(explainLeader(), new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT, P3, ABOVE_TIMEOUT))));
+    assertThat(explainLeader().description())
         .isEqualTo(
             "p1 (LEADER) has no quorum: there has been no reply from p2 for 2100 ms, p3 for 2100"
                 + " ms");
@@ -143,57 +143,57 @@ class DiagnosisTest {
         Configuration.of(PeerId.setOf("p1", "p2"))
             .withOutgoing(PeerId.setOf("p1"))
             .withLearners(PeerId.setOf("p3"));
-    silence2 = LONG;
-    silence3 = LONG;
+    p2SilentFor = ABOVE_TIMEOUT;
+    p3SilentFor = ABOVE_TIMEOUT;
 
     assertBlocked(
-        leader(),
-        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, LONG))),
+        explainLeader(),
+        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT))),
         new Diagnostic.ChangingMembership(PeerId.setOf("p1"), PeerId.setOf("p1", "p2")));
   }
 
   @Test
   @DisplayName("a lagging follower and one that needs a snapshot are reported")
   void lag() {
-    follower2 = follower(89, State.REPLICATE);
-    assertProgressing(leader(), new Diagnostic.FollowerLagging(P2, 11, State.REPLICATE));
+    p2Status = follower(89, State.REPLICATE);
+    assertProgressing(explainLeader(), new Diagnostic.FollowerLagging(P2, 11, State.REPLICATE));
 
-    follower2 = follower(90, State.REPLICATE);
-    assertProgressing(leader());
+    p2Status = follower(90, State.REPLICATE);
+    assertProgressing(explainLeader());
 
-    follower2 = follower(0, State.SNAPSHOT);
-    assertProgressing(leader(), new Diagnostic.SendingSnapshot(P2, 100));
+    p2Status = follower(0, State.SNAPSHOT);
+    assertProgressing(explainLeader(), new Diagnostic.SendingSnapshot(P2, 100));
   }
 
   @Test
   @DisplayName(
-      "a leader that accepts no commands reports why: too many pending, a transfer, or no commit"
-          + " yet")
+      "a leader that accepts no commands reports why: too many pending commands, a leadership"
+          + " transfer, or no committed entry in its term")
   void noCommands() {
     pending = 5;
-    assertBlocked(leader(), new Diagnostic.TooManyPending(5));
+    assertBlocked(explainLeader(), new Diagnostic.TooManyPending(5));
 
     pending = 4;
     successor = Optional.of(P2);
-    assertBlocked(leader(), new Diagnostic.TransferringLeadership(P2));
+    assertBlocked(explainLeader(), new Diagnostic.TransferringLeadership(P2));
 
     successor = Optional.empty();
     commitIndex = 89;
     lastApplied = 89;
-    assertBlocked(leader(), new Diagnostic.NothingCommitted());
+    assertBlocked(explainLeader(), new Diagnostic.NothingCommitted());
   }
 
   @Test
   @DisplayName(
-      "a peer without a leader reports for how long; a candidate reports the missing votes")
+      "a peer reports how long it has had no leader, and a candidate also reports missing votes")
   void noLeader() {
-    leaderless = Optional.of(LONG);
-    assertBlocked(notLeading(Role.FOLLOWER), new Diagnostic.NoLeader(LONG));
+    leaderlessFor = Optional.of(ABOVE_TIMEOUT);
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NoLeader(ABOVE_TIMEOUT));
 
     votes = Optional.of(PeerId.setOf("p1"));
     assertBlocked(
-        notLeading(Role.CANDIDATE),
-        new Diagnostic.NoLeader(LONG),
+        explainAs(Role.CANDIDATE),
+        new Diagnostic.NoLeader(ABOVE_TIMEOUT),
         new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
   }
 
@@ -201,43 +201,43 @@ class DiagnosisTest {
   @DisplayName(
       "a stalled disk, full memory, a snapshot transfer, a backlog and a planned stop are reported")
   void anyPeer() {
-    diskWaits = Duration.ofSeconds(1);
-    assertBlocked(notLeading(Role.FOLLOWER), new Diagnostic.DiskStalled(diskWaits));
+    diskWaitingFor = Duration.ofSeconds(1);
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.DiskStalled(diskWaitingFor));
 
-    diskWaits = SHORT;
+    diskWaitingFor = BELOW_TIMEOUT;
     memory = new PeerFacts.Memory(2, 2);
-    assertBlocked(notLeading(Role.FOLLOWER), new Diagnostic.MemoryFull(2, 2));
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.MemoryFull(2, 2));
 
     memory = new PeerFacts.Memory(1, 2);
-    receiving = Optional.of(LogPosition.of(2, 50));
+    incomingSnapshot = Optional.of(LogPosition.of(2, 50));
     assertBlocked(
-        notLeading(Role.FOLLOWER), new Diagnostic.ReceivingSnapshot(LogPosition.of(2, 50)));
+        explainAs(Role.FOLLOWER), new Diagnostic.ReceivingSnapshot(LogPosition.of(2, 50)));
 
-    receiving = Optional.empty();
+    incomingSnapshot = Optional.empty();
     lastApplied = 50;
     preparingToStop = true;
     assertProgressing(
-        notLeading(Role.FOLLOWER),
+        explainAs(Role.FOLLOWER),
         new Diagnostic.PreparingToStop(),
         new Diagnostic.ApplyingBacklog(50));
   }
 
   @Test
-  @DisplayName("state divergence is reported as blocking, although the group still commits")
+  @DisplayName("state divergence is reported as an obstacle, although the group still commits")
   void statesDiffer() {
-    differing = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
-    assertBlocked(leader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
+    stateDifferences = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
+    assertBlocked(explainLeader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
   }
 
   @Test
   @DisplayName("a peer that lost its journal and a peer that is not a member are reported")
   void notAMember() {
     incarnationMismatch = true;
-    assertBlocked(notLeading(Role.FOLLOWER), new Diagnostic.IncarnationMismatch());
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.IncarnationMismatch());
 
     configuration = Configuration.of(PeerId.setOf("p2", "p3"));
-    leaderless = Optional.of(LONG);
-    diskWaits = LONG;
-    assertBlocked(notLeading(Role.FOLLOWER), new Diagnostic.NotAMember());
+    leaderlessFor = Optional.of(ABOVE_TIMEOUT);
+    diskWaitingFor = ABOVE_TIMEOUT;
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NotAMember());
   }
 }

@@ -39,7 +39,7 @@ class StateDigestTest {
 
   record Item(String name, BigDecimal price) {}
 
-  /** The same state in a newer version. */
+  /** {@link Account} in a newer version of the application, with two additional fields. */
   record NewAccount(
       long balance,
       String owner,
@@ -86,7 +86,7 @@ class StateDigestTest {
 
   @Test
   @DisplayName("a state has the same digest after serialization and deserialization")
-  void throughASnapshot() {
+  void roundTrip() {
     var account = new Account(5, "a", set("x", "y"), items("k", "l"));
     var codec = new PekkoCommandCodec(serialization);
     assertThat(digest(codec.decode(codec.encode(account)))).isEqualTo(digest(account));
@@ -105,7 +105,7 @@ class StateDigestTest {
   @DisplayName(
       "plain values have a digest; states that are too large or not serialized by Jackson have"
           + " none")
-  void others() throws IOException {
+  void supportedStates() throws IOException {
     assertThat(digest(1L)).isPresent().isNotEqualTo(digest(2L));
     assertThat(digest("one")).isPresent().isNotEqualTo(digest("two"));
     assertThat(digest(new byte[] {1})).isPresent().isEqualTo(digest(new byte[] {1}));

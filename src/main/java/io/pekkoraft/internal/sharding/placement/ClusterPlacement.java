@@ -185,7 +185,7 @@ public final class ClusterPlacement {
     public List<ReadinessProblem> problems() {
       if (type.ready().isCompletedExceptionally()) {
         return type.ready()
-            .handle((done, failure) -> List.of(ReadinessProblem.here(failure.getMessage())))
+            .handle((done, failure) -> List.of(ReadinessProblem.local(failure.getMessage())))
             .join();
       }
       return Stream.concat(
@@ -208,7 +208,7 @@ public final class ClusterPlacement {
       return table.filter(known -> !known.types().isEmpty()).isPresent()
           ? Optional.empty()
           : Optional.of(
-              ReadinessProblem.elsewhere(
+              ReadinessProblem.external(
                   table
                       .filter(known -> known.version() == 0)
                       .map(TypePlacement::notFormed)
@@ -244,7 +244,7 @@ public final class ClusterPlacement {
       missing.removeAll(shards.map(PeerShards::running).orElseGet(TreeSet::new));
       missing.removeIf(group -> placementView.isMoving(group, self()));
       return missing.stream()
-          .map(group -> ReadinessProblem.here(group + "/" + self() + " has not started."));
+          .map(group -> ReadinessProblem.local(group + "/" + self() + " has not started."));
     }
 
     /**
@@ -257,7 +257,7 @@ public final class ClusterPlacement {
               .filter(group -> !isMajorityReachable(group))
               .mapToObj(
                   group ->
-                      ReadinessProblem.elsewhere(
+                      ReadinessProblem.external(
                           "this node can't reach a majority of the peers of group "
                               + name(group)
                               + "."))

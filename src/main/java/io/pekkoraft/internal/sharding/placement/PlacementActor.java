@@ -313,12 +313,12 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     setLeads(PlacementTable.GROUP, false);
     introduceAgain(new NodeInfo(self, Optional.empty(), false));
     setup.types().refuse(reason);
-    placementView.setProblem(Optional.of(ReadinessProblem.here(reason)));
+    placementView.setProblem(Optional.of(ReadinessProblem.local(reason)));
     throttledLog.log(Topic.DECISION, Level.ERROR, reason);
   }
 
   private void reportWaiting(String reason) {
-    placementView.setProblem(Optional.of(ReadinessProblem.elsewhere(reason)));
+    placementView.setProblem(Optional.of(ReadinessProblem.external(reason)));
     throttledLog.log(Topic.DECISION, Level.INFO, reason);
   }
 

@@ -19,7 +19,7 @@ final class PlacementView implements PeerLocator {
   private volatile Known known = new Known(Optional.empty(), Map.of(), NodeDirectory.EMPTY);
   private volatile Optional<Integer> ownStore = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
-      Optional.of(ReadinessProblem.elsewhere("the placement of the groups is not known yet."));
+      Optional.of(ReadinessProblem.external("the placement of the groups is not known yet."));
 
   private record Known(
       Optional<PlacementTable> table, Map<PeerId, Address> nodes, NodeDirectory directory) {}
