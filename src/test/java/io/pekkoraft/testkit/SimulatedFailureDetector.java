@@ -109,7 +109,7 @@ final class SimulatedFailureDetector {
     }
 
     @Override
-    public void forget() {
+    public void unwatchAll() {
       watched.clear();
       reported.clear();
     }

@@ -5,11 +5,15 @@ import io.pekkoraft.Term;
 import java.util.Optional;
 
 /**
- * A peer's current term and its vote in that term (Figure 2, persistent state). Only a newer term
+ * A peer's current term and its vote in that term (the persistent state in Figure 2 of the Raft paper). Only a newer term
  * clears the vote.
  */
 public record TermAndVote(Term term, Optional<PeerId> votedFor) {
-  /** Returns the state in a newer term, in which the peer has not voted yet. */
+  /**
+   * Returns the state in a newer term, in which the peer has not voted yet.
+   *
+   * @throws IllegalStateException if {@code newer} is not newer than the current term
+   */
   public TermAndVote inTerm(Term newer) {
     if (!newer.isNewerThan(term)) {
       throw new IllegalStateException(
@@ -18,7 +22,11 @@ public record TermAndVote(Term term, Optional<PeerId> votedFor) {
     return new TermAndVote(newer, Optional.empty());
   }
 
-  /** Returns the state after a vote for {@code candidate}. */
+  /**
+   * Returns the state after a vote for {@code candidate}.
+   *
+   * @throws IllegalStateException if the peer has voted for another candidate in this term
+   */
   public TermAndVote votingFor(PeerId candidate) {
     if (!mayVoteFor(candidate)) {
       throw new IllegalStateException(

@@ -19,7 +19,7 @@ public final class VoteTally {
     return PeerId.sorted(granted);
   }
 
-  /** Adds a vote and returns whether the candidate has a majority. */
+  /** Records that {@code voter} has granted its vote, and returns whether the candidate now has a quorum. */
   public boolean add(PeerId voter) {
     granted.add(voter);
     return configuration.isMajority(granted);

@@ -10,16 +10,19 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** Creates directories that hold data of the library. */
+/** Creates and syncs the directories in which the library stores its data. */
 public final class DataDirectory {
   private static final boolean WINDOWS = File.separatorChar == '\\';
 
   private DataDirectory() {}
 
   /**
-   * Creates the directory and its missing parents with mode 0700, where the file system has POSIX
-   * permissions, and {@linkplain #sync syncs} their directory entries. An existing directory keeps
-   * its mode.
+   * Creates the directory and its missing parents and {@linkplain #sync syncs} their directory
+   * entries. On a file system with POSIX permissions, new directories get mode 0700. An existing
+   * directory keeps its mode.
+   *
+   * @throws IOException if a directory cannot be created or synced, for example because a file has
+   *     its name
    */
   public static void create(Path directory) throws IOException {
     var absolute = directory.toAbsolutePath();
@@ -34,7 +37,7 @@ public final class DataDirectory {
       if (!Files.isDirectory(absolute)) {
         throw e;
       }
-      // It was created meanwhile.
+      // Another thread or process has created the directory since the check above.
     }
     sync(parent);
   }

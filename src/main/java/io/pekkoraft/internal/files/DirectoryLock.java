@@ -24,10 +24,10 @@ import java.util.regex.Pattern;
  * descriptor that never had the lock.
  */
 public final class DirectoryLock implements AutoCloseable {
-  /** The file that is locked. */
+  /** The name of the lock file in the directory. */
   public static final String FILE = "in-use.lock";
 
-  /** The files whose locks this class holds. */
+  /** The {@linkplain #key keys} of the files that this class has locked. A second attempt is refused without opening the file, because closing it again would release the lock. */
   private static final Set<Object> HELD = new HashSet<>();
 
   /**
@@ -37,7 +37,7 @@ public final class DirectoryLock implements AutoCloseable {
   private static final Map<Object, FileChannel> KEPT_OPEN = new HashMap<>();
 
   private static final Path PROC_LOCKS = Path.of("/proc/locks");
-  private static final Pattern PROC_LOCK =
+  private static final Pattern PROC_LOCKS_LINE =
       Pattern.compile("\\d+: POSIX +\\S+ +WRITE +(\\d+) +([0-9a-f]+:[0-9a-f]+:\\d+) .*");
   private static final int MAX_COMMAND_CHARS = 120;
 
@@ -54,16 +54,16 @@ public final class DirectoryLock implements AutoCloseable {
   /**
    * Locks an existing directory.
    *
-   * @return empty if another owner has it, in this process or another one
+   * @return the lock; empty if the directory is already locked, by this process or another one
    */
   public static Optional<DirectoryLock> take(Path directory) throws IOException {
     return take(directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 
   /**
-   * Locks a directory that has a lock file, and creates nothing in it.
+   * Locks a directory that already has a lock file. Unlike {@link #take(Path)}, it creates no file.
    *
-   * @return empty if another owner has it, in this process or another one
+   * @return the lock; empty if the directory is already locked, by this process or another one
    */
   public static Optional<DirectoryLock> takeExisting(Path directory) throws IOException {
     return take(directory.resolve(FILE), StandardOpenOption.WRITE);
@@ -120,15 +120,15 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  /** The process that has the lock on a directory. It is known only on Linux. */
+  /** The id and command line of the process that holds the lock on a directory. Empty if the directory is not locked, or if the operating system has no {@code /proc/locks}. */
   public static Optional<String> holder(Path directory) {
     var file = directory.resolve(FILE);
     try {
       var id = idInProcLocks(Files.readAttributes(file, "unix:dev,ino"));
       for (var line : Files.readAllLines(PROC_LOCKS)) {
-        var found = PROC_LOCK.matcher(line);
+        var found = PROC_LOCKS_LINE.matcher(line);
         if (found.matches() && found.group(2).equals(id)) {
-          return Optional.of(process(found.group(1)));
+          return Optional.of(describeProcess(found.group(1)));
         }
       }
       return Optional.empty();
@@ -151,7 +151,7 @@ public final class DirectoryLock implements AutoCloseable {
         attributes.get("ino"));
   }
 
-  private static String process(String id) {
+  private static String describeProcess(String id) {
     var command =
         ProcessHandle.of(Long.parseLong(id)).flatMap(process -> process.info().commandLine());
     return "process "

@@ -1,5 +1,6 @@
 /**
- * Creates data directories that only their owner can read, and locks them.
+ * Creates data directories that only their owner can read, and locks them against use by a second
+ * process. It implements no part of Raft.
  *
  * <p>May depend on the JDK only.
  */

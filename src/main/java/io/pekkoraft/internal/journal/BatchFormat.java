@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The format of a batch: records that are written completely or not at all. A batch begins at a
- * multiple of 8 bytes.
+ * The format of a batch in a segment of the journal. A batch is a list of records that is written
+ * completely or not at all. It begins at a multiple of 8 bytes. Below, {@code position:8} is a field
+ * of 8 bytes.
  *
  * <pre>
  * batch  position:8  size of the records:4  crc32c:4  record ...  0 to 7 zeros
@@ -18,11 +19,11 @@ import java.util.zip.CRC32C;
 final class BatchFormat {
   static final int HEADER_BYTES = Long.BYTES + 2 * Integer.BYTES;
 
-  /** The size of a batch without records. */
+  /** The size of the batch without records that ends a segment. */
   static final int END_BYTES = HEADER_BYTES;
 
-  private static final int SIZE_AT = Long.BYTES;
-  private static final int CHECKSUM_AT = Long.BYTES + Integer.BYTES;
+  private static final int SIZE_OFFSET = Long.BYTES;
+  private static final int CHECKSUM_OFFSET = Long.BYTES + Integer.BYTES;
   static final int ALIGNMENT = Long.BYTES;
 
   private BatchFormat() {}
@@ -32,7 +33,7 @@ final class BatchFormat {
     return HEADER_BYTES + Math.addExact(recordBytes, ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
 
-  /** The size of these records together. */
+  /** The total size of the records, in bytes. */
   static int recordBytes(List<LogRecord> records) {
     int bytes = 0;
     for (LogRecord record : records) {
@@ -41,9 +42,15 @@ final class BatchFormat {
     return bytes;
   }
 
-  /** The header of a batch with these records. */
-  static ByteBuffer header(long journal, long position, int recordBytes, List<LogRecord> records) {
-    var crc = checksum(journal, position, recordBytes);
+  /**
+   * Encodes the header of a batch.
+   *
+   * @param journalId the random number that identifies the journal
+   * @param position the byte position of the batch in the journal's log
+   * @param recordBytes the total size of {@code records}, in bytes
+   */
+  static ByteBuffer header(long journalId, long position, int recordBytes, List<LogRecord> records) {
+    var crc = checksum(journalId, position, recordBytes);
     records.forEach(record -> crc.update(record.bytes().slice()));
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(position)
@@ -62,14 +69,14 @@ final class BatchFormat {
     if (recordBytes < 0 || recordBytes > content.limit() - offset - HEADER_BYTES) {
       return false;
     }
-    var crc = checksum(segment.header().journal(), segment.start() + offset, recordBytes);
+    var crc = checksum(segment.header().journalId(), segment.start() + offset, recordBytes);
     crc.update(content.slice(offset + HEADER_BYTES, recordBytes));
-    return (int) crc.getValue() == content.getInt(offset + CHECKSUM_AT);
+    return (int) crc.getValue() == content.getInt(offset + CHECKSUM_OFFSET);
   }
 
   /** The size of the records of the batch at {@code offset}. */
   private static int recordBytes(ByteBuffer content, int offset) {
-    return content.getInt(offset + SIZE_AT);
+    return content.getInt(offset + SIZE_OFFSET);
   }
 
   /**
@@ -81,7 +88,7 @@ final class BatchFormat {
     ByteBuffer records = content.slice(offset + HEADER_BYTES, recordBytes);
     while (records.hasRemaining()) {
       long position = segment.start() + offset + HEADER_BYTES + records.position();
-      visitor.visit(RecordFormat.takeOfValidBatch(records), position);
+      visitor.visit(RecordFormat.readUnverified(records), position);
     }
     return offset + size(recordBytes);
   }
@@ -92,11 +99,11 @@ final class BatchFormat {
     void visit(LogRecord record, long position);
   }
 
-  private static CRC32C checksum(long journal, long position, int recordBytes) {
+  private static CRC32C checksum(long journalId, long position, int recordBytes) {
     var crc = new CRC32C();
     crc.update(
         ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES)
-            .putLong(journal)
+            .putLong(journalId)
             .putLong(position)
             .putInt(recordBytes)
             .flip());

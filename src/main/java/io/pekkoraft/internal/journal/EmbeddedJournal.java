@@ -12,11 +12,10 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The journal plugin {@code pekko-raft.journal}. It converts between Pekko's events and those of
- * the store.
+ * The journal plugin {@code pekko-raft.journal}. It converts between Pekko's {@link PersistentRepr} and {@link StoredEvent}, and delegates reads and writes to the {@link EventStore}.
  */
 final class EmbeddedJournal extends AsyncWriteJournal {
-  private final JournalExtension store = JournalExtension.get(context().system());
+  private final JournalExtension extension = JournalExtension.get(context().system());
   private final PayloadSerializer payloadSerializer = new PayloadSerializer(context().system());
 
   @Override
@@ -34,12 +33,12 @@ final class EmbeddedJournal extends AsyncWriteJournal {
         rejections.add(Optional.of(notSerializable));
       }
     }
-    return store.use(opened -> opened.append(records).thenApply(written -> rejections));
+    return extension.use(store -> store.append(records).thenApply(written -> rejections));
   }
 
   @Override
   public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-    return store.use(opened -> opened.deleteThrough(persistenceId, toSequenceNr));
+    return extension.use(store -> store.deleteThrough(persistenceId, toSequenceNr));
   }
 
   @Override
@@ -49,9 +48,9 @@ final class EmbeddedJournal extends AsyncWriteJournal {
       long toSequenceNr,
       long max,
       Consumer<PersistentRepr> replay) {
-    return store.use(
-        opened ->
-            opened.replay(
+    return extension.use(
+        store ->
+            store.replay(
                 persistenceId,
                 fromSequenceNr,
                 toSequenceNr,
@@ -61,7 +60,7 @@ final class EmbeddedJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    return store.use(opened -> opened.highest(persistenceId));
+    return extension.use(store -> store.highestSequenceNr(persistenceId));
   }
 
   private LogRecord toRecord(PersistentRepr event) {

@@ -9,8 +9,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * An index of the log: the position of each event, by persistence id. It is in memory, with at
- * least 12 bytes for each event, and is rebuilt when the log is opened.
+ * Maps the persistence id and sequence number of each event to its byte position in the journal's
+ * log. The index is kept in memory, takes at least 12 bytes for each event, and is rebuilt when the
+ * log is opened. It also updates each segment's count of the bytes that are still needed.
  */
 final class EventIndex {
   private static final long MISSING = EventPositions.MISSING;
@@ -20,14 +21,14 @@ final class EventIndex {
 
   /** The events of one persistence id. */
   private static final class Events {
-    /** The last event that was accepted for writing. It may not be on disk yet. */
+    /** The sequence number of the last event accepted for writing, which may not be on disk yet. */
     private long accepted;
 
-    /** The last deleted event; 0 if there is none. */
+    /** The sequence number of the last deleted event; 0 if there is none. */
     private long deletedThrough;
 
-    /** The position of the record that deleted it. */
-    private long deletion = MISSING;
+    /** The position of the deletion record for {@link #deletedThrough}. */
+    private long deletionPosition = MISSING;
 
     /** The sequence number of the event at index 0 of {@link #positions} and {@link #sizes}. */
     private long first = 1;
@@ -92,7 +93,7 @@ final class EventIndex {
    */
   synchronized boolean accept(List<LogRecord> events) {
     String id = events.get(0).persistenceId();
-    Events known = of(id);
+    Events known = eventsOf(id);
     boolean isNew = known.accepted == 0;
     long last = known.accepted;
     for (LogRecord event : events) {
@@ -106,30 +107,29 @@ final class EventIndex {
   }
 
   /**
-   * The sequence number up to which a deletion through {@code to} deletes events; 0 if they are
-   * already deleted. It is at most that of the last accepted event, so that later events are not
-   * deleted.
+   * The sequence number of the last event that a deletion through {@code to} removes; 0 if there is
+   * nothing left to delete. The result is limited to the last accepted event, so that the deletion
+   * does not affect events that are written later.
    */
   synchronized long lastToDelete(String persistenceId, long to) {
-    Events events = of(persistenceId);
+    Events events = eventsOf(persistenceId);
     long last = Math.min(to, events.accepted);
     return last <= events.deletedThrough ? 0 : last;
   }
 
   /**
-   * Indexes the record at {@code position} of the log. An earlier copy of the record then no longer
-   * counts as needed.
+   * Indexes the record at {@code position} of the log. If the record is a copy from an older segment, the original is no longer needed.
    */
   synchronized void put(LogRecord record, long position) {
-    Events events = of(record.persistenceId());
+    Events events = eventsOf(record.persistenceId());
     long sequenceNr = record.sequenceNr();
     events.accepted = Math.max(events.accepted, sequenceNr);
     if (record.kind() == LogRecord.Kind.DELETION) {
       delete(record, events, position);
     } else if (sequenceNr > events.deletedThrough) {
-      release(events, sequenceNr);
+      markUnneeded(events, sequenceNr);
       events.put(sequenceNr, position, record.size());
-      segments.at(position).addNeeded(record.size());
+      segments.at(position).addNeededBytes(record.size());
     }
   }
 
@@ -140,45 +140,45 @@ final class EventIndex {
     }
     int deleted = (int) Math.max(0, Math.min(events.count, through - events.first + 1));
     for (int i = 0; i < deleted; i++) {
-      release(events, events.first + i);
+      markUnneeded(events, events.first + i);
     }
     events.removeFirst(deleted);
     events.deletedThrough = through;
-    if (events.deletion != MISSING) {
+    if (events.deletionPosition != MISSING) {
       // All deletions of one persistence id have the same size.
-      segments.at(events.deletion).addNeeded(-deletion.size());
+      segments.at(events.deletionPosition).addNeededBytes(-deletion.size());
     }
-    events.deletion = position;
-    segments.at(position).addNeeded(deletion.size());
+    events.deletionPosition = position;
+    segments.at(position).addNeededBytes(deletion.size());
   }
 
-  private void release(Events events, long sequenceNr) {
+  private void markUnneeded(Events events, long sequenceNr) {
     long at = sequenceNr - events.first;
     if (at >= 0 && at < events.count && events.positions[(int) at] != MISSING) {
-      segments.at(events.positions[(int) at]).addNeeded(-events.sizes[(int) at]);
+      segments.at(events.positions[(int) at]).addNeededBytes(-events.sizes[(int) at]);
     }
   }
 
-  private Events of(String persistenceId) {
+  private Events eventsOf(String persistenceId) {
     return byId.computeIfAbsent(persistenceId, id -> new Events());
   }
 
   /** Whether the journal still needs the record at {@code position}. */
   synchronized boolean isNeeded(LogRecord record, long position) {
-    Events events = of(record.persistenceId());
+    Events events = eventsOf(record.persistenceId());
     long at = record.sequenceNr() - events.first;
     return record.kind() == LogRecord.Kind.DELETION
-        ? events.deletion == position
+        ? events.deletionPosition == position
         : at >= 0 && at < events.count && events.positions[(int) at] == position;
   }
 
-  /** The last event on disk, even if it is deleted; 0 if there was none. */
+  /** The highest sequence number on disk, even if its event is deleted; 0 if there is none. */
   synchronized long last(String persistenceId) {
     Events events = byId.get(persistenceId);
     return events == null ? 0 : events.last();
   }
 
-  /** The events {@code from} to {@code to} (inclusive) that are on disk and not deleted. */
+  /** The positions of the events {@code from} to {@code to} (inclusive) that are on disk and not deleted. */
   synchronized EventPositions find(String persistenceId, long from, long to) {
     Events events = byId.getOrDefault(persistenceId, new Events());
     long first = Math.max(from, events.deletedThrough + 1);

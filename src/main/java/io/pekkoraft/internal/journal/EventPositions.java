@@ -1,12 +1,11 @@
 package io.pekkoraft.internal.journal;
 
 /**
- * The positions in the log of a range of events of one persistence id.
+ * The byte positions in the journal's log of consecutive events of one persistence id.
  *
- * @param first the sequence number of the first event that must exist
- * @param last the sequence number of the last event that must exist; less than {@code first} if
- *     there is none
- * @param start the sequence number of the event at {@code positions[0]}
+ * @param first the first sequence number of the range. Every event of the range was written and not deleted, so a missing one has been lost
+ * @param last the last sequence number of the range; less than {@code first} if the range is empty
+ * @param start the sequence number of the event at {@code positions[0]}; greater than {@code first} if the first events are missing
  * @param positions the position of each event in the log, from {@code start} on; {@link #MISSING}
  *     for a missing event
  */
@@ -18,7 +17,7 @@ record EventPositions(long first, long last, long start, long[] positions) {
     return sequenceNr < start ? MISSING : positions[(int) (sequenceNr - start)];
   }
 
-  /** The last event of the gap that begins with the missing event {@code from}. */
+  /** The last sequence number of the run of missing events that begins at {@code from}. */
   long endOfGap(long from) {
     long end = Math.max(from, start - 1);
     while (end < last && of(end + 1) == MISSING) {

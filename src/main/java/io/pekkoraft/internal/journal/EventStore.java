@@ -15,12 +15,11 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 
 /**
- * Stores the events of one actor system in one directory. It does not depend on actors. The
+ * Stores the events of one actor system in one directory. The
  * sequence numbers of a persistence id have no gaps and no duplicates: a write that would cause one
  * is rejected, and a replay that finds one fails.
  *
- * <p>The futures of writes complete on the thread that commits, so their callbacks must be short or
- * run elsewhere.
+ * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be short or run on another executor.
  */
 final class EventStore implements AutoCloseable {
   private static final long MAX_WRITE_BYTES = 1024 * 1024 * 1024;
@@ -87,10 +86,9 @@ final class EventStore implements AutoCloseable {
   }
 
   /**
-   * Opens a directory that was open before. It is not created again if its files are gone, because
-   * that would hide the loss of all data.
+   * Opens a directory that was open before. Unlike {@link #open}, this method does not create a new journal if the files are gone, because that would hide the loss of all data.
    *
-   * @throws JournalException.NotOpened if the files are gone, or as for {@link #open}
+   * @throws JournalException.NotOpened if the files are gone, or for the same reasons as {@link #open}
    */
   static EventStore reopen(
       JournalSettings settings,
@@ -117,8 +115,8 @@ final class EventStore implements AutoCloseable {
                       "the directory ["
                           + directory
                           + "] is in use by another process, or by another actor system of this"
-                          + " one. Stop the other one, or give each its own directory with"
-                          + " pekko-raft.journal.dir",
+                          + " process. Stop that process or actor system, or choose another"
+                          + " directory with pekko-raft.journal.dir",
                       null));
     } catch (IOException e) {
       throw new JournalException.NotOpened(
@@ -159,7 +157,7 @@ final class EventStore implements AutoCloseable {
     return commits.commit(
         () -> {
           boolean isNew = log.index().accept(events);
-          return isNew && first.sequenceNr() > 1 ? withoutEarlierEvents(events) : events;
+          return isNew && first.sequenceNr() > 1 ? withLeadingDeletion(events) : events;
         },
         bytes);
   }
@@ -168,7 +166,7 @@ final class EventStore implements AutoCloseable {
    * Prepends a deletion record for all sequence numbers before the first event. Without it, a
    * replay would report them as lost.
    */
-  private static List<LogRecord> withoutEarlierEvents(List<LogRecord> events) {
+  private static List<LogRecord> withLeadingDeletion(List<LogRecord> events) {
     LogRecord first = events.get(0);
     List<LogRecord> records = new ArrayList<>();
     records.add(RecordFormat.deletion(first.persistenceId(), first.sequenceNr() - 1));
@@ -177,16 +175,16 @@ final class EventStore implements AutoCloseable {
   }
 
   /**
-   * The highest sequence number ever used, even if its event is deleted; 0 if the id is new.
+   * The highest sequence number ever used, even if its event is deleted; 0 if the persistence id is new.
    * Earlier writes are completed first, so that a restarted actor sees its writes from before the
    * restart.
    */
-  CompletableFuture<Long> highest(String persistenceId) {
+  CompletableFuture<Long> highestSequenceNr(String persistenceId) {
     return commits.barrier().thenApply(ready -> log.index().last(persistenceId));
   }
 
-  /** Whether events of the id were ever written. Does not wait for writes in progress. */
-  boolean knows(String persistenceId) {
+  /** Whether events of the persistence id were ever written. Does not wait for writes in progress. */
+  boolean hasEverStored(String persistenceId) {
     return log.index().last(persistenceId) > 0;
   }
 
@@ -205,19 +203,19 @@ final class EventStore implements AutoCloseable {
 
   /**
    * Reads the events {@code from} to {@code to} (inclusive), at most {@code max} of them, and
-   * passes them to {@code reader} one at a time, on a reader thread. Deleted events are skipped.
+   * passes them to {@code onEvent} one at a time, on a reader thread. Deleted events are skipped.
    *
-   * @return a future that fails if an event is damaged or missing; {@code reader} may have received
+   * @return a future that fails if an event is damaged or missing; {@code onEvent} may have received
    *     earlier events by then
    */
   CompletableFuture<Void> replay(
-      String persistenceId, long from, long to, long max, Consumer<StoredEvent> reader) {
+      String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent) {
     return CompletableFuture.runAsync(
         () -> {
           Lock reading = log.segments().readLock();
           reading.lock();
           try {
-            readEvents(persistenceId, from, to, max, reader);
+            readEvents(persistenceId, from, to, max, onEvent);
           } catch (IOException e) {
             throw new JournalException.ReadFailed(directory.toString(), persistenceId, e);
           } finally {
@@ -228,7 +226,7 @@ final class EventStore implements AutoCloseable {
   }
 
   private void readEvents(
-      String persistenceId, long from, long to, long max, Consumer<StoredEvent> reader)
+      String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent)
       throws IOException {
     checkOpen();
     EventPositions events = log.index().find(persistenceId, from, to);
@@ -242,7 +240,7 @@ final class EventStore implements AutoCloseable {
         }
         Optional<StoredEvent> event = records.readEvent(persistenceId, next, position);
         if (event.isPresent()) {
-          reader.accept(event.get());
+          onEvent.accept(event.get());
           left--;
         }
       }
@@ -264,15 +262,15 @@ final class EventStore implements AutoCloseable {
     return commits.syncedBatches();
   }
 
-  /** Completes waiting writes, ends all replays with an error, and unlocks the directory. */
+  /** Completes waiting writes, aborts all replays, and unlocks the directory. */
   @Override
   public void close() {
-    endReplays();
+    abortReplays();
     closeAfterReplays();
   }
 
-  /** Ends all replays with an error. */
-  void endReplays() {
+  /** Makes running and later replays fail with {@link JournalException.Closed}. */
+  void abortReplays() {
     closed = true;
   }
 

@@ -4,16 +4,16 @@ import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Instantiates the class that a setting names. */
+/** Instantiates a class, such as a metrics factory, whose name is the value of a setting. */
 public final class FactorySetting {
   private FactorySetting() {}
 
   /**
-   * Creates the object; empty if the setting is empty.
+   * Returns a new instance of the configured class; empty if the setting is the empty string.
    *
    * @param key the path of the setting
    * @param type the interface that the class must implement
-   * @throws IllegalArgumentException if no such object can be created
+   * @throws IllegalArgumentException if the class is not found, does not implement {@code type}, or cannot be instantiated with a constructor without parameters
    */
   public static <T> Optional<T> create(
       ClassicActorSystemProvider system, String key, Class<T> type) {
@@ -30,7 +30,7 @@ public final class FactorySetting {
           key
               + " = "
               + className
-              + ": no object of this class can be created: "
+              + ": the class cannot be instantiated: "
               + (e.getCause() == null ? e : e.getCause())
               + ". The class must be public, implement "
               + type.getName().replace('$', '.')

@@ -21,8 +21,7 @@ import scala.concurrent.BlockContext;
  * Commits the waiting writes in batches, each with one sync. Writes that arrive during a sync wait
  * for a later batch, so batches grow when the disk is slow.
  *
- * <p>While the disk stalls, writes wait without a timeout, because it would be unknown whether an
- * abandoned write is on disk. The queue needs no limit, because a persistent actor has only one
+ * <p>While the disk stalls, writes wait without a timeout: after a timeout, the caller could not know whether its write is on disk. The queue needs no limit, because a persistent actor has only one
  * write in progress.
  *
  * <p>After a failed write, no further write is accepted. The state of the disk after a failed sync
@@ -36,15 +35,14 @@ final class GroupCommit implements AutoCloseable {
   private static final long MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
   /**
-   * The disk counts as slow while a sync takes longer than this on average. Commits then run on
-   * {@code slowWriter}, because the sync costs more than the thread switch.
+   * The disk counts as slow while a sync takes longer than this on average. Commits then run on {@link JournalExecutors#slowWriter}, because the sync costs more than the thread switch.
    */
   private static final long SLOW_SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   /** A write without records. Its future completes after all earlier writes. */
   private static final AtomicWrite BARRIER = List::of;
 
-  private record Waiting(AtomicWrite write, long bytes, CompletableFuture<Void> done) {
+  private record PendingWrite(AtomicWrite write, long bytes, CompletableFuture<Void> done) {
     private boolean isBarrier() {
       return write == BARRIER;
     }
@@ -59,21 +57,21 @@ final class GroupCommit implements AutoCloseable {
   private final JournalExecutors executors;
   private final Consumer<JournalException.Failed> onFailure;
   private final AtomicLong syncedBatches = new AtomicLong();
-  private volatile boolean isSlow;
+  private volatile boolean isDiskSlow;
   private volatile boolean canWriterBlock = true;
 
-  // The monitor of this object guards the following fields. It is held during a commit.
+  // The monitor of this object is held during a commit. It guards the next three fields.
   private JournalMetrics metrics;
 
   /** The exponential moving average of the time that a batch takes. */
   private long averageNanos;
 
-  /** The writes of the current batch. */
-  private List<Waiting> included = List.of();
+  private List<PendingWrite> currentBatch = List.of();
 
   private final ReentrantLock lock = new ReentrantLock();
-  // The lock guards the following fields. A write counts from its arrival until its sync is done.
-  private Deque<Waiting> queue = new ArrayDeque<>();
+  // The lock guards the following fields. `writes` and `bytes` include each write from its arrival
+  // until its sync is done.
+  private Deque<PendingWrite> queue = new ArrayDeque<>();
   private int writes;
   private long bytes;
   private boolean isScheduled;
@@ -100,12 +98,12 @@ final class GroupCommit implements AutoCloseable {
    * @param bytes the approximate size of its records
    */
   CompletableFuture<Void> commit(AtomicWrite write, long bytes) {
-    return queue(new Waiting(write, bytes, new CompletableFuture<>()));
+    return enqueue(new PendingWrite(write, bytes, new CompletableFuture<>()));
   }
 
   /** Completes when all writes that were queued before are on disk or have failed. */
   CompletableFuture<Void> barrier() {
-    return queue(new Waiting(BARRIER, 0, new CompletableFuture<>()));
+    return enqueue(new PendingWrite(BARRIER, 0, new CompletableFuture<>()));
   }
 
   Queued queued() {
@@ -131,10 +129,10 @@ final class GroupCommit implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    commitWaiting(); // The executors may have ended with the actor system.
+    commitWaiting(); // On this thread, because the executors may already have been shut down.
   }
 
-  private CompletableFuture<Void> queue(Waiting added) {
+  private CompletableFuture<Void> enqueue(PendingWrite added) {
     lock.lock();
     try {
       if (failure != null) {
@@ -162,15 +160,15 @@ final class GroupCommit implements AutoCloseable {
 
   private void schedule() {
     try {
-      if (isSlow || !canWriterBlock) {
+      if (isDiskSlow || !canWriterBlock) {
         executors.slowWriter().execute(this::run);
       } else {
         executors.writer().execute(this::runOnWriter);
       }
     } catch (RejectedExecutionException ended) {
-      // The actor system is ending. Its last step is to call close(), which commits the writes.
+      // The actor system is terminating. It calls close() last, which commits the waiting writes.
     } catch (RuntimeException | Error e) { // For example, no thread can be started.
-      abandon(new ArrayDeque<>(), new JournalException.Failed(log.directory().toString(), e));
+      failAll(new ArrayDeque<>(), new JournalException.Failed(log.directory().toString(), e));
     }
   }
 
@@ -198,19 +196,19 @@ final class GroupCommit implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    schedule(); // Instead of a loop, so that other tasks of the thread have their turn.
+    schedule(); // A new task instead of a loop, so that other tasks of the executor can run.
   }
 
   private synchronized void commitWaiting() {
-    // An interrupt would close the files.
+    // Clears the interrupt flag during the commit, because an interrupt closes a FileChannel.
     boolean interrupted = Thread.interrupted();
-    Deque<Waiting> group = take();
+    Deque<PendingWrite> pending = takeQueued();
     try {
-      while (!group.isEmpty()) {
-        writeNext(group);
+      while (!pending.isEmpty()) {
+        commitNextBatch(pending);
       }
     } catch (RuntimeException | Error e) { // For example, there is no memory left.
-      abandon(group, new JournalException.Failed(log.directory().toString(), e));
+      failAll(pending, new JournalException.Failed(log.directory().toString(), e));
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -218,45 +216,45 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /** Fails all writes, so that none waits forever. */
-  private void abandon(Deque<Waiting> group, JournalException.Failed failed) {
+  private void failAll(Deque<PendingWrite> pending, JournalException.Failed failed) {
     JournalException.Failed before = failure();
     lock.lock();
     try {
       failure = failed;
-      group.addAll(queue);
+      pending.addAll(queue);
       queue.clear();
     } finally {
       lock.unlock();
     }
-    included.forEach(waiting -> waiting.done().completeExceptionally(failed));
-    group.forEach(waiting -> waiting.done().completeExceptionally(failed));
+    currentBatch.forEach(waiting -> waiting.done().completeExceptionally(failed));
+    pending.forEach(waiting -> waiting.done().completeExceptionally(failed));
     if (before == null) {
       onFailure.accept(failed);
     }
   }
 
-  private Deque<Waiting> take() {
+  private Deque<PendingWrite> takeQueued() {
     lock.lock();
     try {
-      Deque<Waiting> group = queue;
+      Deque<PendingWrite> pending = queue;
       queue = new ArrayDeque<>();
-      return group;
+      return pending;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Removes as many waiting writes from {@code group} as fit into one batch, and commits them. */
-  private void writeNext(Deque<Waiting> group) {
-    included = new ArrayList<>();
-    // Scala's `blocking`, which tells the pool to replace this thread.
-    JournalException.Failed failed = BlockContext.current().blockOn(() -> tryWrite(group), null);
+  /** Removes as many waiting writes from {@code pending} as fit into one batch, and commits them. */
+  private void commitNextBatch(Deque<PendingWrite> pending) {
+    currentBatch = new ArrayList<>();
+    // Like Scala's `blocking`: lets the pool start another thread while this one waits for the disk.
+    JournalException.Failed failed = BlockContext.current().blockOn(() -> tryWrite(pending), null);
     if (failed != null) {
-      included.addAll(group);
-      group.clear();
+      currentBatch.addAll(pending);
+      pending.clear();
     }
-    release(included);
-    for (Waiting waiting : included) {
+    subtractFromQueued(currentBatch);
+    for (PendingWrite waiting : currentBatch) {
       if (failed == null) {
         waiting.done().complete(null);
       } else {
@@ -265,12 +263,12 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Returns the reason if the write or an earlier one has failed; otherwise null. */
-  private JournalException.Failed tryWrite(Deque<Waiting> group) {
+  /** Writes one batch. Returns the failure if this batch or an earlier one has failed; otherwise null. */
+  private JournalException.Failed tryWrite(Deque<PendingWrite> pending) {
     JournalException.Failed failed = failure();
     if (failed == null) {
       try {
-        write(group);
+        write(pending);
       } catch (IOException | RuntimeException | Error e) {
         failed = new JournalException.Failed(log.directory().toString(), e);
         fail(failed);
@@ -280,13 +278,13 @@ final class GroupCommit implements AutoCloseable {
     return failed;
   }
 
-  private void write(Deque<Waiting> group) throws IOException {
+  private void write(Deque<PendingWrite> pending) throws IOException {
     List<LogRecord> records = new ArrayList<>();
     long size = 0;
     int count = 0;
-    while (!group.isEmpty() && (size == 0 || size + group.peek().bytes() <= MAX_BATCH_BYTES)) {
-      Waiting next = group.remove();
-      included.add(next);
+    while (!pending.isEmpty() && (size == 0 || size + pending.peek().bytes() <= MAX_BATCH_BYTES)) {
+      PendingWrite next = pending.remove();
+      currentBatch.add(next);
       try {
         List<LogRecord> added = next.write().records();
         records.addAll(added);
@@ -301,7 +299,7 @@ final class GroupCommit implements AutoCloseable {
       log.append(records);
       long nanos = System.nanoTime() - began;
       averageNanos += (nanos - averageNanos) / 16;
-      isSlow = averageNanos > SLOW_SYNC_NANOS;
+      isDiskSlow = averageNanos > SLOW_SYNC_NANOS;
       syncedBatches.incrementAndGet();
       int written = count;
       long total = size;
@@ -309,14 +307,14 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** An error in the application's metrics must not fail a write. */
+  /** Records a measurement. If the application's metrics throw, they are turned off and the write continues. */
   private void measure(Consumer<JournalMetrics> measurement) {
     try {
       measurement.accept(metrics);
     } catch (RuntimeException | Error e) {
       LOG.error(
-          "The journal in [{}] works without its metrics until it is opened again, because {} has"
-              + " thrown an exception. Correct this class and restart the process.",
+          "The metrics of the journal in [{}] are turned off, because {} threw an exception. Writes"
+              + " are not affected. Fix that class and restart the process.",
           log.directory(),
           metrics.getClass().getName(),
           e);
@@ -324,10 +322,10 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private void release(List<Waiting> done) {
+  private void subtractFromQueued(List<PendingWrite> done) {
     lock.lock();
     try {
-      for (Waiting waiting : done) {
+      for (PendingWrite waiting : done) {
         if (!waiting.isBarrier()) {
           writes--;
           bytes -= waiting.bytes();

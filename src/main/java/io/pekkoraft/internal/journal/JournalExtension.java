@@ -19,17 +19,19 @@ import scala.concurrent.Future;
 import scala.concurrent.Promise;
 
 /**
- * The event store of an actor system. It is opened by {@link #open} or the first plugin that
- * starts, and closed when all actors have stopped. If it cannot be opened, each plugin logs that
- * once, and every operation fails at once with the reason. If the plugins failed to start instead,
- * actors would wait for them until they time out.
+ * Holds the {@link EventStore} of an actor system. The store is opened by {@link #open} or when the
+ * journal plugin starts, and is closed when all actors have stopped.
+ *
+ * <p>If the store cannot be opened, the plugin still starts and logs the reason, and every operation
+ * fails immediately with that reason. Without a running plugin, persistent actors would wait until
+ * their recovery times out.
  */
 public final class JournalExtension implements Extension {
   private static final Id ID = new Id();
 
   private final LoggingAdapter log;
-  private final ReopeningJournal store;
-  private final RuntimeException notOpened;
+  private final ReopeningEventStore store;
+  private final RuntimeException openFailure;
 
   private JournalExtension(ExtendedActorSystem system) {
     log = Logging.getLogger(system, JournalExtension.class);
@@ -39,13 +41,13 @@ public final class JournalExtension implements Extension {
             system.dispatchers().lookup(config.getString("plugin-dispatcher")),
             system.dispatchers().lookup("pekko-raft.journal-writer-dispatcher"),
             system.dispatchers().lookup("pekko-raft.journal-dispatcher"));
-    ReopeningJournal opened = null;
+    ReopeningEventStore opened = null;
     RuntimeException reason = null;
     try {
       JournalSettings settings = JournalSettings.of(config);
       var metrics = metrics(system);
-      ReopeningJournal reopening =
-          new ReopeningJournal(
+      ReopeningEventStore reopening =
+          new ReopeningEventStore(
               (first, onFailure) ->
                   first
                       ? EventStore.open(settings, executors, metrics, onFailure)
@@ -65,7 +67,7 @@ public final class JournalExtension implements Extension {
       reason = e;
     }
     this.store = opened;
-    this.notOpened = reason;
+    this.openFailure = reason;
   }
 
   private static JournalMetrics metrics(ExtendedActorSystem system) {
@@ -84,37 +86,39 @@ public final class JournalExtension implements Extension {
    */
   public static void open(ClassicActorSystemProvider system) {
     var opened = ID.get(system);
-    if (opened.notOpened != null) {
-      throw opened.notOpened;
+    if (opened.openFailure != null) {
+      throw opened.openFailure;
     }
   }
 
   /**
-   * Whether the store has or had events of a persistence id. Blocks until the store has answered.
-   * Throws like {@link #open}, and a {@link CompletionException} if the store can't be read.
+   * Whether events of a persistence id were ever stored, even if they have since been deleted. Blocks
+   * while the store is being reopened. Throws the same exceptions as {@link #open}.
+   *
+   * @throws CompletionException if the store has failed and cannot be reopened
    */
-  public static boolean knows(ClassicActorSystemProvider system, String persistenceId) {
+  public static boolean hasEverStored(ClassicActorSystemProvider system, String persistenceId) {
     open(system);
-    return ID.get(system).store.use(store -> completedFuture(store.knows(persistenceId))).join();
+    return ID.get(system).store.use(store -> completedFuture(store.hasEverStored(persistenceId))).join();
   }
 
   static JournalExtension get(ActorSystem system) {
     var extension = ID.get(system);
-    if (extension.notOpened != null) {
-      extension.log.error(extension.notOpened, extension.notOpened.getMessage());
+    if (extension.openFailure != null) {
+      extension.log.error(extension.openFailure, extension.openFailure.getMessage());
     }
     return extension;
   }
 
   /** Runs an operation on the store. Every exception becomes a failed future. */
-  <T> Future<T> use(Function<EventStore, CompletableFuture<T>> use) {
+  <T> Future<T> use(Function<EventStore, CompletableFuture<T>> operation) {
     Promise<T> promise = Promise.apply();
     try {
-      if (notOpened != null) {
-        throw notOpened;
+      if (openFailure != null) {
+        throw openFailure;
       }
       store
-          .use(use)
+          .use(operation)
           .whenComplete(
               (value, failure) -> {
                 if (failure == null) {
@@ -130,7 +134,7 @@ public final class JournalExtension implements Extension {
     return promise.future();
   }
 
-  /** The original failure, which later stages wrap in a CompletionException. */
+  /** Unwraps the {@link CompletionException} in which a dependent future wraps a failure. */
   private static Throwable causeOf(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()

@@ -7,7 +7,7 @@ import java.nio.file.Path;
  * The settings of {@code pekko-raft.journal} that concern files; {@code reference.conf} explains
  * them.
  *
- * @param directory the absolute path of the directory with all files
+ * @param directory the absolute path of the directory that contains the journal's files
  * @param segmentBytes the size of a segment, in bytes
  */
 record JournalSettings(Path directory, int segmentBytes) {
@@ -18,7 +18,12 @@ record JournalSettings(Path directory, int segmentBytes) {
     directory = directory.toAbsolutePath().normalize();
   }
 
-  /** Reads the section {@code pekko-raft.journal}. */
+  /**
+   * Reads the settings.
+   *
+   * @param config the section {@code pekko-raft.journal}
+   * @throws IllegalArgumentException if {@code segment-size} is not between 64 KiB and 1 GiB
+   */
   static JournalSettings of(Config config) {
     long segmentBytes = config.getBytes("segment-size");
     if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes > MAX_SEGMENT_BYTES) {

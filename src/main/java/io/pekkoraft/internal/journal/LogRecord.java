@@ -3,9 +3,9 @@ package io.pekkoraft.internal.journal;
 import java.nio.ByteBuffer;
 
 /**
- * A record of the log.
+ * A record in the journal's log: an event, the marker for a rejected event, or a deletion.
  *
- * @param sequenceNr the number of the event; for a deletion, that of the last deleted event
+ * @param sequenceNr the sequence number of the event; for a deletion, that of the last deleted event
  * @param bytes the whole record in the format of {@link RecordFormat}
  */
 record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer bytes) {
@@ -16,8 +16,7 @@ record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer by
     EVENT,
 
     /**
-     * Marks the sequence number of a rejected event. The writer has used the number, and without
-     * this marker a replay could not distinguish it from a lost event.
+     * Takes the place of an event that was rejected because it could not be serialized. The persistent actor has already used the sequence number, so without this marker a replay would report the event as lost.
      */
     REJECTED,
 

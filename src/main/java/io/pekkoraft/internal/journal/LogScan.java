@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Reads all segments of a log, and fills the index of its events.
+ * Reads all segments of a journal's log, checks them for damage, and builds the {@link EventIndex}.
  *
  * <p>An interrupted write may leave an invalid batch at the end of the log, followed by stale data
  * if the file was recycled. Each batch is synced before the next one is written, so no valid batch
@@ -21,16 +21,16 @@ import java.util.stream.Stream;
  * damaged.
  */
 final class LogScan {
-  private static final String SEGMENT = ".segment";
+  private static final String SEGMENT_SUFFIX = ".segment";
 
   /**
-   * An empty file in each directory with a journal. It distinguishes a journal that has lost all
+   * The name of an empty file that every journal directory contains. The file distinguishes a journal that has lost all
    * its segments from a new directory.
    */
-  private static final String MARKER = "journal.marker";
+  private static final String MARKER_FILE = "journal.marker";
 
   private final Path directory;
-  private final Consumer<String> damages;
+  private final Consumer<String> onDamage;
   private final Segments segments = new Segments();
   private final EventIndex index = new EventIndex(segments);
 
@@ -40,33 +40,32 @@ final class LogScan {
   private int end;
   private ByteBuffer lastBatch = ByteBuffer.allocate(0);
 
-  private LogScan(Path directory, Consumer<String> damages) {
+  private LogScan(Path directory, Consumer<String> onDamage) {
     this.directory = directory;
-    this.damages = damages;
+    this.onDamage = onDamage;
   }
 
   /**
    * Reads a log.
    *
-   * @param damages receives a description of each damage. If it returns normally, the scan
-   *     continues with the next valid data
+   * @param onDamage receives a description of each damaged range or missing file. Unless it throws, the scan continues with the next valid batch
    */
-  static LogScan run(Path directory, Consumer<String> damages) throws IOException {
-    var scan = new LogScan(directory, damages);
+  static LogScan run(Path directory, Consumer<String> onDamage) throws IOException {
+    var scan = new LogScan(directory, onDamage);
     scan.run();
     return scan;
   }
 
   /** The file of a segment. */
   static Path file(Path directory, long number) {
-    return directory.resolve(String.format(Locale.ROOT, "%016d%s", number, SEGMENT));
+    return directory.resolve(String.format(Locale.ROOT, "%016d%s", number, SEGMENT_SUFFIX));
   }
 
   /** The files of all segments, in the order of their numbers. */
   static List<Path> files(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> file.getFileName().toString().matches("\\d{16}\\" + SEGMENT))
+          .filter(file -> file.getFileName().toString().matches("\\d{16}\\" + SEGMENT_SUFFIX))
           .sorted()
           .toList();
     }
@@ -75,17 +74,17 @@ final class LogScan {
   /** Whether the directory has a journal, or had one. */
   static boolean isJournal(Path directory) throws IOException {
     return Files.isDirectory(directory)
-        && (Files.exists(directory.resolve(MARKER)) || !files(directory).isEmpty());
+        && (Files.exists(directory.resolve(MARKER_FILE)) || !files(directory).isEmpty());
   }
 
-  /** Creates the marker file. Called once the directory has a segment. */
-  static void mark(Path directory) throws IOException {
-    if (Files.notExists(directory.resolve(MARKER))) {
-      Files.createFile(directory.resolve(MARKER));
+  /** Creates the marker file if it is missing. The directory must already have a segment. */
+  static void createMarker(Path directory) throws IOException {
+    if (Files.notExists(directory.resolve(MARKER_FILE))) {
+      Files.createFile(directory.resolve(MARKER_FILE));
     }
   }
 
-  /** The segments that the log needs; none if there is no log. */
+  /** The segments from the oldest needed one to the newest; empty if the directory has no log. */
   Segments segments() {
     return segments;
   }
@@ -111,26 +110,26 @@ final class LogScan {
         Segment segment = new Segment(file, header(file));
         byNumber.put(segment.number(), segment);
       } catch (JournalException.Damaged damaged) {
-        damages.accept(damaged.getMessage());
+        onDamage.accept(damaged.getMessage());
       }
     }
     if (byNumber.isEmpty()) {
       if (isJournal(directory)) {
-        damages.accept("the directory [" + directory + "] has no valid segment");
+        onDamage.accept("the directory [" + directory + "] has no valid segment");
       }
       return;
     }
     Segment newest = byNumber.lastEntry().getValue();
-    // Files of older segments may remain, because they are deleted later.
-    for (long number = newest.header().oldest(); number <= newest.number(); number++) {
+    // Segments before the oldest needed one are ignored: their files may not have been deleted yet.
+    for (long number = newest.header().oldestNeeded(); number <= newest.number(); number++) {
       Segment segment = byNumber.get(number);
-      if (segment != null && segment.header().journal() == newest.header().journal()) {
+      if (segment != null && segment.header().journalId() == newest.header().journalId()) {
         segments.add(segment);
         scan(segment, byNumber.get(number + 1));
       } else if (segment != null) {
-        damages.accept("the file [" + segment + "] belongs to another journal");
+        onDamage.accept("the file [" + segment + "] belongs to another journal");
       } else if (Files.notExists(file(directory, number))) {
-        damages.accept("the file [" + file(directory, number) + "] is missing");
+        onDamage.accept("the file [" + file(directory, number) + "] is missing");
       }
     }
   }
@@ -150,7 +149,7 @@ final class LogScan {
     return into.flip();
   }
 
-  /** The content of a segment. It is valid until the next one is read. */
+  /** The content of a segment, in a buffer that the next call overwrites. */
   private ByteBuffer content(Segment segment) throws IOException {
     try (FileChannel channel = FileChannel.open(segment.file())) {
       int size = Math.toIntExact(channel.size());
@@ -161,7 +160,7 @@ final class LogScan {
     }
   }
 
-  /** Reads a segment, up to where the next one begins. */
+  /** Indexes the batches of a segment. {@code next} is the following segment, or null if there is none. */
   private void scan(Segment segment, Segment next) throws IOException {
     ByteBuffer content = content(segment);
     int limit =
@@ -177,10 +176,10 @@ final class LogScan {
       }
       if (found != offset) {
         int damagedTo = found < 0 ? limit : Math.min(found, limit);
-        damages.accept(
+        onDamage.accept(
             "the file ["
                 + segment
-                + "] is damaged between its bytes "
+                + "] is damaged between the byte offsets "
                 + offset
                 + " and "
                 + damagedTo);
@@ -191,7 +190,7 @@ final class LogScan {
       offset = BatchFormat.read(segment, content, offset, index::put);
       // A batch without records ends a segment, so another segment must follow.
       if (offset == last + BatchFormat.END_BYTES && next == null) {
-        damages.accept("the file [" + file(directory, segment.number() + 1) + "] is missing");
+        onDamage.accept("the file [" + file(directory, segment.number() + 1) + "] is missing");
         break;
       }
     }
@@ -224,7 +223,7 @@ final class LogScan {
     do {
       if (!BatchFormat.isBatch(segment, content, offset)) {
         throw new JournalException.Damaged(
-            "the file [" + segment + "] is damaged from its byte " + offset + " on", null);
+            "the file [" + segment + "] is damaged from byte offset " + offset + " on", null);
       }
       before = offset;
       offset = BatchFormat.read(segment, content, offset, visitor);

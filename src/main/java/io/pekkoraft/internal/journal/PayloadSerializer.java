@@ -9,7 +9,7 @@ import org.apache.pekko.serialization.Serializers;
 import scala.Option;
 import scala.jdk.javaapi.OptionConverters;
 
-/** Serializes objects with Pekko Serialization. */
+/** Serializes and deserializes events and their metadata with Pekko Serialization. */
 final class PayloadSerializer {
   private final Serialization serialization;
 
@@ -17,7 +17,7 @@ final class PayloadSerializer {
     this.serialization = SerializationExtension.get(system);
   }
 
-  /** Throws the exceptions of Pekko Serialization and of the serializer, including checked ones. */
+  /** Serializes an object. Exceptions of the serializer propagate, including checked ones. */
   SerializedPayload serialize(Object object) {
     Serializer serializer = serialization.findSerializerFor(object);
     String manifest = Serializers.manifestFor(serializer, object);
@@ -25,7 +25,7 @@ final class PayloadSerializer {
         serializer.identifier(), manifest, serialization.serialize(object).get());
   }
 
-  /** Throws like {@link #serialize}. */
+  /** Deserializes an object. Exceptions of the serializer propagate, including checked ones. */
   Object deserialize(SerializedPayload payload) {
     return serialization
         .deserialize(payload.bytes(), payload.serializerId(), payload.manifest())
@@ -36,6 +36,6 @@ final class PayloadSerializer {
     return OptionConverters.toJava(object).map(this::serialize);
   }
 
-  /** A serialized object, with the data that its serializer needs to read it. */
+  /** A serialized object, with the serializer id and the manifest that are needed to deserialize it. */
   record SerializedPayload(int serializerId, String manifest, byte[] bytes) {}
 }

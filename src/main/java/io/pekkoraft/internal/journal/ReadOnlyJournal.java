@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * Reads the events in a directory while no actor system has it open. It changes no file. After
- * damaged data, it continues with the next data that can be read.
+ * Reads the events in a journal directory that no actor system has open, without changing any file.
+ * Damaged data is reported and skipped, so that the remaining events can still be read.
  */
 public final class ReadOnlyJournal implements AutoCloseable {
   private final LogScan log;
@@ -39,22 +39,21 @@ public final class ReadOnlyJournal implements AutoCloseable {
     /** Called for each event, in the order of the sequence numbers. */
     void event(Event event);
 
-    /** Called for events that can't be read. */
+    /** Called for each damaged event and each range of lost events, with a description. */
     void damage(String reason);
   }
 
   /**
    * Opens a directory, and reads all its files.
    *
-   * @throws JournalException.NotOpened if the directory has no journal, it is in use, or a file
-   *     can't be read
+   * @throws JournalException.NotOpened if the directory has no journal or is in use, or if a file cannot be read
    */
   public static ReadOnlyJournal open(Path directory) {
     if (!exists(directory)) {
       throw new JournalException.NotOpened(
           "there is no journal in ["
               + directory
-              + "]: it has no segments. Name the directory that the node uses as"
+              + "]: it has no segments. Specify the directory that the node uses as"
               + " pekko-raft.journal.dir",
           null);
     }
@@ -77,7 +76,11 @@ public final class ReadOnlyJournal implements AutoCloseable {
     }
   }
 
-  /** Whether the directory has a journal. */
+  /**
+   * Whether the directory has a journal.
+   *
+   * @throws JournalException.NotOpened if the directory cannot be read
+   */
   public static boolean exists(Path directory) {
     try {
       return LogScan.isJournal(directory);
@@ -130,7 +133,7 @@ public final class ReadOnlyJournal implements AutoCloseable {
     return log.index().persistenceIds();
   }
 
-  /** Reads the events of an id that are not deleted. */
+  /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
   public void read(String persistenceId, Listener listener) {
     EventPositions events = log.index().find(persistenceId, 1, Long.MAX_VALUE);
     try (var records = new RecordReader(log.segments())) {

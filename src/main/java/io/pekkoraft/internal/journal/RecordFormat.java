@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The format of the records in the log. Below, {@code kind:1} is a field of 1 byte, {@code
+ * The format of the records in the journal's log. Below, {@code kind:1} is a field of 1 byte, {@code
  * writer:text} is a field in the format {@code text}, and {@code 0:1} is the value 0 in one byte.
  *
  * <pre>
@@ -22,10 +22,10 @@ import java.util.zip.CRC32C;
  * text        length:2  UTF-8
  * </pre>
  *
- * Only events have a body.
+ * The body of an event record is {@code event}. Rejection markers and deletions have no body.
  */
 final class RecordFormat {
-  /** The size and the checksum. */
+  /** The length of the {@code size} and {@code crc32c} fields with which every record begins. */
   static final int PREFIX_BYTES = 2 * Integer.BYTES;
 
   private static final int MAX_TEXT_BYTES = 0xFFFF;
@@ -36,27 +36,27 @@ final class RecordFormat {
   /**
    * Encodes an event.
    *
-   * @throws IllegalArgumentException if a text in it is longer than 65535 bytes
+   * @throws IllegalArgumentException if its persistence id, writer id or a manifest is longer than 65535 bytes
    */
   static LogRecord event(StoredEvent event) {
-    byte[] writer = text(event.writer());
-    byte[] adapterManifest = text(event.adapterManifest());
-    byte[] manifest = text(event.event().manifest());
-    Optional<byte[]> metadataManifest = event.metadata().map(meta -> text(meta.manifest()));
+    byte[] writer = encodeText(event.writer());
+    byte[] adapterManifest = encodeText(event.adapterManifest());
+    byte[] manifest = encodeText(event.event().manifest());
+    Optional<byte[]> metadataManifest = event.metadata().map(meta -> encodeText(meta.manifest()));
     int metadataSize =
         metadataManifest.map(text -> size(text, event.metadata().orElseThrow())).orElse(0);
     int size =
         Math.addExact(
             Long.BYTES + size(writer) + size(adapterManifest) + Byte.BYTES + metadataSize,
             size(manifest, event.event()));
-    ByteBuffer out = record(Kind.EVENT, event.persistenceId(), event.sequenceNr(), size);
+    ByteBuffer out = beginRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), size);
     out.putLong(event.timestamp());
     put(out, writer);
     put(out, adapterManifest);
     put(out, manifest, event.event());
     out.put((byte) (event.metadata().isPresent() ? 1 : 0));
     event.metadata().ifPresent(meta -> put(out, metadataManifest.orElseThrow(), meta));
-    return finished(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
+    return finishRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
   }
 
   /** Encodes the marker for a rejected event. */
@@ -70,11 +70,11 @@ final class RecordFormat {
   }
 
   private static LogRecord withoutBody(Kind kind, String persistenceId, long sequenceNr) {
-    return finished(kind, persistenceId, sequenceNr, record(kind, persistenceId, sequenceNr, 0));
+    return finishRecord(kind, persistenceId, sequenceNr, beginRecord(kind, persistenceId, sequenceNr, 0));
   }
 
-  private static ByteBuffer record(Kind kind, String persistenceId, long sequenceNr, int bodySize) {
-    byte[] id = text(persistenceId);
+  private static ByteBuffer beginRecord(Kind kind, String persistenceId, long sequenceNr, int bodySize) {
+    byte[] id = encodeText(persistenceId);
     int size = Math.addExact(Byte.BYTES + size(id) + Long.BYTES, bodySize);
     ByteBuffer out = ByteBuffer.allocate(Math.addExact(PREFIX_BYTES, size));
     out.putInt(size).putInt(0).put((byte) kind.ordinal()); // The checksum is set at the end.
@@ -82,31 +82,31 @@ final class RecordFormat {
     return out.putLong(sequenceNr);
   }
 
-  private static LogRecord finished(
+  private static LogRecord finishRecord(
       Kind kind, String persistenceId, long sequenceNr, ByteBuffer record) {
     record.flip().putInt(Integer.BYTES, checksum(record));
     return new LogRecord(kind, persistenceId, sequenceNr, record);
   }
 
   /**
-   * Takes the next record from {@code in}.
+   * Reads the next record from {@code in}, verifies its checksum, and advances the buffer.
    *
    * @throws JournalException.Damaged if there is no valid record
    */
-  static LogRecord take(ByteBuffer in) {
-    ByteBuffer record = takeBytes(in);
+  static LogRecord read(ByteBuffer in) {
+    ByteBuffer record = readRecordBytes(in);
     if (record.getInt(Integer.BYTES) != checksum(record)) {
       throw new JournalException.Damaged("a record has a wrong checksum", null);
     }
     return decode(record);
   }
 
-  /** Takes the next record of a batch whose checksum is correct. */
-  static LogRecord takeOfValidBatch(ByteBuffer in) {
-    return decode(takeBytes(in));
+  /** Like {@link #read}, but without verifying the record's checksum. The caller has verified the checksum of the whole batch. */
+  static LogRecord readUnverified(ByteBuffer in) {
+    return decode(readRecordBytes(in));
   }
 
-  private static ByteBuffer takeBytes(ByteBuffer in) {
+  private static ByteBuffer readRecordBytes(ByteBuffer in) {
     if (in.remaining() < PREFIX_BYTES) {
       throw new JournalException.Damaged(
           "a record is truncated after " + in.remaining() + " bytes", null);
@@ -126,13 +126,13 @@ final class RecordFormat {
     if (kind < 0 || kind >= KINDS.length) {
       throw new JournalException.Damaged("a record has the unknown kind " + kind, null);
     }
-    return new LogRecord(KINDS[kind], takeText(fields), fields.getLong(), record);
+    return new LogRecord(KINDS[kind], readText(fields), fields.getLong(), record);
   }
 
   /**
    * Decodes a record of the kind {@link Kind#EVENT}.
    *
-   * @throws JournalException.Damaged if it has another format
+   * @throws JournalException.Damaged if the body of the record is malformed
    */
   static StoredEvent decodeEvent(LogRecord record) {
     ByteBuffer in = record.bytes().slice();
@@ -144,12 +144,12 @@ final class RecordFormat {
           record.persistenceId(),
           record.sequenceNr(),
           in.getLong(),
-          takeText(in),
-          takeText(in),
-          takeSerialized(in),
-          in.get() == 0 ? Optional.empty() : Optional.of(takeSerialized(in)));
+          readText(in),
+          readText(in),
+          readSerialized(in),
+          in.get() == 0 ? Optional.empty() : Optional.of(readSerialized(in)));
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new JournalException.Damaged("it is not in the format of an event", e);
+      throw new JournalException.Damaged("the body of the event's record is malformed", e);
     }
   }
 
@@ -167,7 +167,7 @@ final class RecordFormat {
     return Math.addExact(2 * Integer.BYTES + size(manifest), object.bytes().length);
   }
 
-  private static byte[] text(String text) {
+  private static byte[] encodeText(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     if (bytes.length > MAX_TEXT_BYTES) {
       throw new IllegalArgumentException(
@@ -192,15 +192,15 @@ final class RecordFormat {
     out.putInt(object.bytes().length).put(object.bytes());
   }
 
-  private static String takeText(ByteBuffer in) {
-    return new String(takeBytes(in, Short.toUnsignedInt(in.getShort())), StandardCharsets.UTF_8);
+  private static String readText(ByteBuffer in) {
+    return new String(readBytes(in, Short.toUnsignedInt(in.getShort())), StandardCharsets.UTF_8);
   }
 
-  private static SerializedPayload takeSerialized(ByteBuffer in) {
-    return new SerializedPayload(in.getInt(), takeText(in), takeBytes(in, in.getInt()));
+  private static SerializedPayload readSerialized(ByteBuffer in) {
+    return new SerializedPayload(in.getInt(), readText(in), readBytes(in, in.getInt()));
   }
 
-  private static byte[] takeBytes(ByteBuffer in, int length) {
+  private static byte[] readBytes(ByteBuffer in, int length) {
     if (length < 0 || length > in.remaining()) {
       throw new BufferUnderflowException();
     }

@@ -7,7 +7,7 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /**
- * Reads records at given positions. It reads ahead, because most requested records are adjacent. It
+ * Reads records at given byte positions of the journal's log. It reads ahead, because most requested records are adjacent. It
  * opens its own file channels, because an interrupt of its thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
@@ -18,7 +18,7 @@ final class RecordReader implements AutoCloseable {
   private Segment segment;
   private FileChannel channel;
 
-  /** The part of the file from {@code windowStart} on. */
+  /** The read-ahead buffer: a part of the file that begins at the offset {@code windowStart}. */
   private ByteBuffer window = ByteBuffer.allocate(0);
 
   private long windowStart;
@@ -63,13 +63,13 @@ final class RecordReader implements AutoCloseable {
     }
   }
 
-  /** The record at {@code position}. It is valid until the next one is read. */
+  /** The record at {@code position}. The next read may overwrite its bytes. */
   private LogRecord read(long position) throws IOException {
     open(segments.at(position));
     long offset = position - segment.start();
     ByteBuffer prefix = window(offset, RecordFormat.PREFIX_BYTES);
     int size = prefix.getInt(prefix.position());
-    return RecordFormat.take(window(offset, RecordFormat.PREFIX_BYTES + size));
+    return RecordFormat.read(window(offset, RecordFormat.PREFIX_BYTES + size));
   }
 
   private void open(Segment next) throws IOException {
@@ -96,7 +96,7 @@ final class RecordReader implements AutoCloseable {
               + segment
               + "] is truncated or damaged: it has "
               + channel.size()
-              + " bytes, but one of its records would end at "
+              + " bytes, but one of its records would end at byte offset "
               + (offset + size)
               + " or later",
           null);

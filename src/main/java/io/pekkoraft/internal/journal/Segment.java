@@ -6,45 +6,46 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file of the log. A <em>position</em> is a byte offset in the whole log, counted across all
+ * A file of the journal's log. A <em>position</em> is a byte offset in the whole log, counted across all
  * segments. No two bytes ever have the same position, even if a file is reused for a later segment.
+ * Below, {@code format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of zeros.
  *
  * <pre>
  * file    header  batch  batch ...
- * header  format:8  journal:8  number:8  start:8  oldest:8  crc32c:4  0:4
+ * header  format:8  journalId:8  number:8  start:8  oldestNeeded:8  crc32c:4  0:4
  * </pre>
  */
 final class Segment {
   static final int HEADER_BYTES = 48;
 
-  /** The letters PKRAFT and the version 1. */
+  /** The magic bytes "PKRAFT", followed by the format version 1 in two bytes. */
   private static final long FORMAT = 0x504b524146540001L;
 
-  private static final int CHECKSUM_AT = 5 * Long.BYTES;
+  private static final int CHECKSUM_OFFSET = 5 * Long.BYTES;
 
   private final Path file;
   private final Header header;
 
-  /** The size of the records that the journal still needs. Guarded by the event index. */
+  /** The total size of this segment's records that are neither deleted nor superseded. Guarded by the monitor of the {@link EventIndex}. */
   private long neededBytes;
 
   /**
    * The header at the beginning of a segment's file.
    *
-   * @param journal a random number, the same in all files of a journal
+   * @param journalId a random number, the same in all files of a journal
    * @param number the number of the segment; the first segment of a journal has the number 1
    * @param start the position of the file's first byte
-   * @param oldest the number of the oldest segment that was needed when this one began
+   * @param oldestNeeded the number of the oldest segment that still had needed records when this segment was created
    */
-  record Header(long journal, long number, long start, long oldest) {
+  record Header(long journalId, long number, long start, long oldestNeeded) {
     ByteBuffer encode() {
       ByteBuffer out =
           ByteBuffer.allocate(HEADER_BYTES)
               .putLong(FORMAT)
-              .putLong(journal)
+              .putLong(journalId)
               .putLong(number)
               .putLong(start)
-              .putLong(oldest);
+              .putLong(oldestNeeded);
       return out.putInt(checksum(out.array())).putInt(0).flip();
     }
 
@@ -69,7 +70,7 @@ final class Segment {
       content.get(content.position(), bytes);
       ByteBuffer in = ByteBuffer.wrap(bytes);
       long format = in.getLong();
-      if (in.getInt(CHECKSUM_AT) != checksum(bytes)) {
+      if (in.getInt(CHECKSUM_OFFSET) != checksum(bytes)) {
         throw new JournalException.Damaged(
             "the file [" + file + "] is damaged: its header has a wrong checksum", null);
       }
@@ -89,7 +90,7 @@ final class Segment {
 
     private static int checksum(byte[] header) {
       var crc = new CRC32C();
-      crc.update(header, 0, CHECKSUM_AT);
+      crc.update(header, 0, CHECKSUM_OFFSET);
       return (int) crc.getValue();
     }
   }
@@ -119,7 +120,7 @@ final class Segment {
     return neededBytes;
   }
 
-  void addNeeded(long bytes) {
+  void addNeededBytes(long bytes) {
     neededBytes += bytes;
   }
 

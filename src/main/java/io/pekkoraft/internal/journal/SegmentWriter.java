@@ -9,8 +9,8 @@ import java.util.List;
 
 /** Appends batches to one segment, each with one sync. */
 final class SegmentWriter implements AutoCloseable {
-  /** The file grows in steps, because syncs take less time while its size stays the same. */
-  private static final int GROWTH_BYTES = 1024 * 1024;
+  /** The file is preallocated in steps of this size, because a sync is faster if the file size has not changed. */
+  private static final int PREALLOCATION_BYTES = 1024 * 1024;
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(BatchFormat.ALIGNMENT);
 
@@ -71,19 +71,19 @@ final class SegmentWriter implements AutoCloseable {
     long position = segment.start() + end;
     bufferStart = end;
     buffer.clear();
-    put(BatchFormat.header(segment.header().journal(), position, recordBytes, records));
+    put(BatchFormat.header(segment.header().journalId(), position, recordBytes, records));
     for (LogRecord record : records) {
       put(record.bytes());
     }
     end += BatchFormat.size(recordBytes);
     put(ZEROS.slice(0, (int) (end - bufferStart - buffer.position())));
     flush();
-    grow();
+    preallocate();
     channel.force(false);
     return position + BatchFormat.HEADER_BYTES;
   }
 
-  /** Writes a part of the file again, with the same content. */
+  /** Writes bytes that the file already contains again and syncs them, in case an earlier sync has failed. */
   void rewrite(int offset, ByteBuffer content) throws IOException {
     bufferStart = offset;
     buffer.clear();
@@ -112,12 +112,12 @@ final class SegmentWriter implements AutoCloseable {
     buffer.clear();
   }
 
-  /** Adds zeros to a file that has just grown, so that the next syncs don't change its size. */
-  private void grow() throws IOException {
+  /** If the last batch has extended the file, appends zeros, so that the next batches do not change the file size. */
+  private void preallocate() throws IOException {
     if (end <= fileBytes) {
       return;
     }
-    fileBytes = Math.max(end, Math.min(end + GROWTH_BYTES, segmentBytes));
+    fileBytes = Math.max(end, Math.min(end + PREALLOCATION_BYTES, segmentBytes));
     ByteBuffer zeros = ByteBuffer.allocate((int) fileBytes - end);
     while (zeros.hasRemaining()) {
       channel.write(zeros, end + zeros.position());

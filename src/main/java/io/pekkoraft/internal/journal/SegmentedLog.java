@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Appends batches of records to the newest segment, and deletes old segments. Only one thread at a
- * time may append; others may read the index and the segments meanwhile.
+ * The journal's log on disk. Appends batches of records to the newest segment, and deletes old segments. Only one thread at a
+ * time may append; other threads may read the index and the segments meanwhile.
  *
- * <p>Segments are deleted in the order of their numbers, once none of their records is needed. If
- * the log has at least {@link #MIN_SEGMENTS_TO_MOVE} segments and at least half of its bytes are no
+ * <p>Segments are deleted in the order of their numbers, once none of their records is needed. A record is needed until it is deleted or superseded. If
+ * the log has at least {@link #MIN_SEGMENTS_TO_COPY} segments and at least half of its bytes are no
  * longer needed, the needed records of the oldest segment are copied to the end of the log, so that
  * this segment can be deleted.
  */
@@ -28,10 +28,10 @@ final class SegmentedLog implements AutoCloseable {
    * The suffix of spare files, which will become segments. The files of old segments are recycled,
    * because a sync is faster if the file does not grow.
    */
-  private static final String SPARE = ".spare";
+  private static final String SPARE_SUFFIX = ".spare";
 
   private static final int MAX_SPARES = 2;
-  private static final int MIN_SEGMENTS_TO_MOVE = 4;
+  private static final int MIN_SEGMENTS_TO_COPY = 4;
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final Path directory;
@@ -73,7 +73,7 @@ final class SegmentedLog implements AutoCloseable {
       } else {
         log.resume(scan);
       }
-      LogScan.mark(directory);
+      LogScan.createMarker(directory);
       DataDirectory.sync(directory);
       return log;
     } catch (IOException | RuntimeException e) {
@@ -84,7 +84,7 @@ final class SegmentedLog implements AutoCloseable {
 
   private void findSpares() throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
-      spares.addAll(files.filter(file -> file.toString().endsWith(SPARE)).toList());
+      spares.addAll(files.filter(file -> file.toString().endsWith(SPARE_SUFFIX)).toList());
     }
   }
 
@@ -106,8 +106,7 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Writes the empty batch that ends the previous segment again, because the process may have
-   * crashed before it was written.
+   * Writes the empty batch that ends the segment before {@code next}. The process may have crashed after creating {@code next} and before writing that batch.
    */
   private void endSegmentBefore(Segment next) throws IOException {
     var before = segments.before(next);
@@ -136,7 +135,7 @@ final class SegmentedLog implements AutoCloseable {
     long bytes = BatchFormat.size(BatchFormat.recordBytes(records));
     if (!fits(bytes)) {
       startSegment();
-      moveRecords();
+      copyNeededRecordsOfOldest();
       if (!fits(bytes)) {
         startSegment();
       }
@@ -167,7 +166,7 @@ final class SegmentedLog implements AutoCloseable {
             .number();
     long start = last.start() + newest.end() + BatchFormat.END_BYTES;
     SegmentWriter next =
-        create(new Segment.Header(last.header().journal(), last.number() + 1, start, oldest));
+        create(new Segment.Header(last.header().journalId(), last.number() + 1, start, oldest));
     try (var ended = newest) {
       newest = next;
       ended.append(List.of());
@@ -176,14 +175,14 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Writes the header before the file gets its final name, so that every segment has a valid
+   * Creates a segment. The header is written before the file gets its final name, so that every segment has a valid
    * header.
    */
   private SegmentWriter create(Segment.Header header) throws IOException {
     Path file = LogScan.file(directory, header.number());
     Path prepared =
-        spares.isEmpty() ? file.resolveSibling(header.number() + SPARE) : spares.remove();
-    // A recycled file's rename to a spare must be durable before the file gets the new header.
+        spares.isEmpty() ? file.resolveSibling(header.number() + SPARE_SUFFIX) : spares.remove();
+    // A recycled file was renamed to a spare. That rename must be durable before the header changes.
     DataDirectory.sync(directory);
     SegmentWriter.writeHeader(prepared, header);
     Files.move(prepared, file, StandardCopyOption.ATOMIC_MOVE);
@@ -201,7 +200,7 @@ final class SegmentedLog implements AutoCloseable {
       return; // Files are being read. A later call deletes the segments.
     }
     try {
-      long oldest = newest.segment().header().oldest();
+      long oldest = newest.segment().header().oldestNeeded();
       for (Segment segment : List.copyOf(segments.all())) {
         if (segment.number() < oldest) {
           segments.remove(segment);
@@ -209,7 +208,7 @@ final class SegmentedLog implements AutoCloseable {
       }
       for (Path file : LogScan.files(directory)) {
         if (file.compareTo(LogScan.file(directory, oldest)) < 0) {
-          delete(file);
+          deleteOrRecycle(file);
         }
       }
     } finally {
@@ -217,20 +216,20 @@ final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  private void delete(Path file) throws IOException {
+  private void deleteOrRecycle(Path file) throws IOException {
     if (spares.size() < MAX_SPARES && Files.size(file) == segmentBytes) {
-      Path spare = file.resolveSibling(file.getFileName() + SPARE);
+      Path spare = file.resolveSibling(file.getFileName() + SPARE_SUFFIX);
       spares.add(Files.move(file, spare, StandardCopyOption.ATOMIC_MOVE));
     } else {
       Files.delete(file);
     }
   }
 
-  private void moveRecords() throws IOException {
+  private void copyNeededRecordsOfOldest() throws IOException {
     Segment oldest = segments.all().iterator().next();
     long neededBytes = segments.all().stream().mapToLong(Segment::neededBytes).sum();
     long bytes = newest.segment().start() - oldest.start();
-    if (segments.all().size() < MIN_SEGMENTS_TO_MOVE || 2 * neededBytes > bytes) {
+    if (segments.all().size() < MIN_SEGMENTS_TO_COPY || 2 * neededBytes > bytes) {
       return;
     }
     List<LogRecord> needed = new ArrayList<>();

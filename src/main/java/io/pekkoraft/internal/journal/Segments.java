@@ -8,7 +8,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * The segments of a log, in the order of their positions. Threads that read files hold the {@link
+ * The segments of a journal's log, in the order of their positions. Threads that read files hold the {@link
  * #readLock}, so that no file is deleted or closed meanwhile.
  */
 final class Segments {
@@ -23,7 +23,7 @@ final class Segments {
     byStart.remove(segment.start());
   }
 
-  /** The segment that contains this position. */
+  /** The segment that contains the byte at {@code position} of the log. */
   Segment at(long position) {
     return byStart.floorEntry(position).getValue();
   }
@@ -37,7 +37,7 @@ final class Segments {
     return byStart.lastEntry().getValue();
   }
 
-  /** The segment before this one, if the log still has it. */
+  /** The segment before {@code segment}, if the log still has it. */
   Optional<Segment> before(Segment segment) {
     return Optional.ofNullable(byStart.lowerEntry(segment.start())).map(entry -> entry.getValue());
   }

@@ -17,8 +17,8 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Consecutive log entries, serialized into one array. {@link LogEntry} objects are created only
- * when they are read, because a log may hold millions of entries.
+ * Consecutive log entries, serialized into one array. {@link LogEntry} objects are created only when they are read, because a log may hold millions of entries. A <em>slot</em> is the
+ * place of an entry in the batch, counted from 0.
  *
  * <pre>
  *   entry   := term (8 bytes) kind (1) size (4) payload (size)     all big endian
@@ -34,19 +34,19 @@ public final class EntryBatch implements Iterable<LogEntry> {
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
   /** The offsets of the fields within an entry, in bytes. */
-  private static final int KIND_AT = Long.BYTES;
+  private static final int KIND_OFFSET = Long.BYTES;
 
-  private static final int SIZE_AT = KIND_AT + 1;
+  private static final int SIZE_OFFSET = KIND_OFFSET + 1;
 
   /**
    * The {@code starts} array that all batches with one entry share, because a log may hold millions
    * of such batches.
    */
-  private static final int[] ONE_START = {0};
+  private static final int[] SINGLE_ENTRY_STARTS = {0};
 
   private final Bytes packed;
 
-  /** For each entry, the number of bytes before it. */
+  /** The byte offset of each entry in {@link #packed}. */
   private final int[] starts;
 
   /**
@@ -57,7 +57,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
 
   private EntryBatch(Bytes packed, int[] starts, int kinds) {
     this.packed = packed;
-    this.starts = starts.length == 1 ? ONE_START : starts;
+    this.starts = starts.length == 1 ? SINGLE_ENTRY_STARTS : starts;
     this.kinds = kinds;
   }
 
@@ -99,7 +99,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
     var starts = new int[1];
     var count = 0;
     var kinds = 0;
-    var newest = 0L;
+    var lastTerm = 0L;
     while (buffer.hasRemaining()) {
       if (buffer.remaining() < LogEntry.HEADER_BYTES) {
         throw new IllegalArgumentException(
@@ -109,14 +109,14 @@ public final class EntryBatch implements Iterable<LogEntry> {
         starts = Arrays.copyOf(starts, Math.max(16, 2 * count));
       }
       starts[count++] = buffer.position() - packed.offset();
-      newest = notBefore(newest, buffer.getLong());
+      lastTerm = requireNotDecreasing(lastTerm, buffer.getLong());
       kinds |= bit(Kind.ofCode(buffer.get()));
       skipPayload(buffer);
     }
     return new EntryBatch(packed, Arrays.copyOf(starts, count), kinds);
   }
 
-  private static long notBefore(long previous, long term) {
+  private static long requireNotDecreasing(long previous, long term) {
     if (term < previous) {
       throw new IllegalArgumentException(
           "The terms in a batch decrease from " + previous + " to " + term + ".");
@@ -193,7 +193,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
 
   /**
    * The end (exclusive) of the longest slice that begins at {@code from}, ends at {@code to} or
-   * earlier, and has at most {@code maxBytes}.
+   * earlier, and has at most {@code maxBytes} bytes.
    */
   int endOfSlice(int from, int to, int maxBytes) {
     var limit = (long) starts[from] + maxBytes;
@@ -205,32 +205,32 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return found >= 0 ? found : -found - 2;
   }
 
-  /** The number of bytes up to the end of the entry at {@code position}. */
-  private int end(int position) {
-    return position + 1 == size() ? packed.size() : starts[position + 1];
+  /** The byte offset in {@link #packed} just after the entry at {@code slot}. */
+  private int end(int slot) {
+    return slot + 1 == size() ? packed.size() : starts[slot + 1];
   }
 
-  /** The entry at {@code position}, counted from 0. */
-  LogEntry entry(int position) {
-    var size = (int) INT.get(packed.array(), at(position) + SIZE_AT);
-    var payload = new Bytes(packed.array(), at(position) + LogEntry.HEADER_BYTES, size);
-    return new LogEntry(term(position), kind(position), payload);
+  /** The entry at {@code slot}. */
+  LogEntry entry(int slot) {
+    var size = (int) INT.get(packed.array(), arrayOffset(slot) + SIZE_OFFSET);
+    var payload = new Bytes(packed.array(), arrayOffset(slot) + LogEntry.HEADER_BYTES, size);
+    return new LogEntry(term(slot), kind(slot), payload);
   }
 
-  /** The term of the entry at {@code position}, counted from 0. */
-  public Term term(int position) {
-    return new Term((long) LONG.get(packed.array(), at(position)));
+  /** The term of the entry at {@code slot}, counted from 0. */
+  public Term term(int slot) {
+    return new Term((long) LONG.get(packed.array(), arrayOffset(slot)));
   }
 
-  private Kind kind(int position) {
-    return Kind.ofCode(packed.array()[at(position) + KIND_AT]);
+  private Kind kind(int slot) {
+    return Kind.ofCode(packed.array()[arrayOffset(slot) + KIND_OFFSET]);
   }
 
-  private int at(int position) {
-    return packed.offset() + starts[position];
+  private int arrayOffset(int slot) {
+    return packed.offset() + starts[slot];
   }
 
-  /** Passes each entry of {@code kind} to {@code action}, with its position, counted from 0. */
+  /** Passes each entry of {@code kind} to {@code action}, with its slot. */
   public void forEach(Kind kind, ObjIntConsumer<LogEntry> action) {
     if ((kinds & bit(kind)) == 0) {
       return;
@@ -255,8 +255,8 @@ public final class EntryBatch implements Iterable<LogEntry> {
   public List<LogEntry> entries() {
     return new AbstractList<>() {
       @Override
-      public LogEntry get(int position) {
-        return entry(position);
+      public LogEntry get(int slot) {
+        return entry(slot);
       }
 
       @Override

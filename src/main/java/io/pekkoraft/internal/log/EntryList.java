@@ -12,8 +12,7 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The entries of a log in memory. They are packed in batches, so that millions of entries consist
- * of few objects.
+ * The entries of a log in memory. They are packed in batches, so that millions of entries need only a few heap objects. A <em>slot</em> is the place of an entry in this list, counted from 0.
  */
 public final class EntryList extends AbstractList<LogEntry> implements RandomAccess {
   /** The approximate heap size of the objects of an entry that is not packed yet, in bytes. */
@@ -23,34 +22,37 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   private static final int BATCH_OBJECT_BYTES = 112;
 
   /**
-   * The size up to which entries are packed into one batch if the caller sets no limit, in bytes.
-   * The memory of a batch is free only when all its entries are discarded.
+   * The default maximum size of a batch, in bytes. The size is limited because the memory of a batch is freed only when all its entries are discarded.
    */
   private static final int MAX_PACKED_BYTES = 1024 * 1024;
 
-  private static final Part NOTHING = new Part(0, EntryBatch.EMPTY);
+  private static final Part EMPTY_PART = new Part(0, EntryBatch.EMPTY);
 
   private final List<Part> parts = new ArrayList<>();
-  private int packed;
+  
+  /** The number of entries in {@link #parts}. */
+  private int packedCount;
 
   /** The newest entries, which follow those in {@link #parts} and are not in a batch yet. */
   private final List<LogEntry> unpacked = new ArrayList<>();
 
   private long bytes;
 
-  /** The part that was read last, because entries are mostly read in order. */
-  private Part current = NOTHING;
+  /** The part that was read last. It is cached because entries are mostly read in order. */
+  private Part lastRead = EMPTY_PART;
 
   /**
-   * @param start the position in the list of the first entry of {@code batch}
+   * A batch and its place in the list.
+   *
+   * @param start the slot of the first entry of {@code batch}
    */
   private record Part(int start, EntryBatch batch) {
     int end() {
       return start + batch.size();
     }
 
-    boolean contains(int position) {
-      return start <= position && position < end();
+    boolean contains(int slot) {
+      return start <= slot && slot < end();
     }
   }
 
@@ -62,7 +64,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
 
   @Override
   public int size() {
-    return packed + unpacked.size();
+    return packedCount + unpacked.size();
   }
 
   /** The size of all entries when serialized, in bytes. */
@@ -73,7 +75,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   /** The approximate heap size of all entries, in bytes. */
   long heapBytes() {
     return bytes
-        + (long) Integer.BYTES * packed
+        + (long) Integer.BYTES * packedCount
         + (long) BATCH_OBJECT_BYTES * parts.size()
         + (long) ENTRY_OBJECT_BYTES * unpacked.size();
   }
@@ -85,7 +87,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
     return true;
   }
 
-  /** Adds the entries of a batch, and keeps its bytes without a copy. */
+  /** Adds the entries of a batch without copying its bytes. */
   public void add(EntryBatch batch) {
     packAll(MAX_PACKED_BYTES);
     addPart(batch);
@@ -94,47 +96,47 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
 
   private void addPart(EntryBatch batch) {
     if (!batch.isEmpty()) {
-      parts.add(new Part(packed, batch));
-      packed += batch.size();
+      parts.add(new Part(packedCount, batch));
+      packedCount += batch.size();
     }
   }
 
   @Override
-  public LogEntry get(int position) {
-    if (position >= packed) {
-      return unpacked.get(position - packed);
+  public LogEntry get(int slot) {
+    if (slot >= packedCount) {
+      return unpacked.get(slot - packedCount);
     }
-    var part = partAt(position);
-    return part.batch.entry(position - part.start);
+    var part = partAt(slot);
+    return part.batch.entry(slot - part.start);
   }
 
-  Term term(int position) {
-    if (position >= packed) {
-      return unpacked.get(position - packed).term();
+  Term term(int slot) {
+    if (slot >= packedCount) {
+      return unpacked.get(slot - packedCount).term();
     }
-    var part = partAt(position);
-    return part.batch.term(position - part.start);
+    var part = partAt(slot);
+    return part.batch.term(slot - part.start);
   }
 
-  private Part partAt(int position) {
-    if (current.contains(position)) {
-      return current;
+  private Part partAt(int slot) {
+    if (lastRead.contains(slot)) {
+      return lastRead;
     }
     var low = 0;
     var high = parts.size() - 1;
     while (low < high) {
       var middle = (low + high) >>> 1;
-      if (parts.get(middle).end() <= position) {
+      if (parts.get(middle).end() <= slot) {
         low = middle + 1;
       } else {
         high = middle;
       }
     }
-    current = parts.get(low);
-    return current;
+    lastRead = parts.get(low);
+    return lastRead;
   }
 
-  /** Passes each entry of {@code kind} to {@code action}, with its position in this list. */
+  /** Passes each entry of {@code kind} to {@code action}, with its slot. */
   void forEach(Kind kind, ObjIntConsumer<LogEntry> action) {
     packAll(MAX_PACKED_BYTES);
     for (var part : parts) {
@@ -160,18 +162,17 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
         slice.add(part.batch.slice(first - part.start, end - part.start));
       }
     }
-    if (to > packed) {
-      slice.addAll(unpacked.subList(Math.max(from - packed, 0), to - packed));
+    if (to > packedCount) {
+      slice.addAll(unpacked.subList(Math.max(from - packedCount, 0), to - packedCount));
     }
     return slice;
   }
 
   /**
-   * Returns the entries {@code from} (inclusive) to {@code to} (exclusive) as one batch, or as many
-   * of them as fit into {@code maxBytes}, but at least one.
+   * Returns the entries {@code from} (inclusive) to {@code to} (exclusive) as one batch. If they exceed {@code maxBytes}, the batch has as many entries as fit, but at least one.
    */
   EntryBatch pack(int from, int to, int maxBytes) {
-    if (to > packed) {
+    if (to > packedCount) {
       packAll(maxBytes);
     }
     var batches = new ArrayList<EntryBatch>();

@@ -21,12 +21,12 @@ public final class RaftLog {
   private EntryList entries;
   private LogPosition base;
   private LogIndex committed;
-  private Packed packed = Packed.NOTHING;
-  private final SkippedEntries skips = new SkippedEntries();
+  private CachedBatch cached = CachedBatch.NOTHING;
+  private final SkipEntries skips = new SkipEntries();
 
-  /** The batch that was serialized last. The store and the followers often need the same one. */
-  private record Packed(LogIndex first, LogIndex last, int maxBytes, EntryBatch batch) {
-    static final Packed NOTHING = new Packed(LogIndex.ZERO, LogIndex.ZERO, 0, EntryBatch.EMPTY);
+  /** The batch that was serialized last. It is cached because the peer's store and its followers often need the same batch. */
+  private record CachedBatch(LogIndex first, LogIndex last, int maxBytes, EntryBatch batch) {
+    static final CachedBatch NOTHING = new CachedBatch(LogIndex.ZERO, LogIndex.ZERO, 0, EntryBatch.EMPTY);
 
     boolean matches(LogIndex first, LogIndex last, int maxBytes) {
       return this.first.equals(first) && this.last.equals(last) && this.maxBytes == maxBytes;
@@ -102,8 +102,7 @@ public final class RaftLog {
   }
 
   /**
-   * Whether this log contains {@code position}. If so, it agrees up to there with every other log
-   * that contains it (§5.3). Positions before the base always count as contained, because these
+   * Whether this log contains {@code position}. If so, this log is identical through that position to every other log that contains the position (Log Matching, §5.3). Positions before the base always count as contained, because these
    * entries are committed.
    */
   public boolean contains(LogPosition position) {
@@ -112,7 +111,9 @@ public final class RaftLog {
   }
 
   /**
-   * Appends an entry as the leader, which never overwrites entries (Leader Append-Only, Figure 3).
+   * Appends an entry to a leader's log, and returns its index. A leader never overwrites entries (Leader Append-Only, Figure 3).
+   *
+   * @throws IllegalStateException if the entry's term is older than that of the last entry
    */
   public LogIndex append(LogEntry entry) {
     if (last().term().isNewerThan(entry.term())) {
@@ -130,15 +131,14 @@ public final class RaftLog {
 
   /**
    * Appends a leader's entries to a follower's log. Entries that the log already contains stay: the
-   * message may be late, and the log may have grown since it was sent. Only a conflict, an entry
-   * with the same index and another term, removes that entry and all entries after it (§5.3).
+   * message may be late, and the log may have grown since it was sent. If an existing entry conflicts with a new one (same index, different term), the existing entry and all that follow it are removed (§5.3).
    *
    * @param previous the position before {@code batch}, which this log {@link #contains}
    * @throws SafetyViolation when an entry at or below the commit index conflicts. Raft rules this
    *     out, so the peer must stop
    */
   public Appended append(LogPosition previous, EntryBatch batch) {
-    var known = 0;
+    var alreadyInLog = 0;
     var index = previous.index();
     for (var entry : batch) {
       var next = index.next();
@@ -147,12 +147,12 @@ public final class RaftLog {
       }
       if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {
         truncateFrom(next);
-        return new Appended(true, next, addAll(batch.drop(known)));
+        return new Appended(true, next, addAll(batch.drop(alreadyInLog)));
       }
       index = next;
-      known++;
+      alreadyInLog++;
     }
-    return new Appended(false, index.next(), addAll(batch.drop(known)));
+    return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));
   }
 
   /**
@@ -182,12 +182,13 @@ public final class RaftLog {
     }
     entries = entries.slice(0, slot(first));
     skips.truncatedFrom(first);
-    packed = Packed.NOTHING;
+    cached = CachedBatch.NOTHING;
   }
 
   /**
-   * Discards the entries through {@code index}, which a snapshot includes (§7). An index that is
-   * already discarded changes nothing.
+   * Discards the entries through {@code index}, which a snapshot includes (§7). Does nothing if they are already discarded.
+   *
+   * @throws IllegalStateException if {@code index} is after the commit index
    */
   public void discardThrough(LogIndex index) {
     if (index.isAfter(committed)) {
@@ -197,11 +198,11 @@ public final class RaftLog {
     if (!index.isAfter(base.index())) {
       return;
     }
-    var before = at(index);
+    var newBase = at(index);
     entries = entries.slice(slot(index) + 1, entries.size());
-    base = before;
+    base = newBase;
     skips.discardedThrough(index);
-    packed = Packed.NOTHING;
+    cached = CachedBatch.NOTHING;
   }
 
   /**
@@ -220,7 +221,7 @@ public final class RaftLog {
     skips.clear();
     base = snapshot;
     committed = snapshot.index();
-    packed = Packed.NOTHING;
+    cached = CachedBatch.NOTHING;
   }
 
   /**
@@ -238,21 +239,21 @@ public final class RaftLog {
   }
 
   /**
-   * Serializes the entries from {@code first} through {@code last}, or as many of them as fit into
-   * {@code maxBytes}, but at least one. The last result is cached.
+   * Serializes the entries from {@code first} through {@code last}. If they exceed {@code maxBytes}, the batch has as many entries as fit, but at least one. The last result is cached.
    */
   public EntryBatch pack(LogIndex first, LogIndex last, int maxBytes) {
-    if (!packed.matches(first, last, maxBytes)) {
-      packed =
-          new Packed(first, last, maxBytes, entries.pack(slot(first), slot(last) + 1, maxBytes));
+    if (!cached.matches(first, last, maxBytes)) {
+      cached =
+          new CachedBatch(first, last, maxBytes, entries.pack(slot(first), slot(last) + 1, maxBytes));
     }
-    return packed.batch;
+    return cached.batch;
   }
 
   /**
    * Sets the commit index to {@code index}; a lower index changes nothing.
    *
    * @return whether the commit index has changed
+   * @throws IllegalStateException if {@code index} is after the end of the log
    */
   public boolean commitThrough(LogIndex index) {
     if (index.isAfter(lastIndex())) {
@@ -266,14 +267,14 @@ public final class RaftLog {
     return true;
   }
 
-  // Skipped commands.
+  // Skipped commands: a SKIP entry makes all peers skip an earlier command instead of applying it.
 
   /**
    * The index of the entry that skips the command at {@code index}, if there is one. While that
    * {@code SKIP} entry is not committed, it is undecided whether peers apply the command.
    */
   public Optional<LogIndex> skippedBy(LogIndex index) {
-    return skips.of(index);
+    return skips.skippedBy(index);
   }
 
   /**

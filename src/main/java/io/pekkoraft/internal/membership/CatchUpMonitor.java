@@ -3,26 +3,26 @@ package io.pekkoraft.internal.membership;
 import io.pekkoraft.LogIndex;
 
 /**
- * Decides whether a new voter has caught up with the log. As a voter, a peer that lags behind could
- * delay commits (thesis §4.2.1). The leader replicates the log to the new voter in rounds. Each
+ * Decides whether a new voter has caught up with the log. A peer must catch up before it becomes a voter, because a voter that lags behind could delay commits (thesis §4.2.1). The leader replicates the log to the new voter in rounds. Each
  * round ends at the index at which the log ended when the round began. The peer has caught up once
  * a round takes no longer than an election timeout.
  */
 public final class CatchUpMonitor {
   private final Limits limits;
-  private LogIndex roundEnd;
-  private long roundStart;
-  private long lastProgress;
+  private LogIndex roundEndIndex;
+  private long roundStartNanos;
+  private long lastProgressNanos;
   private LogIndex lastMatched = LogIndex.ZERO;
-  private double lastSnapshotShare;
+  private double lastSnapshotFraction;
   private int slowRounds;
-  private boolean keptPace;
+  private boolean wasLastRoundFast;
 
   /**
-   * @param maxRounds the number of slow rounds after which the peer is too slow; a snapshot
-   *     transfer that starts again counts as a slow round
-   * @param roundNanos the longest duration of a round for a peer that keeps up, in nanoseconds
-   * @param timeoutNanos the longest time without any progress, in nanoseconds
+   * The limits within which a new voter has to catch up.
+   *
+   * @param maxRounds the number of slow rounds at which the verdict is {@link Verdict#TOO_SLOW}; a restarted snapshot transfer counts as a slow round
+   * @param roundNanos the duration above which a round is slow, in nanoseconds
+   * @param timeoutNanos the time without progress after which the verdict is {@link Verdict#TOO_SLOW}, in nanoseconds
    */
   public record Limits(int maxRounds, long roundNanos, long timeoutNanos) {}
 
@@ -38,42 +38,44 @@ public final class CatchUpMonitor {
    */
   public CatchUpMonitor(LogIndex last, long now, Limits limits) {
     this.limits = limits;
-    this.roundEnd = last;
-    this.roundStart = now;
-    this.lastProgress = now;
+    this.roundEndIndex = last;
+    this.roundStartNanos = now;
+    this.lastProgressNanos = now;
   }
 
   /**
+   * Records the progress of the new voter, and returns whether it has caught up.
+   *
    * @param matched the index through which the new voter's log is known to equal the leader's
-   * @param snapshotShare the fraction of a snapshot that the new voter has received, from 0 to 1
+   * @param snapshotFraction the fraction of a snapshot that the new voter has received, from 0 to 1
    * @param last the last index of the leader's log
    */
-  public Verdict check(LogIndex matched, double snapshotShare, LogIndex last, long now) {
-    if (!matched.equals(lastMatched) || snapshotShare != lastSnapshotShare) {
-      lastProgress = now;
+  public Verdict check(LogIndex matched, double snapshotFraction, LogIndex last, long now) {
+    if (!matched.equals(lastMatched) || snapshotFraction != lastSnapshotFraction) {
+      lastProgressNanos = now;
     }
-    if (snapshotShare < lastSnapshotShare && !matched.isAfter(lastMatched)) {
+    if (snapshotFraction < lastSnapshotFraction && !matched.isAfter(lastMatched)) {
       slowRounds++; // Without a limit, the snapshot transfer could restart forever.
     }
-    lastSnapshotShare = snapshotShare;
+    lastSnapshotFraction = snapshotFraction;
     lastMatched = matched;
-    if (matched.isAtLeast(roundEnd)) {
-      keptPace = isRoundShort(now);
-      if (!keptPace) {
+    if (matched.isAtLeast(roundEndIndex)) {
+      wasLastRoundFast = isRoundFast(now);
+      if (!wasLastRoundFast) {
         slowRounds++;
       }
-      roundEnd = last;
-      roundStart = now;
+      roundEndIndex = last;
+      roundStartNanos = now;
     }
-    if (keptPace && isRoundShort(now)) {
+    if (wasLastRoundFast && isRoundFast(now)) {
       return Verdict.CAUGHT_UP;
     }
-    return slowRounds >= limits.maxRounds() || now - lastProgress > limits.timeoutNanos()
+    return slowRounds >= limits.maxRounds() || now - lastProgressNanos > limits.timeoutNanos()
         ? Verdict.TOO_SLOW
         : Verdict.NOT_YET;
   }
 
-  private boolean isRoundShort(long now) {
-    return now - roundStart <= limits.roundNanos();
+  private boolean isRoundFast(long now) {
+    return now - roundStartNanos <= limits.roundNanos();
   }
 }

@@ -12,7 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The configurations in a peer's log. A peer uses the latest one, committed or not (§6). */
+/** The configurations in a peer's log. A peer uses the latest one, committed or not (§6). The <em>version</em> of a configuration is the index of its log entry. */
 public final class Membership {
   private final TreeMap<LogIndex, Configuration> byVersion = new TreeMap<>();
 
@@ -25,13 +25,15 @@ public final class Membership {
 
   // Changes of the log.
 
-  /** Replaces all configurations by that of a snapshot. */
+  /** Replaces all configurations with the configuration of a snapshot. */
   public void installSnapshot(VersionedConfiguration included) {
     byVersion.clear();
     byVersion.put(included.version(), included.configuration());
   }
 
   /**
+   * Records that the log entry at {@code index} contains {@code configuration}.
+   *
    * @throws SafetyViolation when the configuration may not follow the current one
    */
   public void appended(LogIndex index, Configuration configuration) {
@@ -39,7 +41,7 @@ public final class Membership {
       throw new IllegalStateException(
           "The configuration at index "
               + index
-              + " does not come after that at index "
+              + " must come after the current configuration, which is at index "
               + version());
     }
     if (!configuration.mayFollow(current())) {
@@ -56,6 +58,11 @@ public final class Membership {
     byVersion.put(index, configuration);
   }
 
+  /**
+   * Removes the configurations at or after the index {@code first}.
+   *
+   * @throws SafetyViolation when this would remove the oldest configuration, which is committed
+   */
   public void truncatedFrom(LogIndex first) {
     if (!first.isAfter(byVersion.firstKey())) {
       throw new SafetyViolation(
@@ -153,8 +160,7 @@ public final class Membership {
   }
 
   /**
-   * Returns the configuration that completes a change, once the joint configuration is committed
-   * (§6).
+   * Returns the configuration that completes a change (§6). Empty unless the current configuration is joint, and both its entry and an entry of the leader's own term are committed.
    *
    * @param firstOwn the index of the first entry of the leader's own term
    */
@@ -169,15 +175,13 @@ public final class Membership {
     return committed.isAtLeast(version());
   }
 
-  /** A leader that is no longer a voter leads until the current configuration is committed (§6). */
+  /** Whether the leader must step down: it is not a voter of the current configuration, and that configuration is committed (§6). */
   public boolean mustStepDown(PeerId leader, LogIndex committed) {
     return !current().isVoter(leader) && isCommitted(committed);
   }
 
   /**
-   * Whether {@code peer} may become a candidate. This includes a peer that the current
-   * configuration removes from the voters, as long as the peer does not know that this
-   * configuration is committed: it may be the only peer that has the configuration's entry (thesis
+   * Whether {@code peer} may become a candidate. Every voter may. A voter that the current configuration removes may, too, until it knows that this configuration is committed, because it may be the only peer that has the configuration's entry (thesis
    * §4.2.2, figure 4.6).
    */
   public boolean mayCampaign(PeerId peer, LogIndex committed) {

@@ -16,18 +16,15 @@ import java.util.Objects;
  *     joined one
  * @param founded the first configuration of the group, if this peer is a founder; {@link
  *     Configuration#NONE} for a peer that a leader added later
- * @param former the previous group of the peer; {@link GroupId#NONE} if there is none. If {@code
- *     group} is set, {@code former} is the group that the peer belonged to before an operator made
- *     it the only peer of a new group. If {@code group} is not set, {@code former} is the group
- *     that knows the peer under another incarnation
+ * @param former usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced a new group}, it is the peer's previous group. For a peer without a group, it is the group that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
  */
 public record PeerIdentity(
     Incarnation incarnation, GroupId group, Configuration founded, GroupId former) {
   public PeerIdentity {
     Objects.requireNonNull(incarnation, "incarnation must not be null");
-    Objects.requireNonNull(group, "group must not be null; GroupId.NONE for none");
-    Objects.requireNonNull(founded, "founded must not be null; Configuration.NONE for none");
-    Objects.requireNonNull(former, "former must not be null; GroupId.NONE for none");
+    Objects.requireNonNull(group, "group must not be null; use GroupId.NONE instead");
+    Objects.requireNonNull(founded, "founded must not be null; use Configuration.NONE instead");
+    Objects.requireNonNull(former, "former must not be null; use GroupId.NONE instead");
   }
 
   public PeerIdentity(Incarnation incarnation, GroupId group, Configuration founded) {
@@ -35,7 +32,7 @@ public record PeerIdentity(
   }
 
   /**
-   * Returns the identity of a peer that becomes the only peer of a new group and keeps its data.
+   * Returns the identity of a peer after an operator has made it the only peer of the new group {@code group}. The peer keeps its incarnation and its data.
    */
   public static PeerIdentity forced(PeerId self, PeerIdentity before, GroupId group) {
     var alone =

@@ -4,9 +4,9 @@ import io.pekkoraft.GroupId;
 import io.pekkoraft.RaftMessage;
 
 /**
- * A message between two peers, with the group of its sender, because peers of two groups may have
- * the same names and addresses.
+ * A message between two peers, together with the sender's group. The receiver needs the group
+ * because peers of different groups may have the same ids and addresses.
  *
- * @param group {@link GroupId#NONE} if the sender belongs to no group yet
+ * @param group the sender's group; {@link GroupId#NONE} if the sender belongs to no group yet
  */
 public record Envelope(GroupId group, PeerMessage message) implements RaftMessage {}

@@ -6,14 +6,15 @@ import java.util.OptionalLong;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Tells whether other peers are running, without messages from the peers themselves. It may be late
- * or wrong; no guarantee of Raft depends on it.
+ * Tells a peer whether the other peers of its group are running, so that a quiescent group notices
+ * a failure without heartbeats. The answer may be late or wrong; no safety guarantee of Raft depends
+ * on it.
  *
- * <p>Each peer has its own instance and is the only one to call it. The methods never block and
+ * <p>Each peer has its own instance, which only that peer calls. The methods never block and
  * never throw.
  */
 public interface PeerFailureDetector {
-  /** Detects nothing, so groups never become quiescent. */
+  /** A detector that never knows a peer to be running, so groups never become quiescent. */
   PeerFailureDetector UNKNOWN =
       new PeerFailureDetector() {
         @Override
@@ -27,7 +28,7 @@ public interface PeerFailureDetector {
         }
 
         @Override
-        public void forget() {}
+        public void unwatchAll() {}
       };
 
   /**
@@ -37,12 +38,11 @@ public interface PeerFailureDetector {
   OptionalLong uid(PeerId peer);
 
   /**
-   * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid, or at
-   * once if that is already the case. Previous watches remain active. The message may be sent more
-   * than once or too early.
+   * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid. If that is already the case, the message is sent immediately. Previous watches remain active. The message may be sent more
+   * than once or although the peer still runs.
    */
   void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self);
 
   /** Removes all watches. */
-  void forget();
+  void unwatchAll();
 }

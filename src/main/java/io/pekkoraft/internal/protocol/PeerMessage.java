@@ -41,8 +41,7 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * A message during group formation, when one of the peers belongs to no group or to another one.
-   * It has no term.
+   * A message of group formation, sent while sender and receiver do not belong to the same group. Its term is always {@link Term#ZERO}.
    */
   sealed interface Formation extends PeerMessage {
     @Override
@@ -52,13 +51,13 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * Asks whether the sender's group exists. The sender belongs to no group yet, and its log is
+   * Asks whether the group that the sender is configured for already exists. The sender belongs to no group yet, and its log is
    * empty.
    *
    * @param founders the initial configuration of the group that the sender would found, with the
    *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
    *     if the sender waits to be added to a group
-   * @param heard the incarnation of the receiver, if the sender knows it
+   * @param heard the receiver's incarnation, if the sender has received a {@code DiscoverGroup} from it
    */
   record DiscoverGroup(
       PeerId from, Incarnation incarnation, Configuration founders, Optional<Incarnation> heard)
@@ -75,16 +74,15 @@ public sealed interface PeerMessage extends RaftMessage {
   record GroupDiscovered(PeerId from, Incarnation incarnation, Configuration founded)
       implements Formation {}
 
-  /** The sender belongs to another group than the receiver, and ignores its messages. */
+  /** Tells the receiver that the sender belongs to a different group and ignores its messages. */
   record OtherGroup(PeerId from) implements Formation {}
 
   /**
-   * Tells the receiver that the group knows it under a different incarnation from {@code heard},
-   * the one that the receiver has sent. The receiver's replies therefore do not count.
+   * Tells the receiver that the group knows it under another incarnation than the one it has now. The receiver's replies therefore do not count.
    *
    * @param version the version of the sender's configuration. A receiver with the same or a newer
-   *     version ignores the message. The exception is a message from the current leader to a
-   *     receiver whose configuration comes from a deposed leader and is not committed
+   *     version ignores the message. There is one exception: if the receiver's configuration is not committed and comes from a deposed leader, the receiver accepts the message from the current leader
+   * @param heard the incarnation that the receiver reported in its message to the sender
    */
   record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation heard)
       implements PeerMessage {}
@@ -132,7 +130,7 @@ public sealed interface PeerMessage extends RaftMessage {
   record ReadIndexRequest(PeerId from, Term term, long number) implements FromMember {}
 
   /**
-   * The read index: a peer that has applied all entries up to {@code index} can answer reads that
+   * The leader's reply to a {@link ReadIndexRequest}. A peer that has applied all entries up to {@code index} can answer reads that
    * were pending when the request {@code number} was sent.
    */
   record ReadIndexReply(PeerId from, Term term, long number, LogIndex index)
@@ -194,20 +192,19 @@ public sealed interface PeerMessage extends RaftMessage {
    *
    * @param last the last position in the leader's log; the whole log is committed
    * @param round the leader's heartbeat round; the reply contains it
-   * @param lease as in {@link AppendEntries}
+   * @param lease the duration of the leader's lease in nanoseconds; 0 if leases are off
    */
   record Quiesce(PeerId from, Term term, LogPosition last, long round, long lease)
       implements PeerMessage {}
 
-  /** The sender agrees to become quiescent. It has the leader's complete log. */
+  /** The reply to {@link Quiesce}: the sender has the leader's complete log and agrees to become quiescent. */
   record QuiesceAck(PeerId from, Term term, long round, Incarnation incarnation) implements Reply {}
 
   /** Ends the quiescence of the receiver. */
   record Wake(PeerId from, Term term) implements FromMember {}
 
   /**
-   * Tells the leader the digest of the sender's state after the entry at {@code index}, for
-   * comparison.
+   * Tells the leader the digest of the sender's state after the entry at {@code index}, so that the leader can detect state divergence.
    */
   record StateDigestReply(PeerId from, Term term, LogIndex index, long digest)
       implements FromMember {}
@@ -218,7 +215,7 @@ public sealed interface PeerMessage extends RaftMessage {
    */
   record InstallSnapshot(PeerId from, Term term, SnapshotChunk chunk) implements PeerMessage {}
 
-  /** The reply to an {@link InstallSnapshot}, with the sender's progress. */
+  /** The reply to an {@link InstallSnapshot}, with the progress of the transfer. */
   record InstallSnapshotReply(PeerId from, Term term, SnapshotAck answer, Incarnation incarnation)
       implements Reply {}
 

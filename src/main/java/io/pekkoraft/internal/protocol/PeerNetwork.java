@@ -18,21 +18,20 @@ public interface PeerNetwork {
    */
   void register(ActorRef<RaftMessage> self);
 
-  /** Removes the registration of the peer. */
+  /** Removes the receiver that {@link #register} has set. */
   void unregister();
 
   /** Sends a message. Never blocks, and does not fail if the peer is not running. */
   void send(PeerId to, Envelope envelope);
 
   /**
-   * Sends a periodic heartbeat. It may be delayed for a moment and combined with those of other
-   * groups, so later messages may overtake it.
+   * Sends a periodic heartbeat. The network may delay it briefly to coalesce it with the heartbeats of other groups, so later messages may overtake it.
    */
   default void sendCoalesced(PeerId to, Envelope envelope) {
     send(to, envelope);
   }
 
-  /** Whether the placement driver is adding the peer to its group or removing it. */
+  /** Whether the placement driver is currently adding {@code peer} to the group or removing it. */
   default boolean isMoving(PeerId peer) {
     return false;
   }

@@ -23,16 +23,16 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.Stored,
         SelfMessage.StoreFailed,
         SnapshotProgress {
-  /** Checks whether the election timer has expired (§5.2). */
+  /** Tells the peer to check whether its election timer has expired (§5.2). */
   record ElectionTimeout() implements SelfMessage {}
 
   /** The next heartbeat of a leader is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}
 
-  /** Ends a batch: the peer writes the changes that it has collected. */
+  /** Tells the peer to write the changes that it has collected since the last flush, as one batch. */
   record Flush() implements SelfMessage {}
 
-  /** Checks whether the current write takes too long. */
+  /** Tells the peer to check whether its current journal write has exceeded {@code disk-timeout}. */
   record CheckDisk() implements SelfMessage {}
 
   /**
@@ -40,25 +40,23 @@ public sealed interface SelfMessage extends RaftMessage
    * restarted.
    *
    * @param uid the uid with which the peer was watched
-   * @param hasEnded whether the peer has certainly stopped. Otherwise it may only be slow or
-   *     disconnected
+   * @param hasEnded whether the peer has certainly stopped. If false, the peer may just be slow or disconnected
    */
   record PeerDown(PeerId peer, long uid, boolean hasEnded) implements SelfMessage {}
 
-  /** A peer that belongs to no group sends its discovery requests to the founders again. */
+  /** Tells a peer that belongs to no group to send {@code DiscoverGroup} to the founders again. */
   record RetryDiscovery() implements SelfMessage {}
 
-  /** Applies the next batch of entries. Between two batches, the peer handles other messages. */
+  /** Tells the peer to apply the next batch of committed entries. Between two batches, the peer handles other messages. */
   record ContinueApplying() implements SelfMessage {}
 
-  /** Tries again to apply an entry that has failed. */
+  /** Tells the peer to retry an entry that it has failed to apply. */
   record RetryApply() implements SelfMessage {}
 
   /**
-   * The recovered state of the peer. The store sends it once, before any {@link Stored}.
+   * The state that the peer has recovered from its journal. The peer's store sends it once, before any {@link Stored}.
    *
-   * @param lease the duration of the longest lease promise of this peer that may still be valid, in
-   *     nanoseconds
+   * @param lease the duration of the longest lease that this peer has promised to a leader and that may still be valid, in nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
    */
@@ -77,9 +75,9 @@ public sealed interface SelfMessage extends RaftMessage
     }
   }
 
-  /** The store has written all store events up to the one with the number {@code staged}. */
+  /** The peer's store has written all store events up to and including number {@code staged}. */
   record Stored(long staged) implements SelfMessage {}
 
-  /** The store has failed, and stops. */
+  /** The peer's store has failed and is stopping. */
   record StoreFailed(Throwable cause) implements SelfMessage {}
 }

@@ -13,10 +13,10 @@ import java.util.OptionalLong;
  * operations, because they would block the peer.
  */
 public sealed interface SnapshotProgress extends SelfMessage {
-  /** The complete state of a snapshot. */
+  /** The content of a snapshot: the state of the state machine, and the serialized client sessions. */
   record State(Object machineState, Bytes sessions) {}
 
-  /** The snapshot to which the journal refers has been read during recovery. */
+  /** During recovery, the snapshot that the journal refers to has been loaded. */
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
 
   /** The result of taking a snapshot of the peer's own state. */
@@ -25,7 +25,7 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** The snapshot is on disk. */
   record Taken(SnapshotMeta meta) implements Taking {}
 
-  /** The snapshot could not be taken, or must not be used. */
+  /** The snapshot at {@code position} could not be taken, or turned out to be unusable. */
   record NotTaken(LogPosition position, String reason) implements Taking {}
 
   /** The result of a step in receiving a leader's snapshot. */
@@ -41,9 +41,9 @@ public sealed interface SnapshotProgress extends SelfMessage {
   record Opened(Attempt attempt, long next) implements Receiving {}
 
   /**
-   * A chunk was written.
+   * A chunk of the incoming snapshot was written to its file.
    *
-   * @param through the number of bytes of the content that were written so far
+   * @param through the number of bytes of the snapshot that have been written so far
    */
   record Appended(Attempt attempt, long through) implements Receiving {}
 
@@ -60,12 +60,14 @@ public sealed interface SnapshotProgress extends SelfMessage {
    */
   record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
 
-  /** The result of reading a chunk of a snapshot that is sent to a follower. */
+  /** The result of reading a slice: the byte range of a snapshot to send to a follower next. */
   sealed interface Reading extends SnapshotProgress {
     Slice slice();
   }
 
+  /** The slice was read, and {@code content} has its bytes. */
   record SliceRead(Slice slice, Bytes content) implements Reading {}
 
+  /** The slice could not be read. */
   record SliceNotRead(Slice slice, String reason) implements Reading {}
 }

@@ -12,8 +12,12 @@ public final class CommitRule {
   private CommitRule() {}
 
   /**
-   * The new commit index of a leader. Only entries of its own term are committed by counting
-   * replicas; they commit all entries before them (Figure 8).
+   * Returns the index through which a leader may commit its log. Only an entry of the leader's own
+   * term is committed by counting replicas; committing it also commits all earlier entries (Figure
+   * 8).
+   *
+   * @param term the leader's current term
+   * @param matched returns the index through which a peer has stored the leader's log
    */
   public static LogIndex committable(
       RaftLog log, Configuration configuration, Term term, Function<PeerId, LogIndex> matched) {

@@ -10,8 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Numbers a leader's messages in rounds. A reply to a round proves that the follower was in no
- * newer term when the round began. Replies of a majority prove that this leader still led at that
+ * Tracks a leader's heartbeat rounds. The leader puts an increasing round number into its messages, and each reply repeats the number. A reply to a round proves that the follower had not seen a newer term when the round began. Replies of a majority prove that this leader still led at that
  * time (thesis §6.2, §6.4).
  */
 public final class HeartbeatRounds {
@@ -52,7 +51,8 @@ public final class HeartbeatRounds {
     last++;
     startTimes.put(last, now);
     if (startTimes.size() > MAX_ROUNDS) {
-      // For a removed round, the start of an earlier one is used, so the lease is never too long.
+      // Drops the second-oldest start time. That round then counts as having begun with the oldest
+      // round, which can only shorten the lease.
       startTimes.remove(startTimes.higherKey(startTimes.firstKey()));
     }
     return last;
@@ -85,7 +85,7 @@ public final class HeartbeatRounds {
   /**
    * Records that a follower has answered a message of {@code round}.
    *
-   * @return whether this is the newest round that the follower has answered
+   * @return whether {@code round} is newer than all rounds that the follower has answered before
    */
   public boolean answered(PeerId follower, long round) {
     var known = answered.getOrDefault(follower, 0L);
@@ -108,10 +108,10 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Determines the newest round that a majority of {@code configuration} has answered. The leader
+   * Advances {@link #confirmed()} to the newest round that a majority of {@code configuration} has answered. The leader
    * counts as having answered every round.
    */
-  public void count(Configuration configuration) {
+  public void updateConfirmed(Configuration configuration) {
     // Rounds are counted like log indexes: the result is the highest that a majority has reached.
     var round =
         configuration
@@ -131,6 +131,7 @@ public final class HeartbeatRounds {
     }
   }
 
+  /** The newest round that {@code follower} has answered; 0 if there is none. */
   public long answeredBy(PeerId follower) {
     return answered.getOrDefault(follower, 0L);
   }

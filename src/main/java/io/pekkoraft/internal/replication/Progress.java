@@ -32,7 +32,7 @@ public final class Progress {
   /** Whether a probe is in flight. A heartbeat resets it, because the probe may have been lost. */
   private boolean isProbeSent;
 
-  /** The round of the last probe; see {@link #probeIn}. */
+  /** The round of the last probe; see {@link #probeInRound}. */
   private long probeRound;
 
   /**
@@ -58,13 +58,14 @@ public final class Progress {
   }
 
   /**
-   * Whether the follower has acknowledged all entries that it was sent, so that a heartbeat would
+   * Whether the follower has acknowledged all entries that the leader has sent to it, so that a heartbeat would
    * give no new information about its log.
    */
   public boolean isUpToDate() {
     return state == State.REPLICATE && match.equals(next.previous());
   }
 
+  /** Whether the leader may send entries to the follower now. */
   public boolean maySend() {
     return switch (state) {
       case PROBE -> !isProbeSent;
@@ -99,8 +100,7 @@ public final class Progress {
 
   /**
    * Handles a rejection: the follower's log does not contain the position before the entries of a
-   * message. A late rejection is ignored if the follower has acknowledged more since, or has been
-   * sent another probe since.
+   * message. A late rejection is ignored if the follower has acknowledged more since, or if the leader has sent another probe since.
    *
    * @param previous the index before the entries of the rejected message
    * @param hint the last position of the follower's log that could match the leader's log
@@ -118,8 +118,8 @@ public final class Progress {
     if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {
       return false;
     }
-    // Leader and follower each skip the terms that the other cannot have, so that each round trip
-    // settles one term.
+    // The follower's hint and the leader's search each skip whole terms that cannot match, so probing
+    // takes one round trip for each conflicting term instead of each entry.
     next = leaderLog.lastThatCouldMatch(hint).index().min(previous.previous()).max(match).next();
     state = State.PROBE;
     isProbeSent = false;
@@ -132,17 +132,16 @@ public final class Progress {
    * Otherwise, on a network that reorders messages, late replies could each trigger a new probe, so
    * that the number of messages would keep growing.
    */
-  public void probeIn(long newRound) {
+  public void probeInRound(long newRound) {
     probeRound = newRound;
   }
 
   // Snapshots (§7).
 
   /**
-   * Records that the leader has discarded the follower's next entry, so that the follower needs a
-   * snapshot.
+   * Enters the state {@code SNAPSHOT}, because the leader has discarded the next entry that the follower needs.
    */
-  public void needsSnapshot() {
+  public void becomeSnapshot() {
     state = State.SNAPSHOT;
     window.clear();
   }
@@ -168,7 +167,7 @@ public final class Progress {
     window.clear();
   }
 
-  /** Allows another probe, because the last one may have been lost. */
+  /** Called for each heartbeat. Allows another probe, because the last one may have been lost. */
   public void heartbeat() {
     isProbeSent = false;
   }

@@ -36,7 +36,7 @@ final class ApplyLoop {
 
   /** Records the leader's commit index. */
   void heardCommitted(LogIndex committed) {
-    catchUpTarget.heard(committed, committed.value() - applier.lastApplied().value());
+    catchUpTarget.commitAnnounced(committed, committed.value() - applier.lastApplied().value());
   }
 
   /**

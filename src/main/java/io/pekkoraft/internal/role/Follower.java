@@ -43,7 +43,7 @@ final class Follower extends Role {
   @Override
   void leave() {
     quiescence.end();
-    peer.failureDetector().forget();
+    peer.failureDetector().unwatchAll();
     stop();
   }
 

@@ -66,7 +66,7 @@ final class FollowerQuiescence {
 
   private void watch(PeerId leader) {
     var self = peer.context().getSelf();
-    peer.failureDetector().forget();
+    peer.failureDetector().unwatchAll();
     peer.failureDetector().watch(leader, leaderUid.getAsLong(), self.narrow());
   }
 

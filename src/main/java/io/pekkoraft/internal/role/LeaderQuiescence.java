@@ -77,7 +77,7 @@ final class LeaderQuiescence {
   }
 
   void leave() {
-    peer.failureDetector().forget();
+    peer.failureDetector().unwatchAll();
     peer.timers().cancel(HEARTBEAT);
   }
 
@@ -109,7 +109,7 @@ final class LeaderQuiescence {
       return;
     }
     if (isQuiescent()) {
-      peer.failureDetector().forget();
+      peer.failureDetector().unwatchAll();
       awakeSince = peer.clock().now();
       scheduleHeartbeat();
     }

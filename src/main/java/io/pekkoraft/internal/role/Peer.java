@@ -311,7 +311,7 @@ final class Peer {
 
   void end() {
     memory.close();
-    failureDetector().forget();
+    failureDetector().unwatchAll();
     setup.environment().network().unregister();
     snapshots.workers().cancellationFlag().cancel();
   }

@@ -172,7 +172,7 @@ final class Replicator {
    */
   private void replicate(PeerId follower, Progress progress) {
     if (progress.next().previous().compareTo(state.log().base().index()) < 0) {
-      progress.needsSnapshot();
+      progress.becomeSnapshot();
       catchingUp.add(follower);
       snapshots.begin(follower);
     }
@@ -232,7 +232,7 @@ final class Replicator {
             send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
           }
         });
-    rounds.count(state.configuration());
+    rounds.updateConfirmed(state.configuration());
   }
 
   /**
@@ -317,7 +317,7 @@ final class Replicator {
     rounds.begin(lastHeartbeat);
     var request = new Quiesce(state.id(), term, state.log().last(), rounds.last(), lease);
     followers.keySet().forEach(follower -> peer.outbox().now(follower, request));
-    rounds.count(state.configuration());
+    rounds.updateConfirmed(state.configuration());
     return rounds.last();
   }
 
@@ -355,7 +355,7 @@ final class Replicator {
     var progress = followers.get(reply.from());
     answered(reply.from(), reply.round());
     if (progress.rejected(reply.previous(), reply.hint(), reply.round(), state.log())) {
-      progress.probeIn(rounds.begin(peer.nanoTime()));
+      progress.probeInRound(rounds.begin(peer.nanoTime()));
       replicate(reply.from(), progress);
     }
   }
@@ -366,7 +366,7 @@ final class Replicator {
         && progress.next().previous().isAtLeast(state.log().base().index())) {
       snapshots.end(follower);
       progress.probe();
-      progress.probeIn(rounds.begin(peer.nanoTime()));
+      progress.probeInRound(rounds.begin(peer.nanoTime()));
     }
   }
 
@@ -377,7 +377,7 @@ final class Replicator {
         .ifPresent(
             index -> {
               progress.installed(index);
-              progress.probeIn(rounds.begin(peer.nanoTime()));
+              progress.probeInRound(rounds.begin(peer.nanoTime()));
               replicate(reply.from(), progress);
             });
   }
@@ -430,7 +430,7 @@ final class Replicator {
   private void answered(PeerId follower, long round) {
     if (rounds.answered(follower, round)) {
       heard.put(follower, peer.clock().now());
-      rounds.count(state.configuration());
+      rounds.updateConfirmed(state.configuration());
     }
   }
 

@@ -363,7 +363,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     @Override
-    public void forget() {
+    public void unwatchAll() {
       watches.forEach(peerDeathWatch::remove);
       watches.clear();
     }

@@ -95,7 +95,7 @@ public final class PeerStorage {
   }
 
   private static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
-    return JournalExtension.knows(system, RaftStore.persistenceId(group, id));
+    return JournalExtension.hasEverStored(system, RaftStore.persistenceId(group, id));
   }
 
   /**

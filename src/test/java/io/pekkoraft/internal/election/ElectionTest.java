@@ -17,7 +17,7 @@ class ElectionTest {
 
   @Test
   @DisplayName("§5.2 a peer votes for one candidate per term")
-  void oneVote() {
+  void oneVotePerTerm() {
     var notVoted = new TermAndVote(Term.of(3), Optional.empty());
     assertThat(notVoted.mayVoteFor(P1)).isTrue();
 
@@ -40,8 +40,8 @@ class ElectionTest {
 
   @Test
   @DisplayName(
-      "a repeated vote counts once, and the vote of a peer outside of the group does not count")
-  void tally() {
+      "a repeated vote counts once, and the vote of a peer outside the group does not count")
+  void countsEachVoterOnce() {
     var tally = new VoteTally(Configuration.of(PeerId.setOf("p1", "p2", "p3", "p4", "p5")));
 
     assertThat(tally.add(P1)).isFalse();
@@ -55,14 +55,14 @@ class ElectionTest {
   @DisplayName("the order of a staggered election depends on the group")
   void staggeredOrder() {
     var successors = PeerId.setOf("p1", "p2");
-    var first = new TreeSet<PeerId>();
+    var firstCandidates = new TreeSet<PeerId>();
     for (var group = 0; group < 10; group++) {
-      var one = StaggeredElection.place("g-" + group, successors, P1);
-      var two = StaggeredElection.place("g-" + group, successors, P2);
-      assertThat(one + two).isEqualTo(1);
-      first.add(one == 0 ? P1 : P2);
+      var placeOfP1 = StaggeredElection.place("g-" + group, successors, P1);
+      var placeOfP2 = StaggeredElection.place("g-" + group, successors, P2);
+      assertThat(placeOfP1 + placeOfP2).isEqualTo(1);
+      firstCandidates.add(placeOfP1 == 0 ? P1 : P2);
     }
-    assertThat(first).as("the first candidates of ten groups").containsExactly(P1, P2);
+    assertThat(firstCandidates).as("the first candidates of ten groups").containsExactly(P1, P2);
     assertThat(StaggeredElection.place("g", successors, PeerId.of("learner"))).isEqualTo(2);
   }
 }

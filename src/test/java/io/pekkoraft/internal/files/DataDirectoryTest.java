@@ -20,7 +20,7 @@ class DataDirectoryTest {
 
   @Test
   @DisplayName("only the owner can read a new directory and its new parents")
-  void created() throws IOException {
+  void newDirectoryIsPrivate() throws IOException {
     DataDirectory.create(temporary.resolve("data/journal"));
 
     assertThat(mode(temporary.resolve("data"))).isEqualTo("rwx------");
@@ -29,7 +29,7 @@ class DataDirectoryTest {
 
   @Test
   @DisplayName("an existing directory keeps its mode")
-  void existing() throws IOException {
+  void existingDirectoryKeepsMode() throws IOException {
     var shared = Files.createDirectory(temporary.resolve("shared"));
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxr-x---"));
 
@@ -41,8 +41,8 @@ class DataDirectoryTest {
   }
 
   @Test
-  @DisplayName("a file in place of the directory or of a parent is an error")
-  void file() throws IOException {
+  @DisplayName("creation fails if a file has the name of the directory or of a parent")
+  void fileInsteadOfDirectory() throws IOException {
     var file = Files.createFile(temporary.resolve("file"));
 
     assertThatThrownBy(() -> DataDirectory.create(file)).isInstanceOf(IOException.class);

@@ -20,7 +20,7 @@ class DirectoryLockTest {
     directory = Files.createDirectory(temporary.resolve("data"));
   }
 
-  /** Prints whether another process gets the lock. */
+  /** Runs in a second JVM: tries to take the lock, and prints "taken" or "refused". */
   static final class OtherProcess {
     public static void main(String[] args) throws Exception {
       System.out.print(DirectoryLock.take(Path.of(args[0])).isPresent() ? "taken" : "refused");
@@ -36,14 +36,14 @@ class DirectoryLockTest {
     assertThat(DirectoryLock.take(directory)).isEmpty();
     assertThat(DirectoryLock.takeExisting(directory)).isEmpty();
     assertThat(DirectoryLock.take(link)).isEmpty();
-    assertThat(inAnotherProcess()).isEqualTo("refused");
+    assertThat(tryLockInAnotherProcess()).isEqualTo("refused");
 
     lock.close();
-    assertThat(inAnotherProcess()).isEqualTo("taken");
+    assertThat(tryLockInAnotherProcess()).isEqualTo("taken");
     DirectoryLock.take(directory).orElseThrow().close();
   }
 
-  private String inAnotherProcess() throws Exception {
+  private String tryLockInAnotherProcess() throws Exception {
     var process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -91,7 +91,7 @@ class EmbeddedJournalTest {
 
   @Test
   @DisplayName("an event without a serializer stops its actor, which recovers without that event")
-  void rejection() {
+  void eventWithoutSerializer() {
     start();
     var list = testKit.spawn(WordList.of("list", probe.ref()));
     probe.expectMessage("recovered []");
@@ -108,7 +108,7 @@ class EmbeddedJournalTest {
   }
 
   @Test
-  @DisplayName("a replay fails if the events of two writers alternate, and drops none silently")
+  @DisplayName("a replay fails if the events of two writers alternate, instead of dropping events")
   void twoWriters() {
     try (EventStore store = JournalFixture.open(directory)) {
       for (long sequenceNr = 1; sequenceNr <= 4; sequenceNr++) {
@@ -124,7 +124,7 @@ class EmbeddedJournalTest {
 
   @Test
   @DisplayName(
-      "a second actor system on the same directory gets the reason at once, without a timeout")
+      "recovery in a second actor system on the same directory fails at once, and names the reason")
   void secondSystem() {
     start();
     testKit.spawn(WordList.of("list", probe.ref()));
@@ -143,8 +143,8 @@ class EmbeddedJournalTest {
   }
 
   @Test
-  @DisplayName("the error of an operation names the invalid setting")
-  void wrongSetting() {
+  @DisplayName("with an invalid setting, recovery fails with an error that names the setting")
+  void invalidSetting() {
     testKit =
         ActorTestKit.create(
             "plugin-test",
@@ -193,7 +193,7 @@ class EmbeddedJournalTest {
         "fork-join-executor",
         "io.pekkoraft.internal.transport.EventLoopExecutorConfigurator"
       })
-  @DisplayName("while the disk stalls, other actors on the dispatcher of the journal run")
+  @DisplayName("while the disk stalls, other actors on the journal's dispatcher keep running")
   void stalledDisk(String executor) {
     testKit =
         ActorTestKit.create(
@@ -217,23 +217,23 @@ class EmbeddedJournalTest {
             DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
     var list = testKit.spawn(WordList.of("list", probe.ref()));
     probe.expectMessage("recovered []");
-    StallingMetrics.SYNCS.drainPermits();
+    StallingMetrics.SYNC_PERMITS.drainPermits();
     try {
       list.tell("word");
       JournalFixture.await(
-          CompletableFuture.runAsync(StallingMetrics.STALLED::acquireUninterruptibly));
+          CompletableFuture.runAsync(StallingMetrics.SYNC_REACHED::acquireUninterruptibly));
       other.tell("running");
       probe.expectMessage("running");
     } finally {
-      StallingMetrics.SYNCS.release(1000);
+      StallingMetrics.SYNC_PERMITS.release(1000);
     }
     probe.expectMessage("stored");
   }
 
-  /** Delays the end of each sync until there is a permit. */
+  /** Simulates a stalled disk: blocks the end of each sync until {@code SYNC_PERMITS} has a permit. */
   public static final class StallingMetrics implements JournalMetrics, JournalMetrics.Factory {
-    private static final Semaphore SYNCS = new Semaphore(1000);
-    private static final Semaphore STALLED = new Semaphore(0);
+    private static final Semaphore SYNC_PERMITS = new Semaphore(1000);
+    private static final Semaphore SYNC_REACHED = new Semaphore(0);
 
     @Override
     public JournalMetrics of(ClassicActorSystemProvider system) {
@@ -242,8 +242,8 @@ class EmbeddedJournalTest {
 
     @Override
     public void synced(int writes, long bytes, long nanos) {
-      STALLED.release();
-      SYNCS.acquireUninterruptibly();
+      SYNC_REACHED.release();
+      SYNC_PERMITS.acquireUninterruptibly();
     }
   }
 
@@ -292,7 +292,7 @@ class EmbeddedJournalTest {
     }
   }
 
-  /** Remembers words; a line with several words is persisted as several events at once. */
+  /** A persistent actor that stores words. A line with several words is one atomic write of several events. */
   private static final class WordList extends EventSourcedBehavior<String, Object, String> {
     private final ActorRef<String> listener;
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.journal;
 
-import static io.pekkoraft.internal.journal.JournalFixture.SMALL_SEGMENT;
+import static io.pekkoraft.internal.journal.JournalFixture.SMALL_SEGMENT_BYTES;
 import static io.pekkoraft.internal.journal.JournalFixture.append;
 import static io.pekkoraft.internal.journal.JournalFixture.appendLarge;
 import static io.pekkoraft.internal.journal.JournalFixture.await;
@@ -27,15 +27,15 @@ class EventStoreTest {
 
   @Test
   @DisplayName("appended events survive closing and reopening the store")
-  void reopened() {
+  void survivesReopening() {
     try (EventStore store = open(directory)) {
       append(store, "a", 1, 3);
       append(store, "ab", 1, 1);
     }
     try (EventStore store = open(directory)) {
       assertThat(replayed(store, "a")).containsExactly(1L, 2L, 3L);
-      assertThat(await(store.highest("a"))).isEqualTo(3);
-      assertThat(await(store.highest("never seen"))).isZero();
+      assertThat(await(store.highestSequenceNr("a"))).isEqualTo(3);
+      assertThat(await(store.highestSequenceNr("never seen"))).isZero();
     }
   }
 
@@ -62,14 +62,14 @@ class EventStoreTest {
     try (EventStore store = open(directory)) {
       for (int sequenceNr = 1; sequenceNr <= 100; sequenceNr++) {
         store.append(List.of(event("a", sequenceNr)));
-        assertThat(await(store.highest("a"))).isEqualTo(sequenceNr);
+        assertThat(await(store.highestSequenceNr("a"))).isEqualTo(sequenceNr);
       }
     }
   }
 
   @Test
   @DisplayName(
-      "deletion keeps the highest sequence number, even if no event is left, and after a restart")
+      "the highest sequence number survives the deletion of all events and a restart")
   void deleteKeepsHighest() {
     try (EventStore store = open(directory)) {
       append(store, "a", 1, 5);
@@ -82,7 +82,7 @@ class EventStoreTest {
       await(store.deleteThrough("a", 2));
     }
     try (EventStore store = open(directory)) {
-      assertThat(await(store.highest("a"))).isEqualTo(5);
+      assertThat(await(store.highestSequenceNr("a"))).isEqualTo(5);
       append(store, "a", 6, 6);
       assertThat(replayed(store, "a")).containsExactly(6L);
     }
@@ -113,7 +113,7 @@ class EventStoreTest {
 
   @Test
   @DisplayName("a new persistence id may start with any sequence number")
-  void beginsAnywhere() {
+  void startsAtAnySequenceNr() {
     try (EventStore store = open(directory)) {
       append(store, "moved", 1000, 1002);
 
@@ -123,7 +123,7 @@ class EventStoreTest {
 
   @Test
   @DisplayName("closing completes waiting writes, and the closed store rejects all operations")
-  void closed() {
+  void closeCompletesWrites() {
     EventStore store = open(directory);
     List<CompletableFuture<Void>> waiting = new ArrayList<>();
     for (int sequenceNr = 1; sequenceNr <= 500; sequenceNr++) {
@@ -137,7 +137,7 @@ class EventStoreTest {
         .hasMessageContaining(directory.toString());
     assertThatThrownBy(() -> replayed(store, "a"))
         .hasCauseInstanceOf(JournalException.Closed.class);
-    assertThatThrownBy(() -> await(store.highest("a")))
+    assertThatThrownBy(() -> await(store.highestSequenceNr("a")))
         .hasCauseInstanceOf(JournalException.Closed.class);
     store.close();
     try (EventStore again = open(directory)) {
@@ -146,20 +146,20 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("closing the store interrupts a long replay, and waits until it has ended")
+  @DisplayName("closing the store aborts a running replay, and waits until the replay has ended")
   void closedDuringReplay() {
-    assertThatThrownBy(() -> await(replayDuring(EventStore::close)))
+    assertThatThrownBy(() -> await(closeDuringReplay(EventStore::close)))
         .hasCauseInstanceOf(JournalException.Closed.class);
   }
 
   @Test
   @DisplayName("a store that is closed after a failed write lets its replays finish")
   void failedDuringReplay() throws Exception {
-    await(replayDuring(EventStore::closeAfterReplays));
+    await(closeDuringReplay(EventStore::closeAfterReplays));
   }
 
   /** Starts a replay, and closes the store before the replay has read its second event. */
-  private CompletableFuture<Void> replayDuring(Consumer<EventStore> close) throws Exception {
+  private CompletableFuture<Void> closeDuringReplay(Consumer<EventStore> close) throws Exception {
     try (EventStore store = open(directory)) {
       append(store, "a", 1, 10);
     }
@@ -191,11 +191,11 @@ class EventStoreTest {
   @DisplayName("a large write is stored completely")
   void largeWrite() {
     var large = "x".repeat(3 * 1024 * 1024);
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       await(store.append(List.of(event("a", 1, large), event("a", 2, large), event("a", 3))));
       append(store, "a", 4, 5);
     }
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       List<Integer> sizes = new ArrayList<>();
       await(store.replay("a", 1, 9, 9, event -> sizes.add(event.event().bytes().length)));
       assertThat(sizes).containsExactly(large.length(), large.length(), 2, 2, 2);
@@ -205,7 +205,7 @@ class EventStoreTest {
   @Test
   @DisplayName("the files of deleted events are deleted or reused")
   void deletesFiles() throws IOException {
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       for (int last = 20; last <= 1000; last += 20) {
         appendLarge(store, "a", last - 19, last);
         await(store.deleteThrough("a", last - 5));
@@ -213,16 +213,16 @@ class EventStoreTest {
       assertThat(LogScan.files(directory)).hasSizeLessThan(8);
       assertThat(replayed(store, "a")).containsExactly(996L, 997L, 998L, 999L, 1000L);
     }
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       assertThat(replayed(store, "a")).containsExactly(996L, 997L, 998L, 999L, 1000L);
     }
   }
 
   @Test
   @DisplayName(
-      "events of an idle actor are moved, so that the files of a busy actor can be deleted")
-  void movesEvents() throws IOException {
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+      "events of an idle actor are copied to the newest segment, so that old files can be deleted")
+  void copiesEventsOfIdleActor() throws IOException {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       append(store, "idle", 1, 5);
       append(store, "deleted", 1, 3);
       await(store.deleteThrough("deleted", 3));
@@ -234,10 +234,10 @@ class EventStoreTest {
       assertThat(replayed(store, "idle")).containsExactly(1L, 2L, 3L, 4L, 5L);
       append(store, "idle", 6, 7);
     }
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       assertThat(replayed(store, "idle")).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L);
-      assertThat(await(store.highest("deleted"))).isEqualTo(3);
-      assertThat(await(store.highest("busy"))).isEqualTo(400);
+      assertThat(await(store.highestSequenceNr("deleted"))).isEqualTo(3);
+      assertThat(await(store.highestSequenceNr("busy"))).isEqualTo(400);
     }
   }
 }

@@ -56,7 +56,7 @@ class GroupCommitTest {
 
   @BeforeEach
   void open() throws IOException {
-    log = SegmentedLog.open(directory, JournalFixture.SMALL_SEGMENT);
+    log = SegmentedLog.open(directory, JournalFixture.SMALL_SEGMENT_BYTES);
     commits = new GroupCommit(log, JournalFixture.EXECUTORS, metrics, failures::add);
   }
 
@@ -68,16 +68,16 @@ class GroupCommitTest {
 
   @Test
   @DisplayName("each sync is measured, and a write counts as queued until its sync is done")
-  void counts() {
-    var blocker = new Blocker();
-    var first = commits.commit(blocker, 1);
-    blocker.awaitReached();
-    var second = put(10);
-    var third = put(20);
+  void measuresSyncsAndQueue() {
+    var blocking = new BlockingWrite();
+    var first = commits.commit(blocking, 1);
+    blocking.awaitReached();
+    var second = commitEvent(10);
+    var third = commitEvent(20);
     assertThat(commits.queued().writes()).isEqualTo(3);
     assertThat(commits.queued().bytes()).isGreaterThanOrEqualTo(30);
 
-    blocker.release();
+    blocking.release();
     await(first);
     await(second);
     await(third);
@@ -87,35 +87,35 @@ class GroupCommitTest {
   }
 
   @Test
-  @DisplayName("while the disk stalls, all writes wait, and all complete when it continues")
+  @DisplayName("while the disk stalls, all writes wait, and they complete when the stall ends")
   void stalledDisk() {
-    var blocker = new Blocker();
-    commits.commit(blocker, 1);
-    blocker.awaitReached();
+    var blocking = new BlockingWrite();
+    commits.commit(blocking, 1);
+    blocking.awaitReached();
     var waiting = new ArrayList<CompletableFuture<Void>>();
     for (var i = 0; i < 100; i++) {
-      waiting.add(put(1024 * 1024));
+      waiting.add(commitEvent(1024 * 1024));
     }
     assertThat(waiting).noneMatch(CompletableFuture::isDone);
 
-    blocker.release();
+    blocking.release();
     waiting.forEach(JournalFixture::await);
   }
 
   @Test
-  @DisplayName("a rejected write changes nothing, and the other writes of its batch complete")
-  void refused() {
-    var blocker = new Blocker();
-    commits.commit(blocker, 1);
-    blocker.awaitReached();
+  @DisplayName("a refused write changes nothing, and the other writes of its batch complete")
+  void refusedWrite() {
+    var blocking = new BlockingWrite();
+    commits.commit(blocking, 1);
+    blocking.awaitReached();
     var refused =
         commits.commit(
             () -> {
               throw new JournalException.OutOfSequence("a", 1, 3);
             },
             1);
-    var other = put(1);
-    blocker.release();
+    var other = commitEvent(1);
+    blocking.release();
 
     await(other);
     assertThatThrownBy(() -> await(refused))
@@ -125,20 +125,20 @@ class GroupCommitTest {
 
   @Test
   @DisplayName(
-      "after a failed write all later ones fail with its cause, and the failure is reported once")
+      "after a failed write, all later writes fail with the same cause, which is reported once")
   void failsAfterAFailure() {
-    var disk = new IllegalStateException("the disk is gone");
+    var diskError = new IllegalStateException("the disk is gone");
     var failing =
         commits.commit(
             () -> {
-              throw disk;
+              throw diskError;
             },
             1);
 
     assertThatThrownBy(() -> await(failing)).hasCauseInstanceOf(JournalException.Failed.class);
-    CompletableFuture<Void> later = put(1);
+    CompletableFuture<Void> later = commitEvent(1);
     assertThat(later).isCompletedExceptionally();
-    assertThatThrownBy(() -> await(later)).hasRootCause(disk).hasMessageContaining("is gone");
+    assertThatThrownBy(() -> await(later)).hasRootCause(diskError).hasMessageContaining("is gone");
     assertThatThrownBy(() -> await(commits.barrier()))
         .hasCauseInstanceOf(JournalException.Failed.class);
     assertThat(failures).hasSize(1);
@@ -156,8 +156,8 @@ class GroupCommitTest {
           }
         };
     try (var measured = new GroupCommit(log, JournalFixture.EXECUTORS, faulty, failures::add)) {
-      await(put(measured, 1));
-      await(put(measured, 1));
+      await(commitEvent(measured, 1));
+      await(commitEvent(measured, 1));
     }
     assertThat(failures).isEmpty();
   }
@@ -169,28 +169,28 @@ class GroupCommitTest {
   void choosesExecutor() {
     var used = new CopyOnWriteArrayList<String>();
     var pool = ForkJoinPool.commonPool();
-    var slowWriter = recorded("slow", used, pool);
-    var plain = new JournalExecutors(recorded("plain", used, pool), slowWriter, pool);
+    var slowWriter = recording("slow", used, pool);
+    var plain = new JournalExecutors(recording("plain", used, pool), slowWriter, pool);
     try (var commits = new GroupCommit(log, plain, metrics, failures::add)) {
-      await(put(commits, 1));
-      await(put(commits, 1));
+      await(commitEvent(commits, 1));
+      await(commitEvent(commits, 1));
       assertThat(used).containsExactly("plain", "slow", "slow");
     }
 
     used.clear();
     Executor mayBlock = task -> pool.execute(() -> runWithBlockContext(task));
-    var fast = new JournalExecutors(recorded("fast", used, mayBlock), slowWriter, pool);
+    var fast = new JournalExecutors(recording("fast", used, mayBlock), slowWriter, pool);
     try (var commits = new GroupCommit(log, fast, metrics, failures::add)) {
-      await(put(commits, 16 * 1024 * 1024));
+      await(commitEvent(commits, 16 * 1024 * 1024));
       assertThat(used).containsExactly("fast");
       for (var i = 0; i < 30; i++) {
-        await(put(commits, 16 * 1024 * 1024));
+        await(commitEvent(commits, 16 * 1024 * 1024));
       }
       assertThat(used).endsWith("slow");
     }
   }
 
-  private static Executor recorded(String name, List<String> used, Executor executor) {
+  private static Executor recording(String name, List<String> used, Executor executor) {
     return task -> {
       used.add(name);
       executor.execute(task);
@@ -216,31 +216,31 @@ class GroupCommitTest {
   @Test
   @DisplayName("a barrier waits for earlier writes and writes nothing itself")
   void barrier() {
-    var blocker = new Blocker();
-    commits.commit(blocker, 1);
+    var blocking = new BlockingWrite();
+    commits.commit(blocking, 1);
     var barrier = commits.barrier();
-    blocker.awaitReached();
+    blocking.awaitReached();
     assertThat(barrier).isNotDone();
 
-    blocker.release();
+    blocking.release();
     await(barrier);
     long written = commits.syncedBatches();
     await(commits.barrier());
     assertThat(commits.syncedBatches()).isEqualTo(written);
   }
 
-  private CompletableFuture<Void> put(int bytes) {
-    return put(commits, bytes);
+  private CompletableFuture<Void> commitEvent(int bytes) {
+    return commitEvent(commits, bytes);
   }
 
-  /** Writes an event with a payload of this many bytes. */
-  private static CompletableFuture<Void> put(GroupCommit commits, int bytes) {
+  /** Commits an event whose payload has {@code bytes} bytes. */
+  private static CompletableFuture<Void> commitEvent(GroupCommit commits, int bytes) {
     var record = JournalFixture.event("id-" + NEXT_ID.incrementAndGet(), 1, "x".repeat(bytes));
     return commits.commit(() -> List.of(record), bytes);
   }
 
   /** A write that blocks the committing thread until it is released. */
-  private static final class Blocker implements AtomicWrite {
+  private static final class BlockingWrite implements AtomicWrite {
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch release = new CountDownLatch(1);
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.journal;
 
-import static io.pekkoraft.internal.journal.JournalFixture.SMALL_SEGMENT;
+import static io.pekkoraft.internal.journal.JournalFixture.SMALL_SEGMENT_BYTES;
 import static io.pekkoraft.internal.journal.JournalFixture.append;
 import static io.pekkoraft.internal.journal.JournalFixture.appendLarge;
 import static io.pekkoraft.internal.journal.JournalFixture.await;
@@ -36,7 +36,7 @@ class JournalDamageTest {
     List<Path> files = LogScan.files(directory);
     assertThat(files).hasSize(2);
 
-    // All positions are before the last write, whose damage would look like an interrupted write.
+    // The last write is left intact: damage to it would look like an interrupted write.
     for (Path file : files) {
       for (int at : new int[] {0, 20, Segment.HEADER_BYTES, 100, 8 * 1024, 12 * 1024}) {
         Path copy = copyWith(file, bytes -> flipped(bytes, at));
@@ -48,7 +48,7 @@ class JournalDamageTest {
   }
 
   @Test
-  @DisplayName("each missing file is detected")
+  @DisplayName("a journal is refused if any one of its segment files is missing")
   void missingFiles() throws IOException {
     try (EventStore store = open(directory)) {
       appendLarge(store, "a", 1, 30);
@@ -91,7 +91,7 @@ class JournalDamageTest {
       Path copy = copyWith(file, interruption);
       for (int last = 5; last < 8; last++) {
         try (EventStore store = open(copy)) {
-          assertThat(replayed(store, "a")).isEqualTo(numbers(1, last));
+          assertThat(replayed(store, "a")).isEqualTo(sequenceNrs(1, last));
           append(store, "a", last + 1, last + 1);
         }
       }
@@ -100,11 +100,11 @@ class JournalDamageTest {
 
   @Test
   @DisplayName("old data in a reused file is neither read nor reported as damage")
-  void usedAgain() throws IOException {
+  void reusedFile() throws IOException {
     long last = 0;
     for (int round = 0; round < 10; round++) {
       try (EventStore store = open(directory)) {
-        assertThat(replayed(store, "a")).isEqualTo(numbers(Math.max(1, last - 4), last));
+        assertThat(replayed(store, "a")).isEqualTo(sequenceNrs(Math.max(1, last - 4), last));
         appendLarge(store, "a", last + 1, last + 25);
         last += 25;
         await(store.deleteThrough("a", last - 5));
@@ -114,7 +114,7 @@ class JournalDamageTest {
 
   @Test
   @DisplayName("a crash while a new segment is created loses no events")
-  void interruptedSegment() throws IOException {
+  void crashDuringSegmentCreation() throws IOException {
     try (EventStore store = open(directory)) {
       appendLarge(store, "a", 1, 7);
     }
@@ -122,12 +122,12 @@ class JournalDamageTest {
     LogScan scan = LogScan.run(directory, damage -> {});
     Segment segment = scan.segments().newest();
     var next =
-        new Segment.Header(segment.header().journal(), 2, scan.end() + BatchFormat.END_BYTES, 1);
+        new Segment.Header(segment.header().journalId(), 2, scan.end() + BatchFormat.END_BYTES, 1);
     SegmentWriter.writeHeader(LogScan.file(directory, 2), next);
 
     for (int round = 0; round < 2; round++) {
       try (EventStore store = open(directory)) {
-        assertThat(replayed(store, "a")).isEqualTo(numbers(1, 7 + round));
+        assertThat(replayed(store, "a")).isEqualTo(sequenceNrs(1, 7 + round));
         append(store, "a", 8 + round, 8 + round);
       }
     }
@@ -154,7 +154,7 @@ class JournalDamageTest {
 
   @Test
   @DisplayName("the undamaged events of a damaged journal can still be read")
-  void readsTheRest() throws IOException {
+  void readsUndamagedEvents() throws IOException {
     try (EventStore store = open(directory)) {
       appendLarge(store, "a", 1, 20);
       append(store, "b", 1, 2);
@@ -183,7 +183,7 @@ class JournalDamageTest {
   }
 
   private static EventStore open(Path directory) {
-    return JournalFixture.open(directory, SMALL_SEGMENT);
+    return JournalFixture.open(directory, SMALL_SEGMENT_BYTES);
   }
 
   private static void assertRefused(Path directory, Path damaged) throws IOException {
@@ -210,11 +210,11 @@ class JournalDamageTest {
     }
   }
 
-  private static List<Long> numbers(long from, long to) {
+  private static List<Long> sequenceNrs(long from, long to) {
     return LongStream.rangeClosed(from, to).boxed().toList();
   }
 
-  /** A copy of the journal, with other content in one file. */
+  /** Copies the journal to a new directory, and applies {@code change} to the copy of one file. */
   private Path copyWith(Path changed, UnaryOperator<byte[]> change) throws IOException {
     Path copy = Files.createDirectory(directory.resolve("copy-" + ++copies));
     for (Path file : LogScan.files(directory)) {

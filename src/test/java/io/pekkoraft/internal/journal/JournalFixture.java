@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Opens journals, and writes and reads their events in tests. */
 final class JournalFixture {
-  static final int SMALL_SEGMENT = 64 * 1024;
+  static final int SMALL_SEGMENT_BYTES = 64 * 1024;
 
   static final JournalExecutors EXECUTORS =
       new JournalExecutors(
@@ -47,20 +47,21 @@ final class JournalFixture {
     return new String(object.bytes(), StandardCharsets.UTF_8);
   }
 
-  /** Appends the events with these numbers, one write each. */
+  /** Appends the events with the sequence numbers {@code from} to {@code to} (inclusive), each in its own write. */
   static void append(EventStore store, String id, long from, long to) {
     for (long sequenceNr = from; sequenceNr <= to; sequenceNr++) {
       await(store.append(List.of(event(id, sequenceNr))));
     }
   }
 
-  /** Appends events of 8 KiB, one write each. */
+  /** Like {@link #append}, but each event has a payload of 8 KiB. */
   static void appendLarge(EventStore store, String id, long from, long to) {
     for (long sequenceNr = from; sequenceNr <= to; sequenceNr++) {
       await(store.append(List.of(event(id, sequenceNr, "x".repeat(8 * 1024)))));
     }
   }
 
+  /** Replays all events of a persistence id, and returns their sequence numbers. */
   static List<Long> replayed(EventStore store, String id) {
     List<Long> sequenceNrs = new ArrayList<>();
     await(

@@ -20,8 +20,8 @@ class JournalFormatTest {
   private static final Path FILE = Path.of("segment");
 
   @Test
-  @DisplayName("the bytes of records do not change")
-  void records() {
+  @DisplayName("the binary format of records is unchanged")
+  void recordFormat() {
     var event =
         new StoredEvent(
             "order-1",
@@ -58,8 +58,8 @@ class JournalFormatTest {
   }
 
   @Test
-  @DisplayName("the bytes of headers do not change")
-  void headers() {
+  @DisplayName("the binary format of segment and batch headers is unchanged")
+  void headerFormat() {
     assertThat(hex(new Segment.Header(1, 2, 3, 4).encode()))
         .isEqualTo(
             "504b524146540001" // format
@@ -75,30 +75,30 @@ class JournalFormatTest {
   }
 
   @Test
-  @DisplayName("encoded events can be decoded")
+  @DisplayName("a decoded event equals the event that was encoded")
   void roundTrip() {
     var written =
         new StoredEvent(
             "order-1", 42, 5, "w", "m", serialized("event"), Optional.of(serialized("meta")));
 
-    var record = RecordFormat.take(RecordFormat.event(written).bytes().slice());
+    var record = RecordFormat.read(RecordFormat.event(written).bytes().slice());
 
     assertThat(record.kind()).isEqualTo(LogRecord.Kind.EVENT);
     assertThat(RecordFormat.decodeEvent(record)).usingRecursiveComparison().isEqualTo(written);
   }
 
   @Test
-  @DisplayName("each flipped bit and each missing byte of a record are detected")
+  @DisplayName("every flipped bit and every truncation of a record is detected")
   void damagedRecord() {
     byte[] good = bytes(event("order-1", 42).bytes());
     for (int bit = 0; bit < good.length * 8; bit++) {
       byte[] bad = flipped(good, bit);
-      assertThatThrownBy(() -> RecordFormat.take(ByteBuffer.wrap(bad)))
+      assertThatThrownBy(() -> RecordFormat.read(ByteBuffer.wrap(bad)))
           .isInstanceOf(JournalException.Damaged.class);
     }
     for (int length = 0; length < good.length; length++) {
       byte[] truncated = Arrays.copyOf(good, length);
-      assertThatThrownBy(() -> RecordFormat.take(ByteBuffer.wrap(truncated)))
+      assertThatThrownBy(() -> RecordFormat.read(ByteBuffer.wrap(truncated)))
           .isInstanceOf(JournalException.Damaged.class);
     }
   }

@@ -44,7 +44,7 @@ class JournalLockTest {
   }
 
   @Test
-  @DisplayName("the error names a directory that can't be created")
+  @DisplayName("if the directory can't be created, the error names it")
   void notADirectory() throws IOException {
     Path file = Files.createFile(directory.resolve("file"));
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.journal;
 
-import static io.pekkoraft.internal.journal.JournalFixture.SMALL_SEGMENT;
+import static io.pekkoraft.internal.journal.JournalFixture.SMALL_SEGMENT_BYTES;
 import static io.pekkoraft.internal.journal.JournalFixture.await;
 import static io.pekkoraft.internal.journal.JournalFixture.event;
 import static io.pekkoraft.internal.journal.JournalFixture.open;
@@ -24,12 +24,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compares a journal with a model after random writes, deletions, restarts and crashes. */
 class RandomJournalTest {
   private static final int ROUNDS = 40;
-  private static final int PAGE = 4096;
+  private static final int PAGE_BYTES = 4096;
 
   @TempDir Path directory;
   private final Map<String, Range> model = new HashMap<>();
 
-  /** The events of a persistence id that are not deleted. */
+  /** The sequence numbers (inclusive) of the events of a persistence id that are not deleted. */
   private record Range(long first, long last) {
     static final Range EMPTY = new Range(1, 0);
   }
@@ -40,10 +40,10 @@ class RandomJournalTest {
   void equalsModel(long seed) throws IOException {
     var random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
-      try (EventStore store = open(directory, SMALL_SEGMENT)) {
+      try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
         model.forEach((id, range) -> assertStored(store, id, range));
         for (int i = random.nextInt(30); i > 0; i--) {
-          change(store, random);
+          appendOrDelete(store, random);
         }
         model.forEach((id, range) -> assertStored(store, id, range));
       }
@@ -57,10 +57,10 @@ class RandomJournalTest {
     assertThat(replayed(store, id))
         .as(id)
         .isEqualTo(LongStream.rangeClosed(range.first(), range.last()).boxed().toList());
-    assertThat(await(store.highest(id))).as("highest of %s", id).isEqualTo(range.last());
+    assertThat(await(store.highestSequenceNr(id))).as("highest sequence number of %s", id).isEqualTo(range.last());
   }
 
-  private void change(EventStore store, Random random) {
+  private void appendOrDelete(EventStore store, Random random) {
     // Ids with low numbers are chosen often, and those with high numbers rarely.
     String id = "id-" + random.nextInt(1 + random.nextInt(12));
     Range range = model.getOrDefault(id, Range.EMPTY);
@@ -76,11 +76,11 @@ class RandomJournalTest {
     }
   }
 
-  /** Writes an event, then restores some pages of the file, as if a crash had interrupted it. */
+  /** Simulates a crash during a write: writes an event, then resets some pages of the file to their earlier content. */
   private void interruptWrite(Random random) throws IOException {
     byte[] before;
     Path file;
-    try (EventStore store = open(directory, SMALL_SEGMENT)) {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       file = newestFile();
       before = Files.readAllBytes(file);
       String id = "id-0";
@@ -92,12 +92,12 @@ class RandomJournalTest {
           "id-0",
           (id, range) ->
               range == null ? new Range(1, 1) : new Range(range.first(), range.last() + 1));
-      return; // The write began a new segment, whose first batch is complete.
+      return; // The write went to a new segment and is left intact, so the model includes it.
     }
     byte[] after = Files.readAllBytes(file);
     int lost = 0;
-    for (int page = 0; page < before.length; page += PAGE) {
-      int end = Math.min(page + PAGE, before.length);
+    for (int page = 0; page < before.length; page += PAGE_BYTES) {
+      int end = Math.min(page + PAGE_BYTES, before.length);
       boolean differs = !Arrays.equals(before, page, end, after, page, Math.min(end, after.length));
       if (differs && (lost == 0 || random.nextBoolean())) {
         System.arraycopy(before, page, after, page, end - page);

@@ -18,7 +18,7 @@ class EntryBatchTest {
   private static final LogEntry C = LogEntry.command(Term.of(2), Bytes.wrap(new byte[] {4}));
 
   @Test
-  @DisplayName("a packed batch can be unpacked and shares its bytes")
+  @DisplayName("unpacking restores the entries of a batch without copying its bytes")
   void roundTrip() {
     var packed = EntryBatch.of(A, B, C).packed();
     var unpacked = EntryBatch.unpack(packed);
@@ -36,7 +36,7 @@ class EntryBatchTest {
   }
 
   @Test
-  @DisplayName("joined batches equal the batch of all entries")
+  @DisplayName("concatenated batches equal one batch of all their entries")
   void concatenation() {
     var all = EntryBatch.concat(List.of(EntryBatch.of(A), EntryBatch.of(B, C)));
     assertThat(all).isEqualTo(EntryBatch.of(A, B, C));
@@ -44,7 +44,7 @@ class EntryBatchTest {
   }
 
   @Test
-  @DisplayName("the entries that are left after a drop share the bytes of the batch")
+  @DisplayName("dropping the first entries of a batch does not copy its bytes")
   void drop() {
     var all = EntryBatch.of(A, B, C);
 

@@ -31,9 +31,9 @@ class EntryListTest {
   void equalsAnOrdinaryList(long seed) {
     random = new Random(seed);
     for (var step = 0; step < STEPS; step++) {
-      change();
+      changeRandomly();
       assertThat(list).isEqualTo(expected);
-      assertThat(list.bytes()).isEqualTo(size(expected));
+      assertThat(list.bytes()).isEqualTo(packedSize(expected));
       assertThat(IntStream.range(0, list.size()).mapToObj(list::term))
           .isEqualTo(expected.stream().map(LogEntry::term).toList());
       checkSkips();
@@ -43,15 +43,15 @@ class EntryListTest {
     }
   }
 
-  private void change() {
+  private void changeRandomly() {
     switch (random.nextInt(6)) {
       case 0, 1 -> {
-        var entry = entry();
+        var entry = randomEntry();
         list.add(entry);
         expected.add(entry);
       }
       case 2, 3 -> {
-        var entries = IntStream.range(0, random.nextInt(6)).mapToObj(i -> entry()).toList();
+        var entries = IntStream.range(0, random.nextInt(6)).mapToObj(i -> randomEntry()).toList();
         list.add(EntryBatch.unpack(EntryBatch.pack(entries).packed()));
         expected.addAll(entries);
       }
@@ -65,7 +65,7 @@ class EntryListTest {
     expected = new ArrayList<>(expected.subList(from, to));
   }
 
-  private LogEntry entry() {
+  private LogEntry randomEntry() {
     term += random.nextInt(2);
     return random.nextInt(5) == 0
         ? LogEntry.skip(Term.of(term), LogIndex.of(1 + random.nextInt(100)))
@@ -76,8 +76,8 @@ class EntryListTest {
     var found = new ArrayList<LogEntry>();
     list.forEach(
         LogEntry.Kind.SKIP,
-        (entry, position) -> {
-          assertThat(entry).isEqualTo(expected.get(position));
+        (entry, slot) -> {
+          assertThat(entry).isEqualTo(expected.get(slot));
           found.add(entry);
         });
     assertThat(found)
@@ -98,11 +98,11 @@ class EntryListTest {
       assertThat(packed.packed().size()).isLessThanOrEqualTo(maxBytes);
     }
     if (end < to) {
-      assertThat(size(expected.subList(from, end + 1))).isGreaterThan(maxBytes);
+      assertThat(packedSize(expected.subList(from, end + 1))).isGreaterThan(maxBytes);
     }
   }
 
-  private static long size(List<LogEntry> entries) {
+  private static long packedSize(List<LogEntry> entries) {
     return entries.stream().mapToLong(LogEntry::packedSize).sum();
   }
 }

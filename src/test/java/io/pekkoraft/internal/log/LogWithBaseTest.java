@@ -29,7 +29,7 @@ class LogWithBaseTest {
 
   @Test
   @DisplayName("the log begins after its base, through which all entries are committed")
-  void begins() {
+  void beginsAfterBase() {
     var log = log();
     assertThat(log.firstIndex()).isEqualTo(LogIndex.of(5));
     assertThat(log.lastIndex()).isEqualTo(LogIndex.of(7));
@@ -62,7 +62,7 @@ class LogWithBaseTest {
   }
 
   @ParameterizedTest(name = "[{2}] after {0}@{1}: log [{3}], first new index {4}, truncated: {5}")
-  @DisplayName("§5.3 entries at or before the base are ignored when a message is appended")
+  @DisplayName("§5.3 a follower ignores received entries at or before its base")
   @CsvSource({
     "1, 1, '1 1 2 2',       '2 3 3',    , false",
     "2, 1, '2 2 2 3 3 4',   '2 3 3 4', 8, false",
@@ -94,13 +94,13 @@ class LogWithBaseTest {
     "9, 1, 3, 1",
     "3, 2, 3, 2",
   })
-  void hint(long index, long term, long hintIndex, long hintTerm) {
+  void conflictHint(long index, long term, long hintIndex, long hintTerm) {
     assertThat(log().lastThatCouldMatch(LogPosition.of(term, index)))
         .isEqualTo(LogPosition.of(hintTerm, hintIndex));
   }
 
   @Test
-  @DisplayName("entries after the base are packed by their index")
+  @DisplayName("packing selects entries by log index, also after the base has moved")
   void pack() {
     var log = log();
     var all = log.pack(LogIndex.of(5), LogIndex.of(7), Integer.MAX_VALUE);
@@ -137,8 +137,8 @@ class LogWithBaseTest {
 
   @ParameterizedTest(name = "snapshot {0}@{1}: log [{2}]")
   @DisplayName(
-      "Figure 13, 6 and 7: entries after a snapshot are kept if the log contains its position, and"
-          + " are removed otherwise")
+      "Figure 13, steps 6 and 7: entries after a snapshot are kept if the log contains its"
+          + " position, and are removed otherwise")
   @CsvSource({
     "5, 2, '3 3'",
     "6, 3, '3'",

@@ -50,7 +50,7 @@ class RaftLogTest {
 
   @ParameterizedTest(name = "log [{0}], entries [{3}] after {1}@{2}: log [{4}], truncated: {5}")
   @DisplayName(
-      "Figure 2, AppendEntries 3 and 4: conflicting entries are removed, and new ones appended")
+      "Figure 2, AppendEntries steps 3 and 4: conflicting entries are removed, new ones appended")
   @CsvSource({
     "'',        0, 0, '1 1',   '1 1',     false",
     "'1 1',     2, 1, '2',     '1 1 2',   false",
@@ -74,7 +74,7 @@ class RaftLogTest {
 
   @Test
   @DisplayName("if all entries of a batch are new, the log returns the batch unchanged")
-  void keepsTheBytes() {
+  void reusesTheBatch() {
     var batch = EntryBatch.pack(entries("2 2"));
     assertThat(log("1").append(LogPosition.of(1, 1), batch).added()).isSameAs(batch);
   }
@@ -109,8 +109,8 @@ class RaftLogTest {
 
   @ParameterizedTest(name = "log [{0}], position {1}@{2}: {3}@{4}")
   @DisplayName(
-      "§5.3 the conflict hint is the last position that a log with the given position could also"
-          + " have")
+      "§5.3 the conflict hint is the last position at which the log could match the leader's"
+          + " log")
   @CsvSource({
     "'',            5, 3, 0, 0",
     "'1 1',         5, 3, 2, 1",
@@ -119,7 +119,7 @@ class RaftLogTest {
     "'1 2 3 4 5',   4, 3, 3, 3",
     "'1 1 1 1',     2, 1, 2, 1",
   })
-  void hint(String terms, long index, long term, long hintIndex, long hintTerm) {
+  void conflictHint(String terms, long index, long term, long hintIndex, long hintTerm) {
     assertThat(log(terms).lastThatCouldMatch(LogPosition.of(term, index)))
         .isEqualTo(LogPosition.of(hintTerm, hintIndex));
   }
@@ -137,7 +137,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("a leader never appends an entry of an older term than the last one")
+  @DisplayName("a leader can't append an entry whose term is older than that of its last entry")
   void leaderAppend() {
     var log = log("1 2");
     assertThat(log.append(entry(2))).isEqualTo(LogIndex.of(3));
@@ -148,17 +148,17 @@ class RaftLogTest {
   @DisplayName("a batch contains as many entries as fit, at least one; the last batch is cached")
   void pack() {
     var log = log("1 1 2");
-    var one = entry(1).packedSize();
-    var all = log.pack(LogIndex.of(1), LogIndex.of(3), 3 * one);
+    var entryBytes = entry(1).packedSize();
+    var all = log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes);
     assertThat(all.entries()).isEqualTo(entries("1 1 2"));
-    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * one)).isSameAs(all);
-    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * one - 1).size()).isEqualTo(2);
+    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes)).isSameAs(all);
+    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes - 1).size()).isEqualTo(2);
     assertThat(log.pack(LogIndex.of(2), LogIndex.of(3), 1).size()).isEqualTo(1);
-    assertThat(log.pack(LogIndex.of(1), LogIndex.of(2), 3 * one).size()).isEqualTo(2);
+    assertThat(log.pack(LogIndex.of(1), LogIndex.of(2), 3 * entryBytes).size()).isEqualTo(2);
 
-    log.pack(LogIndex.of(1), LogIndex.of(3), 3 * one);
+    log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes);
     log.append(LogPosition.of(1, 2), EntryBatch.pack(entries("5")));
-    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * one).entries())
+    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes).entries())
         .isEqualTo(entries("1 1 5"));
   }
 }

@@ -23,7 +23,7 @@ class ConfigurationFormatTest {
           .withIncarnations(
               Map.of(PeerId.of("a"), Incarnation.of(-2), PeerId.of("dd"), Incarnation.of(300)));
 
-  /** Configurations are on disk in this format, so it must remain readable. */
+  /** The encoding of {@link #JOINT} at index 7. Existing journals contain this format, so it must not change. */
   private static final String GOLDEN =
       "0000000000000007"
           + "01"
@@ -45,7 +45,7 @@ class ConfigurationFormatTest {
   }
 
   @Test
-  @DisplayName("an encoded configuration can be decoded, also an empty one")
+  @DisplayName("joint, simple and empty configurations survive encoding and decoding")
   void roundTrip() {
     for (var configuration : new Configuration[] {JOINT, JOINT.leaveJoint(), Configuration.NONE}) {
       assertThat(ConfigurationFormat.decode(ConfigurationFormat.encode(configuration)))

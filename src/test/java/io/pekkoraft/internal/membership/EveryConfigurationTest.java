@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks the rules of configurations for all configurations of a few peers. */
+/** Checks the rules of membership changes exhaustively, for all configurations of three to five peers. */
 class EveryConfigurationTest {
   // Each configuration and each change is encoded as a number with one digit for each peer.
 
@@ -29,10 +29,10 @@ class EveryConfigurationTest {
   private static final int LEARNER = 2;
   private static final int REMOVED = 3;
 
-  /** The peers whose digit in {@code number}, with this base, is {@code digit}. */
-  private static SortedSet<PeerId> peersWithDigit(int digit, int base, int number, int peers) {
+  /** The peers whose digit equals {@code digit}. Peer i has the i-th digit of {@code number}, written in {@code base}. */
+  private static SortedSet<PeerId> peersWithDigit(int digit, int base, int number, int peerCount) {
     var found = new TreeSet<PeerId>();
-    for (var i = 0; i < peers; i++) {
+    for (var i = 0; i < peerCount; i++) {
       if (digit(i, base, number) == digit) {
         found.add(PeerId.of("p" + i));
       }
@@ -44,36 +44,36 @@ class EveryConfigurationTest {
     return number / (int) Math.pow(base, i) % base;
   }
 
-  private static List<Configuration> simple(int peers) {
+  private static List<Configuration> nonJointConfigurations(int peerCount) {
     var all = new ArrayList<Configuration>();
-    for (var number = 0; number < Math.pow(STATES, peers); number++) {
-      var voters = peersWithDigit(VOTER, STATES, number, peers);
+    for (var number = 0; number < Math.pow(STATES, peerCount); number++) {
+      var voters = peersWithDigit(VOTER, STATES, number, peerCount);
       if (!voters.isEmpty()) {
-        var learners = peersWithDigit(LEARNER, STATES, number, peers);
+        var learners = peersWithDigit(LEARNER, STATES, number, peerCount);
         all.add(Configuration.of(voters).withLearners(learners));
       }
     }
     return all;
   }
 
-  private static List<MembershipChange> changes(int peers) {
+  private static List<MembershipChange> changes(int peerCount) {
     var all = new ArrayList<MembershipChange>();
-    for (var number = 0; number < Math.pow(CHANGES, peers); number++) {
+    for (var number = 0; number < Math.pow(CHANGES, peerCount); number++) {
       all.add(
           new MembershipChange(
-              peersWithDigit(VOTER, CHANGES, number, peers),
-              peersWithDigit(REMOVED, CHANGES, number, peers),
-              peersWithDigit(LEARNER, CHANGES, number, peers),
+              peersWithDigit(VOTER, CHANGES, number, peerCount),
+              peersWithDigit(REMOVED, CHANGES, number, peerCount),
+              peersWithDigit(LEARNER, CHANGES, number, peerCount),
               LogIndex.ZERO));
     }
     return all;
   }
 
-  /** Whether each set of peers is a majority; the bits of an index are the peers of the set. */
-  private static boolean[] majorities(Configuration configuration, int peers) {
-    var majorities = new boolean[1 << peers];
+  /** For each set of peers, whether it is a majority. An array index encodes a set: bit i stands for peer i. */
+  private static boolean[] majorities(Configuration configuration, int peerCount) {
+    var majorities = new boolean[1 << peerCount];
     for (var set = 0; set < majorities.length; set++) {
-      majorities[set] = configuration.isMajority(peersWithDigit(1, 2, set, peers));
+      majorities[set] = configuration.isMajority(peersWithDigit(1, 2, set, peerCount));
     }
     return majorities;
   }
@@ -91,21 +91,21 @@ class EveryConfigurationTest {
   @Test
   @DisplayName("§6 majorities of consecutive configurations overlap")
   void majoritiesOverlap() {
-    var peers = 5;
-    var simple =
-        simple(peers).stream().filter(configuration -> configuration.learners().isEmpty()).toList();
-    assertThat(simple).hasSize(31);
+    var peerCount = 5;
+    var votersOnly =
+        nonJointConfigurations(peerCount).stream().filter(configuration -> configuration.learners().isEmpty()).toList();
+    assertThat(votersOnly).hasSize(31);
 
     var unsafeWithoutJoint = 0;
-    for (var old : simple) {
-      var oldMajorities = majorities(old, peers);
-      for (var next : simple) {
+    for (var old : votersOnly) {
+      var oldMajorities = majorities(old, peerCount);
+      for (var next : votersOnly) {
         if (next.equals(old)) {
           continue;
         }
         var joint = Configuration.of(next.voters()).withOutgoing(old.voters());
-        var jointMajorities = majorities(joint, peers);
-        var nextMajorities = majorities(next, peers);
+        var jointMajorities = majorities(joint, peerCount);
+        var nextMajorities = majorities(next, peerCount);
         for (var other : List.of(oldMajorities, jointMajorities, nextMajorities)) {
           assertThat(haveDisjointMajorities(jointMajorities, other))
               .as("disjoint majorities of %s and itself, %s or %s", joint, old, next)
@@ -125,18 +125,18 @@ class EveryConfigurationTest {
 
   @Test
   @DisplayName("§6 configurations that may follow each other never allow two disjoint majorities")
-  void successors() {
-    var peers = 3;
-    var all = new ArrayList<>(simple(peers));
-    for (var old : simple(peers)) {
-      for (var next : simple(peers)) {
+  void successorsShareMajorities() {
+    var peerCount = 3;
+    var all = new ArrayList<>(nonJointConfigurations(peerCount));
+    for (var old : nonJointConfigurations(peerCount)) {
+      for (var next : nonJointConfigurations(peerCount)) {
         all.add(
             Configuration.of(next.voters())
                 .withOutgoing(old.voters())
                 .withLearners(next.learners()));
       }
     }
-    var majorities = all.stream().map(configuration -> majorities(configuration, peers)).toList();
+    var majorities = all.stream().map(configuration -> majorities(configuration, peerCount)).toList();
     for (var i = 0; i < all.size(); i++) {
       for (var j = 0; j < all.size(); j++) {
         if (all.get(j).mayFollow(all.get(i))
@@ -150,11 +150,11 @@ class EveryConfigurationTest {
 
   @Test
   @DisplayName(
-      "every change either reaches the requested configuration by legal steps or has no effect")
-  void changes() {
-    var peers = 4;
-    var configurations = simple(peers);
-    var changes = changes(peers);
+      "every change either reaches the requested configuration by legal steps or is refused")
+  void everyChange() {
+    var peerCount = 4;
+    var configurations = nonJointConfigurations(peerCount);
+    var changes = changes(peerCount);
     var accepted = 0;
     for (var before : configurations) {
       var copy =
@@ -214,16 +214,16 @@ class EveryConfigurationTest {
   }
 
   @Test
-  @DisplayName("the majority match is the highest index that a majority has")
-  void matchedIsAMajority() {
-    var peers = 3;
-    for (var old : simple(peers)) {
-      for (var next : simple(peers)) {
+  @DisplayName("majorityMatch returns the highest index that a majority has stored")
+  void majorityMatch() {
+    var peerCount = 3;
+    for (var old : nonJointConfigurations(peerCount)) {
+      for (var next : nonJointConfigurations(peerCount)) {
         var joint =
             Configuration.of(next.voters())
                 .withOutgoing(old.voters())
                 .withLearners(next.learners());
-        for (var number = 0; number < Math.pow(4, peers); number++) {
+        for (var number = 0; number < Math.pow(4, peerCount); number++) {
           var stored = number;
           var matched =
               joint.majorityMatch(
@@ -231,17 +231,17 @@ class EveryConfigurationTest {
                       LogIndex.of(digit(Integer.parseInt(peer.value().substring(1)), 4, stored)));
           assertThat(matched.value())
               .as("%s, match indexes %s", joint, Integer.toString(stored, 4))
-              .isEqualTo(highestOnAMajority(joint, stored, peers));
+              .isEqualTo(highestOnAMajority(joint, stored, peerCount));
         }
       }
     }
   }
 
-  private static long highestOnAMajority(Configuration configuration, int stored, int peers) {
+  private static long highestOnAMajority(Configuration configuration, int stored, int peerCount) {
     for (var index = 3; index > 0; index--) {
       var holders = new TreeSet<PeerId>();
       for (var digit = index; digit <= 3; digit++) {
-        holders.addAll(peersWithDigit(digit, 4, stored, peers));
+        holders.addAll(peersWithDigit(digit, 4, stored, peerCount));
       }
       if (configuration.isMajority(holders)) {
         return index;

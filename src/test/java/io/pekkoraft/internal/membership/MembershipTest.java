@@ -100,7 +100,7 @@ class MembershipTest {
 
   @Test
   @DisplayName("a configuration that can't follow the previous one is a safety violation")
-  void impossible() {
+  void illegalSuccessor() {
     assertThatThrownBy(() -> membership.appended(index(5), ONLY_B))
         .isInstanceOf(SafetyViolation.class);
     assertThatThrownBy(() -> membership.appended(index(5), Configuration.NONE))
@@ -191,7 +191,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a leader that became a learner steps down as well")
+  @DisplayName("a leader that became a learner steps down when the new configuration is committed")
   void demotedLeader() {
     var joint = Configuration.of(setOf("b")).withOutgoing(setOf("a", "b")).withLearners(setOf("a"));
     membership.appended(index(12), joint);
@@ -204,8 +204,8 @@ class MembershipTest {
 
   @Test
   @DisplayName(
-      "thesis figure 4.6 a peer may become a candidate if no other peer has the entry that removes"
-          + " it")
+      "thesis figure 4.6: a removed peer may become a candidate until it knows that its removal"
+          + " is committed")
   void onlyPeerWithRemoval() {
     membership.appended(index(12), AB_TO_B);
     membership.appended(index(13), ONLY_B);
@@ -219,10 +219,10 @@ class MembershipTest {
 
   @Test
   @DisplayName("a new learner does not become a candidate")
-  void learnersAreNoCandidates() {
+  void learnerDoesNotCampaign() {
     var learner = PeerId.of("c");
-    var learning = Configuration.of(AB.voters()).withLearners(setOf("c"));
-    membership.appended(index(3), learning);
+    var withLearner = Configuration.of(AB.voters()).withLearners(setOf("c"));
+    membership.appended(index(3), withLearner);
     assertThat(membership.mayCampaign(learner, index(0))).isFalse();
 
     membership.appended(
@@ -231,8 +231,8 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("the latest configuration in the log is always in use")
-  void anyLog() {
+  @DisplayName("after random changes of the log, its latest configuration is in use")
+  void randomLogs() {
     for (var seed = 0; seed < 200; seed++) {
       var random = new Random(seed);
       var tested = new Membership(VersionedConfiguration.bootstrap(AB));
@@ -245,7 +245,7 @@ class MembershipTest {
           case 0, 1 -> {
             last += 1 + random.nextInt(3);
             var current = log.lastEntry().getValue();
-            var next = current.isJoint() ? current.leaveJoint() : any(current, random);
+            var next = current.isJoint() ? current.leaveJoint() : randomSuccessor(current, random);
             tested.appended(index(last), next);
             log.put(index(last), next);
           }
@@ -274,7 +274,7 @@ class MembershipTest {
     return new VersionedConfiguration(latest.getKey(), latest.getValue());
   }
 
-  private static Configuration any(Configuration current, Random random) {
+  private static Configuration randomSuccessor(Configuration current, Random random) {
     var voters = current.voters().size() == 1 ? AB.voters() : ONLY_B.voters();
     return random.nextBoolean()
         ? Configuration.of(voters).withOutgoing(current.voters())

@@ -25,13 +25,13 @@ class PeerMessageTest {
   }
 
   @Test
-  @DisplayName("AppendEntries rejects entries of a later term than its own")
+  @DisplayName("an AppendEntries can't be created with entries of a newer term than its own")
   void laterTerm() {
     assertRejected(LogEntry.noOp(Term.of(2)), "entries of the terms 2 to 2");
   }
 
   @Test
-  @DisplayName("AppendEntries rejects a configuration that can't be decoded")
+  @DisplayName("an AppendEntries can't be created with a malformed configuration entry")
   void malformedConfiguration() {
     assertRejected(
         LogEntry.configuration(Term.of(1), Bytes.wrap(new byte[] {1, 1})),

@@ -20,7 +20,7 @@ class PeerNetworkTest {
 
   private final List<String> sent = new ArrayList<>();
 
-  private class Plain implements PeerNetwork {
+  private class RecordingNetwork implements PeerNetwork {
     @Override
     public void register(ActorRef<RaftMessage> self) {}
 
@@ -29,41 +29,41 @@ class PeerNetworkTest {
 
     @Override
     public void send(PeerId to, Envelope envelope) {
-      sent.add("now " + to + " " + envelope.message().term());
+      sent.add("direct " + to + " " + envelope.message().term());
     }
   }
 
-  private final class Coalescing extends Plain {
+  private final class CoalescingNetwork extends RecordingNetwork {
     @Override
     public void sendCoalesced(PeerId to, Envelope envelope) {
-      sent.add("soon " + to + " " + envelope.message().term());
+      sent.add("coalesced " + to + " " + envelope.message().term());
     }
   }
 
-  private static Envelope inTerm(long term) {
+  private static Envelope envelopeInTerm(long term) {
     return new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
   }
 
   @Test
   @DisplayName("a network that does not coalesce messages sends them at once")
   void notCoalesced() {
-    new Plain().sendCoalesced(P2, inTerm(1));
-    assertThat(sent).containsExactly("now p2 1");
+    new RecordingNetwork().sendCoalesced(P2, envelopeInTerm(1));
+    assertThat(sent).containsExactly("direct p2 1");
   }
 
   @Test
-  @DisplayName("a filter sees all messages and can drop them, and coalescing still works")
+  @DisplayName("a filtered network filters direct and coalesced messages, and still coalesces")
   void filter() {
     var seen = new ArrayList<PeerMessage>();
     var filtered =
-        new Coalescing()
+        new CoalescingNetwork()
             .filtered((to, message) -> to.equals(P2))
             .filtered((to, message) -> seen.add(message));
-    filtered.send(P2, inTerm(1));
-    filtered.sendCoalesced(P2, inTerm(2));
-    filtered.send(P3, inTerm(3));
-    filtered.sendCoalesced(P3, inTerm(4));
-    assertThat(sent).containsExactly("now p2 1", "soon p2 2");
+    filtered.send(P2, envelopeInTerm(1));
+    filtered.sendCoalesced(P2, envelopeInTerm(2));
+    filtered.send(P3, envelopeInTerm(3));
+    filtered.sendCoalesced(P3, envelopeInTerm(4));
+    assertThat(sent).containsExactly("direct p2 1", "coalesced p2 2");
     assertThat(seen)
         .extracting(PeerMessage::term)
         .containsExactly(Term.of(1), Term.of(2), Term.of(3), Term.of(4));

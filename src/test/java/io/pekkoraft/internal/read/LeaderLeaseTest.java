@@ -8,8 +8,10 @@ import org.junit.jupiter.api.Test;
 
 class LeaderLeaseTest {
   @Test
-  @DisplayName("a lease on a slow clock ends before the promise on a fast clock")
+  @DisplayName("the leader's lease ends before the follower's promise, even at maximum clock drift")
   void clockDrift() {
+    // A promise of 1100 ns lasts 1000 ns on a clock that is 10 % fast. In that time, a clock that
+    // is 10 % slow advances by 900 ns.
     var lease = new LeaderLease(Duration.ofNanos(1100), 0.1);
     assertThat(lease.isValidAfter(890)).isTrue();
     assertThat(lease.isValidAfter(900)).isFalse();

@@ -18,7 +18,7 @@ class ReadIndexTest {
 
   @Test
   @DisplayName("a read waits for a round that begins after the read has arrived")
-  void roundAfterwards() {
+  void waitsForLaterRound() {
     reads.add("a");
     reads.begin(5);
     reads.add("b");
@@ -84,7 +84,7 @@ class ReadIndexTest {
 
   @Test
   @DisplayName("a confirmed read waits until the entries up to its read index are applied")
-  void appliedFirst() {
+  void waitsUntilApplied() {
     reads.add("a");
     reads.begin(1);
     reads.confirmed(1, LogIndex.of(7));
@@ -96,7 +96,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("all reads without a reply are refused when the role ends")
+  @DisplayName("abandoning refuses all pending reads, whether or not their round is confirmed")
   void abandon() {
     for (var read : List.of("a", "b")) {
       reads.add(read);

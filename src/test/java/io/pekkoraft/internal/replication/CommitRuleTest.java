@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CommitRuleTest {
-  @ParameterizedTest(name = "terms [{0}], committed {1}, term {2}, stored [{3}]: {4}")
+  @ParameterizedTest(name = "terms [{0}], commit index {1}, term {2}, match indexes [{3}]: commits {4}")
   @DisplayName(
       "§5.4.2 an entry is committed if a majority has stored it and it is of the leader's term")
   @CsvSource({
@@ -29,14 +29,14 @@ class CommitRuleTest {
     "'1 2 4',   3, 4, '3 0 0', 3",
     "'1 1 1',   2, 1, '1 1 1', 2",
   })
-  void committable(String terms, long committed, long term, String stored, long expected) {
+  void committable(String terms, long committed, long term, String matchIndexes, long expected) {
     var entries =
         Arrays.stream(terms.split(" "))
             .map(t -> LogEntry.noOp(Term.of(Long.parseLong(t))))
             .toList();
     var log = new RaftLog(LogPosition.ORIGIN, EntryList.of(entries));
     log.commitThrough(LogIndex.of(committed));
-    var matched = Arrays.stream(stored.split(" ")).map(Long::valueOf).toList();
+    var matched = Arrays.stream(matchIndexes.split(" ")).map(Long::valueOf).toList();
     var peers = PeerId.setOf("p1", "p2", "p3");
     assertThat(
             CommitRule.committable(

@@ -15,7 +15,7 @@ class HeartbeatRoundsTest {
 
   private void answered(int peer, long round) {
     rounds.answered(PEERS.get(peer), round);
-    rounds.count(Configuration.of(PEERS));
+    rounds.updateConfirmed(Configuration.of(PEERS));
   }
 
   @Test
@@ -58,7 +58,7 @@ class HeartbeatRoundsTest {
 
   @Test
   @DisplayName("a reply to a later round also confirms the earlier ones")
-  void later() {
+  void laterRoundConfirmsEarlier() {
     rounds.begin(200);
     rounds.begin(300);
     rounds.begin(400);
@@ -71,7 +71,7 @@ class HeartbeatRoundsTest {
 
   @Test
   @DisplayName(
-      "a reply to an unknown round counts for the last round, and a late reply changes nothing")
+      "a reply to a future round counts for the current round, and a late reply changes nothing")
   void unknownRounds() {
     rounds.begin(200);
     answered(1, 99);
@@ -88,7 +88,7 @@ class HeartbeatRoundsTest {
   @DisplayName(
       "the number of stored rounds is limited, and a discarded round is assumed to have begun"
           + " earlier than it did")
-  void bounded() {
+  void limitsStoredRounds() {
     for (var i = 1; i <= 1000; i++) {
       rounds.begin(100 + i);
     }
@@ -103,7 +103,7 @@ class HeartbeatRoundsTest {
   @DisplayName("a single peer is its own majority")
   void singlePeer() {
     rounds.begin(200);
-    rounds.count(Configuration.of(PEERS.subList(0, 1)));
+    rounds.updateConfirmed(Configuration.of(PEERS.subList(0, 1)));
 
     assertThat(rounds.confirmed()).isEqualTo(1);
     assertThat(rounds.confirmedRoundStart()).isEqualTo(200);

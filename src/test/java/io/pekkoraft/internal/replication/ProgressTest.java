@@ -16,24 +16,24 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * The progress of a follower that needs a snapshot (§7). The leader's log has the entries 11 to 20.
+ * Tests the progress of a follower that needs a snapshot (§7). The leader's log has the entries 11 to 20.
  */
 class ProgressTest {
   private static final RaftLog LEADER_LOG =
       new RaftLog(
           LogPosition.of(1, 10), EntryList.of(Collections.nCopies(10, LogEntry.noOp(Term.of(2)))));
 
-  private static Progress needingASnapshot() {
+  private static Progress awaitingSnapshot() {
     var progress = new Progress(LogIndex.of(21), new RaftSettings.Replication(100, 2, 1000));
     progress.rejected(LogIndex.of(20), LogPosition.of(1, 3), 0, LEADER_LOG);
-    progress.needsSnapshot();
+    progress.becomeSnapshot();
     return progress;
   }
 
   @Test
-  @DisplayName("a follower that needs a snapshot is sent no entries")
+  @DisplayName("the leader sends no entries to a follower that needs a snapshot")
   void sendsNothing() {
-    var progress = needingASnapshot();
+    var progress = awaitingSnapshot();
     assertThat(progress.status().state()).isEqualTo(State.SNAPSHOT);
     assertThat(progress.isAwaitingSnapshot()).isTrue();
     assertThat(progress.maySend()).isFalse();
@@ -47,15 +47,15 @@ class ProgressTest {
   @Test
   @DisplayName("a rejection during a snapshot transfer changes nothing")
   void rejectedDuringSnapshot() {
-    var progress = needingASnapshot();
+    var progress = awaitingSnapshot();
     assertThat(progress.rejected(LogIndex.of(10), LogPosition.of(1, 3), 9, LEADER_LOG)).isFalse();
     assertThat(progress.isAwaitingSnapshot()).isTrue();
   }
 
   @Test
-  @DisplayName("after a snapshot, the follower is probed from the next entry on")
+  @DisplayName("after a snapshot is installed, the leader probes at the entry after the snapshot")
   void installed() {
-    var progress = needingASnapshot();
+    var progress = awaitingSnapshot();
     progress.installed(LogIndex.of(15));
 
     assertThat(progress.match()).isEqualTo(LogIndex.of(15));
@@ -66,8 +66,8 @@ class ProgressTest {
 
   @Test
   @DisplayName("installing a snapshot with a lower index does not decrease the match index")
-  void installedLess() {
-    var progress = needingASnapshot();
+  void installedOlderSnapshot() {
+    var progress = awaitingSnapshot();
     progress.accepted(LogIndex.of(18), 0);
     progress.installed(LogIndex.of(15));
 
@@ -77,8 +77,8 @@ class ProgressTest {
 
   @Test
   @DisplayName("an acknowledgement of entries does not by itself end a snapshot transfer")
-  void accepted() {
-    var progress = needingASnapshot();
+  void acceptedDuringSnapshot() {
+    var progress = awaitingSnapshot();
     progress.accepted(LogIndex.of(12), 9);
     assertThat(progress.isAwaitingSnapshot()).isTrue();
     assertThat(progress.next()).isEqualTo(LogIndex.of(13));

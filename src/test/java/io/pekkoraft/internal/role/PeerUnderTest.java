@@ -123,7 +123,7 @@ final class PeerUnderTest {
     public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {}
 
     @Override
-    public void forget() {}
+    public void unwatchAll() {}
   }
 
   // Messages that the test sends to the peer.

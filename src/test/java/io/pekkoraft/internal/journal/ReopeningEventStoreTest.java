@@ -23,23 +23,23 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A full disk is simulated by moving the directory away. */
-class ReopeningJournalTest {
-  private static final String LARGE = "x".repeat(50_000);
+/** Tests that the event store is reopened after a failed write. The tests make writes fail by moving the directory away, so that no new segment can be created. */
+class ReopeningEventStoreTest {
+  private static final String LARGE_PAYLOAD = "x".repeat(50_000);
 
   @TempDir private Path temporary;
 
   private final List<JournalException> errors = new CopyOnWriteArrayList<>();
   private Path directory;
-  private ReopeningJournal journal;
+  private ReopeningEventStore reopening;
 
   @BeforeEach
   void open() {
     directory = temporary.resolve("journal");
-    var settings = new JournalSettings(directory, JournalFixture.SMALL_SEGMENT);
+    var settings = new JournalSettings(directory, JournalFixture.SMALL_SEGMENT_BYTES);
     var readers = ForkJoinPool.commonPool();
-    journal =
-        new ReopeningJournal(
+    reopening =
+        new ReopeningEventStore(
             (first, onFailure) ->
                 first
                     ? EventStore.open(
@@ -53,21 +53,21 @@ class ReopeningJournalTest {
 
   @AfterEach
   void close() {
-    journal.close();
+    reopening.close();
   }
 
   private CompletableFuture<Void> append(long sequenceNr) {
-    return journal.use(s -> s.append(List.of(event("id", sequenceNr, LARGE))));
+    return reopening.use(store -> store.append(List.of(event("id", sequenceNr, LARGE_PAYLOAD))));
   }
 
   private List<Long> read() {
-    return await(journal.use(s -> CompletableFuture.supplyAsync(() -> replayed(s, "id"))));
+    return await(reopening.use(store -> CompletableFuture.supplyAsync(() -> replayed(store, "id"))));
   }
 
   /**
    * Appends events from {@code first} on until one fails.
    *
-   * @return the number of the event that failed
+   * @return the sequence number of the event whose write failed
    */
   private long appendUntilItFails(long first) {
     for (var next = first; next < 1000; next++) {
@@ -84,14 +84,14 @@ class ReopeningJournalTest {
   @DisplayName("writes fail while no file can be created, and succeed again afterwards")
   void reopens() throws IOException {
     await(append(1));
-    var away = temporary.resolve("away");
-    Files.move(directory, away);
+    var movedAway = temporary.resolve("away");
+    Files.move(directory, movedAway);
     var failed = appendUntilItFails(2);
     assertThatThrownBy(() -> await(append(failed))).isInstanceOf(RuntimeException.class);
     assertThatThrownBy(this::read).hasMessageContaining("are gone");
     assertThat(directory).doesNotExist();
 
-    Files.move(away, directory);
+    Files.move(movedAway, directory);
     var stored = read();
     // The failed write may or may not be stored; all acknowledged ones are.
     assertThat(stored).hasSizeBetween((int) failed - 1, (int) failed);
@@ -101,30 +101,30 @@ class ReopeningJournalTest {
   }
 
   @Test
-  @DisplayName("operations that wait while the journal is opened run in the order of their calls")
-  void inOrder() throws IOException {
+  @DisplayName("operations that wait while the store is reopened run in the order of their calls")
+  void keepsOrderOfOperations() throws IOException {
     await(append(1));
-    var away = temporary.resolve("away");
-    Files.move(directory, away);
+    var movedAway = temporary.resolve("away");
+    Files.move(directory, movedAway);
     appendUntilItFails(2);
     assertThatThrownBy(this::read).hasMessageContaining("are gone");
-    Files.move(away, directory);
+    Files.move(movedAway, directory);
 
     var order = new CopyOnWriteArrayList<Integer>();
     var operations = new ArrayList<CompletableFuture<Boolean>>();
     for (var i = 0; i < 5; i++) {
       var number = i;
-      operations.add(journal.use(s -> CompletableFuture.completedFuture(order.add(number))));
+      operations.add(reopening.use(store -> CompletableFuture.completedFuture(order.add(number))));
     }
     operations.forEach(JournalFixture::await);
     assertThat(order).containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @DisplayName("a closed journal is not reopened")
-  void closed() {
+  @DisplayName("a closed store is not reopened")
+  void notReopenedAfterClose() {
     await(append(1));
-    journal.close();
+    reopening.close();
     assertThatThrownBy(() -> await(append(2))).hasCauseInstanceOf(JournalException.Closed.class);
   }
 }

@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A store that reopens itself after a failure. After a failed write, for example on a full disk,
+ * Wraps an {@link EventStore} and reopens it after a failure. After a failed write, for example on a full disk,
  * the state of the disk is unknown until it is read again. The store is therefore closed and opened
  * again. Operations wait until the store is open again, and fail if it can't be opened.
  */
-final class ReopeningJournal implements AutoCloseable {
+final class ReopeningEventStore implements AutoCloseable {
   private final BiFunction<Boolean, Consumer<JournalException.Failed>, EventStore> open;
   private final Executor readers;
   private final Duration backoff;
@@ -24,19 +24,18 @@ final class ReopeningJournal implements AutoCloseable {
   private volatile CompletableFuture<EventStore> current;
   // Guarded by the monitor of this object.
   private long lastAttemptNanos;
-  private Optional<EventStore> broken = Optional.empty();
+  private Optional<EventStore> failedStore = Optional.empty();
   private boolean closed;
 
   /**
    * Opens the store for the first time.
    *
-   * @param open opens the store, given whether it is the first time and a callback for the first
-   *     failed write
+   * @param open opens the store. Its arguments are whether this is the first opening, and the callback that the store calls when a write fails
    * @param readers runs the reopening, which blocks
-   * @param backoff the time to wait after each attempt to reopen the store
+   * @param backoff the minimum time from the start of a failed attempt to reopen the store until the next attempt
    * @param onError called when a write or an attempt to reopen the store fails
    */
-  ReopeningJournal(
+  ReopeningEventStore(
       BiFunction<Boolean, Consumer<JournalException.Failed>, EventStore> open,
       Executor readers,
       Duration backoff,
@@ -49,11 +48,11 @@ final class ReopeningJournal implements AutoCloseable {
   }
 
   /** Runs an operation when the store is open. */
-  <T> CompletableFuture<T> use(Function<EventStore, CompletableFuture<T>> use) {
+  <T> CompletableFuture<T> use(Function<EventStore, CompletableFuture<T>> operation) {
     var store = current;
     return store.isDone() && !store.isCompletedExceptionally()
-        ? use.apply(store.join())
-        : useWhenOpen(use);
+        ? operation.apply(store.join())
+        : useWhenOpen(operation);
   }
 
   /**
@@ -61,13 +60,13 @@ final class ReopeningJournal implements AutoCloseable {
    * future would run in no defined order.
    */
   private synchronized <T> CompletableFuture<T> useWhenOpen(
-      Function<EventStore, CompletableFuture<T>> use) {
+      Function<EventStore, CompletableFuture<T>> operation) {
     var started = new AtomicReference<CompletableFuture<T>>();
     var opened =
         reopenIfDue()
             .thenApply(
                 store -> {
-                  started.set(start(use, store));
+                  started.set(start(operation, store));
                   return store;
                 });
     current = opened; // The next operation waits until this one has started.
@@ -75,9 +74,9 @@ final class ReopeningJournal implements AutoCloseable {
   }
 
   private static <T> CompletableFuture<T> start(
-      Function<EventStore, CompletableFuture<T>> use, EventStore store) {
+      Function<EventStore, CompletableFuture<T>> operation, EventStore store) {
     try {
-      return use.apply(store);
+      return operation.apply(store);
     } catch (RuntimeException | Error e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -93,17 +92,17 @@ final class ReopeningJournal implements AutoCloseable {
 
   private EventStore open(boolean first) {
     var opened = new CompletableFuture<EventStore>();
-    var store = open.apply(first, failed -> opened.thenAccept(broken -> failed(broken, failed)));
+    var store = open.apply(first, failed -> opened.thenAccept(openStore -> onWriteFailed(openStore, failed)));
     opened.complete(store);
     return store;
   }
 
-  /** Called on the thread that commits. */
-  private synchronized void failed(EventStore store, JournalException.Failed reason) {
+  /** Starts reopening the store. Called on the thread whose write has failed. */
+  private synchronized void onWriteFailed(EventStore store, JournalException.Failed reason) {
     onError.accept(reason);
     if (!closed) {
       lastAttemptNanos = System.nanoTime();
-      broken = Optional.of(store);
+      failedStore = Optional.of(store);
       current = CompletableFuture.supplyAsync(() -> closeAndReopen(store), readers);
     }
   }
@@ -137,7 +136,7 @@ final class ReopeningJournal implements AutoCloseable {
     synchronized (this) {
       closed = true;
       last = current;
-      broken.ifPresent(EventStore::endReplays); // The reopening may be waiting for these replays.
+      failedStore.ifPresent(EventStore::abortReplays); // The reopening may be waiting for these replays.
     }
     try {
       last.join().close();

@@ -7,10 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Usually
- * there are none.
+ * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Most logs have no such entries.
  */
-final class SkippedEntries {
+final class SkipEntries {
   /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
   private final SortedMap<LogIndex, LogIndex> targets = new TreeMap<>();
 
@@ -32,8 +31,8 @@ final class SkippedEntries {
     targets.clear();
   }
 
-  /** The index of the first entry that skips the command at {@code target}. */
-  Optional<LogIndex> of(LogIndex target) {
+  /** The index of the first {@code SKIP} entry that skips the command at {@code target}. */
+  Optional<LogIndex> skippedBy(LogIndex target) {
     if (targets.isEmpty()) {
       return Optional.empty();
     }
@@ -51,7 +50,7 @@ final class SkippedEntries {
     return targets.subMap(from.next(), to.next()).values();
   }
 
-  /** Whether an entry after {@code index} skips a command at or before {@code index}. */
+  /** Whether a {@code SKIP} entry after {@code index} skips a command at or before {@code index}. */
   boolean spans(LogIndex index) {
     return targets.tailMap(index.next()).values().stream().anyMatch(index::isAtLeast);
   }
