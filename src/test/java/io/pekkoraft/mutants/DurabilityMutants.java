@@ -64,7 +64,7 @@ final class DurabilityMutants {
             "a leader that steps down does not store its last entries",
             "thesis §10.2.1",
             Story.PAUSED_LEADER,
-            edit("internal/role/Leader.java", "replicator.stageNew(); stop();", "stop();")));
+            edit("internal/role/Leader.java", "replicator.stageNew(); abandonRequests();", "abandonRequests();")));
   }
 
   private static List<Mutant> clients() {
@@ -83,7 +83,7 @@ final class DurabilityMutants {
                     "if (peer.pending == null) {"
                         + " peer.pending = new PendingReplies(peer.settings().proposals()); }"
                         + " this.pending = peer.pending;"),
-                edit("internal/role/Leader.java", "stageNew(); stop();", "stageNew();"),
+                edit("internal/role/Leader.java", "stageNew(); abandonRequests();", "stageNew();"),
                 edit(
                     "internal/role/Role.java",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}",
@@ -105,7 +105,7 @@ final class DurabilityMutants {
                 "clients of a leader that steps down get no reply",
                 "§8",
                 Story.CHAOS,
-                edit("internal/role/Leader.java", "stageNew(); stop();", "stageNew();"))
+                edit("internal/role/Leader.java", "stageNew(); abandonRequests();", "stageNew();"))
             .from(4));
   }
 }

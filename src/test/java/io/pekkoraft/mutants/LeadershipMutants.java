@@ -17,7 +17,7 @@ final class LeadershipMutants {
             Story.LEADER_WITHOUT_REPLIES,
             edit(
                 "internal/role/Leader.java",
-                "return become.lostQuorum(replicator.silentVoters(peer.electionTimeout().min()),"
+                "return become.toFollowerByQuorumLoss(replicator.silentVoters(peer.electionTimeout().min()),"
                     + " silence);",
                 "")),
         mutant(
@@ -27,7 +27,7 @@ final class LeadershipMutants {
             edit(
                 "internal/role/Leader.java",
                 "if (peer.disk().isStalled() && !transfer.isUnderWay()) { return"
-                    + " become.steppedDown(); }",
+                    + " become.toFollowerByStepDown(); }",
                 ""),
             edit(
                 "internal/role/Leader.java",
@@ -44,7 +44,7 @@ final class LeadershipMutants {
             Story.FAILED_TRANSFER,
             edit(
                 "internal/role/LeadershipTransfer.java",
-                "underWay = Optional.empty(); pendingTransfer.givenUp(limit);",
+                "underWay = Optional.empty(); pendingTransfer.timedOut(limit);",
                 "")),
         mutant(
             "TimeoutNow is sent before the target has the whole log",

@@ -145,9 +145,9 @@ final class MembershipMutants {
             Story.REMOVAL_NOTICE,
             edit(
                 "internal/role/LeaderMembership.java",
-                "removedPeers.values().forEach(removedPeerNotifier ->",
+                "removedPeers.values().forEach(notifier ->",
                 "List.copyOf(removedPeers.keySet()).forEach(this::forget); "
-                    + "removedPeers.values().forEach(removedPeerNotifier ->"),
+                    + "removedPeers.values().forEach(notifier ->"),
             edit(
                 "internal/role/LeaderMembership.java",
                 "import java.util.Set;",
@@ -170,7 +170,7 @@ final class MembershipMutants {
                 "} else {"),
             edit(
                 "internal/role/LeaderMembership.java",
-                "requireMajority(next, PeerId.setOf());",
+                "requireQuorum(next, PeerId.setOf());",
                 "")));
   }
 }

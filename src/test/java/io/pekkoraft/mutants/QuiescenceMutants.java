@@ -45,17 +45,17 @@ final class QuiescenceMutants {
             Story.QUIESCENT_CRASHED_LEADER,
             edit(
                 "internal/role/Follower.java",
-                "if (!quiescence.isAbout(gone, leader)) {",
+                "if (!quiescence.isAboutLeader(report, leader)) {",
                 "if (true) {")),
         mutant(
             "a quiescent follower grants pre-votes and votes although its leader is alive",
             "thesis §4.2.3",
             Story.QUIESCENT_ONE_WAY_LINK,
             edit(
-                "internal/role/Follower.java", "return quiescence.isTrusting(leader) ||", "return"),
+                "internal/role/Follower.java", "return quiescence.assumesLeaderIsAlive(leader) ||", "return"),
             edit(
                 "internal/role/Follower.java",
-                "&& quiescence.isTrusting(leader)) {",
+                "&& quiescence.assumesLeaderIsAlive(leader)) {",
                 "&& false) {")),
         mutant(
             "a quiescent leader ignores messages of peers that are not quiescent",
@@ -66,16 +66,16 @@ final class QuiescenceMutants {
             "a learner that wakes does not look for its leader",
             AVAILABLE,
             Story.QUIESCENT_LEARNER,
-            edit("internal/role/Follower.java", "findLeader(); if", "if")),
+            edit("internal/role/Follower.java", "wakeOtherVoters(); if", "if")),
         mutant(
             "a quiescent leader answers reads as if a quorum had just replied",
             OLD_REPLIES,
             Story.QUIESCENT_REPLACED_LEADER,
             edit(
                 "internal/role/Leader.java",
-                "if (reads.isFreshEnough(request.consistency(), transfer.mayHappen())) {",
+                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {",
                 "if (quiescence.isQuiescent() || "
-                    + "reads.isFreshEnough(request.consistency(), transfer.mayHappen())) "
+                    + "reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) "
                     + "{")),
         mutant(
             "a configuration change that wakes a group is checked before any follower has replied",
@@ -83,7 +83,7 @@ final class QuiescenceMutants {
             Story.QUIESCENT_MEMBERSHIP_CHANGE,
             edit(
                 "internal/role/LeaderMembership.java",
-                "if (quiescence.isSettling() && deferred.isEmpty()) {",
+                "if (quiescence.isAvailabilityUnknown() && deferred.isEmpty()) {",
                 "if (false) {")),
         mutant(
             "a quiescent leader ignores that a follower's process has ended",
@@ -111,6 +111,6 @@ final class QuiescenceMutants {
             FEW_MESSAGES + ", once all followers have the whole log",
             Story.QUIESCENT_LOST_MESSAGE,
             edit("internal/role/Leader.java", "&& replicator.areAllUpToDate();", ";"),
-            edit("internal/role/FollowerQuiescence.java", "|| !hasAll", "")));
+            edit("internal/role/FollowerQuiescence.java", "|| !hasCommittedWholeLog", "")));
   }
 }

@@ -17,7 +17,7 @@ final class ReadMutants {
             Story.ISOLATED_READ,
             edit(
                 "internal/role/Leader.java",
-                "if (reads.isFreshEnough(request.consistency(), transfer.mayHappen())) {",
+                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {",
                 "if (true) {")),
         mutant(
                 "a read is answered before the leader knows the commit index",
@@ -71,7 +71,7 @@ final class ReadMutants {
                 Story.RENEWED_LEASE,
                 edit(
                     "internal/role/Role.java",
-                    "&& hearsLeader() && !request.transfer();",
+                    "&& mayHaveActiveLeader() && !request.transfer();",
                     "&& false;"))
             .from(15),
         mutant(

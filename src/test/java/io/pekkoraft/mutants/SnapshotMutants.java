@@ -109,8 +109,8 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/role/PeerSnapshots.java",
-                    "peer.applier().restore(new CapturedState(meta.position(), read.machineState(),"
-                        + " read.sessions()));",
+                    "peer.applier().restore(new CapturedState(meta.position(), loaded.machineState(),"
+                        + " loaded.sessions()));",
                     ""))
             .from(3));
   }
@@ -132,7 +132,7 @@ final class SnapshotMutants {
             Story.SNAPSHOT_UNDER_LOAD,
             edit(
                 "internal/role/Leader.java",
-                "return replicator.neededAfter();",
+                "return replicator.logNeededAfter();",
                 "return List.of();")),
         mutant(
             "a full log does not cause a snapshot",
@@ -146,7 +146,7 @@ final class SnapshotMutants {
             Story.SLOW_DISKS,
             edit(
                 "internal/role/LeaderSnapshots.java",
-                "if (reading.getOrDefault(sender.transfer(), 0) == 0) {",
+                "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
                 "if (true) {")),
         mutant(
                 "lost chunks of a snapshot are never sent again",

@@ -15,9 +15,10 @@ abstract class AbstractCandidate extends Role {
     this.tally = new VoteTally(state.configuration());
   }
 
-  /** Returns the next role. */
+  /** Called when a quorum has granted its votes or pre-votes. Returns the next role. */
   abstract Role won();
 
+  /** Counts the vote or pre-vote that {@code voter} has granted, and returns the next role. */
   protected final Role count(PeerId voter) {
     return tally.add(voter) ? won() : this;
   }
@@ -45,7 +46,7 @@ abstract class AbstractCandidate extends Role {
   }
 
   @Override
-  final Role incarnationMismatchFound() {
+  final Role onOwnIncarnationMismatch() {
     return become.toFollowerOf(Optional.empty());
   }
 }

@@ -12,8 +12,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 
 /**
- * Applies committed entries (§5.3) for a limited time and continues later, so that a long log does
- * not keep the peer from handling messages of its leader.
+ * Applies committed entries (§5.3) in batches of limited size and duration. Between two batches the peer handles its other messages, so that a long log does not delay its replies to the leader.
  */
 final class ApplyLoop {
   private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
@@ -35,19 +34,17 @@ final class ApplyLoop {
   }
 
   /** Records the leader's commit index. */
-  void heardCommitted(LogIndex committed) {
+  void recordLeaderCommit(LogIndex committed) {
     catchUpTarget.commitAnnounced(committed, committed.value() - applier.lastApplied().value());
   }
 
   /**
-   * The index that this peer has to apply before it has caught up. Until an entry of its own term
-   * is committed, a leader does not know the commit index (§8). While the commit index is not
-   * known, the target is at least the last index of the log.
+   * The index that this peer has to apply before it has caught up. The group's commit index is not known until an entry of the current term is committed (§8). Until then, the target is at least the last index of the log.
    */
   LogIndex catchUpTarget() {
     var log = state.log();
-    var isKnown = log.at(log.committed()).term().equals(state.term());
-    return isKnown ? catchUpTarget.index() : log.lastIndex().max(catchUpTarget.index());
+    var isCommitIndexKnown = log.at(log.committed()).term().equals(state.term());
+    return isCommitIndexKnown ? catchUpTarget.index() : log.lastIndex().max(catchUpTarget.index());
   }
 
   /**
@@ -63,7 +60,7 @@ final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips. If it has, its state
+   * Checks that this peer has not applied a command that the group skips. If this peer has applied the command, its state
    * differs from that of the other peers.
    */
   private void requireNotApplied(LogIndex skipped) {
@@ -90,7 +87,7 @@ final class ApplyLoop {
   }
 
   /**
-   * Applies committed entries, unless the next one has failed and its retry backoff has not ended.
+   * Applies committed entries, unless the next entry has failed and its retry backoff has not ended.
    *
    * @return whether an entry could not be applied
    */
@@ -99,11 +96,11 @@ final class ApplyLoop {
       return false;
     }
     var began = peer.nanoTime();
-    var limit = peer.settings().heartbeatInterval().toNanos() / 2;
+    var limitNanos = peer.settings().heartbeatInterval().toNanos() / 2;
     var more =
         applier.applyCommitted(
             state.log(),
-            done -> done < peer.settings().maxApplyBatch() && peer.nanoTime() - began < limit,
+            appliedCount -> appliedCount < peer.settings().maxApplyBatch() && peer.nanoTime() - began < limitNanos,
             (index, entry, outcome) -> {
               peer.snapshots().applied(entry);
               peer.consistencyCheck().applied(index, entry);
@@ -126,15 +123,15 @@ final class ApplyLoop {
   }
 
   private void reportUnavailableParts() {
-    var now = applier.unavailableParts();
-    if (now != unavailableParts) { // The state machine returns the same map until the parts change.
-      now.forEach(
+    var current = applier.unavailableParts();
+    if (current != unavailableParts) { // The state machine returns the same map until the parts change.
+      current.forEach(
           (part, reason) -> {
             if (!reason.equals(unavailableParts.get(part))) {
               peer.publish(new RaftEvent.PartUnavailable(state.group(), state.id(), part, reason));
             }
           });
-      unavailableParts = now;
+      unavailableParts = current;
     }
   }
 

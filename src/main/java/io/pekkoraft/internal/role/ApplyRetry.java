@@ -16,9 +16,9 @@ final class ApplyRetry {
   private final Peer peer;
   private final PeerState state;
   private Optional<FailedEntry> failure = Optional.empty();
-  private long failingSince;
+  private long failingSinceNanos;
   private int attempts;
-  private boolean due;
+  private boolean isBackoffOver;
 
   ApplyRetry(Peer peer) {
     this.peer = peer;
@@ -36,16 +36,16 @@ final class ApplyRetry {
   }
 
   void backoffOver() {
-    due = true;
+    isBackoffOver = true;
   }
 
   /** Whether the peer waits for the end of the backoff. */
   boolean isWaiting() {
-    return !due && failure.map(FailedEntry::index).filter(this::isNext).isPresent();
+    return !isBackoffOver && failure.map(FailedEntry::index).filter(this::isNext).isPresent();
   }
 
   /**
-   * Whether the entry still has to be applied next. This is no longer so once the group has skipped
+   * Whether the entry at {@code index} still has to be applied next. This is no longer so once the group has skipped
    * the entry, or this peer has installed a leader's snapshot that includes it.
    */
   private boolean isNext(LogIndex index) {
@@ -62,19 +62,20 @@ final class ApplyRetry {
    * @return whether an entry could not be applied
    */
   boolean recordResult() {
-    due = false;
+    isBackoffOver = false;
     var stopped = peer.applier().failedEntry();
     if (stopped.isEmpty()) {
-      failure.map(FailedEntry::index).ifPresent(this::endIfPassed);
+      failure.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
       if (failure.isPresent()) {
-        // A SKIP entry for the failed entry is not committed yet, and a new leader may truncate it.
+        // The failed entry is being skipped, but the SKIP entry is not committed yet. A new leader
+        // may truncate the SKIP entry, so the retries continue.
         scheduleRetry();
       }
       return false;
     }
     var isNew = !failure.map(FailedEntry::index).equals(stopped.map(FailedEntry::index));
     if (isNew) {
-      failingSince = peer.nanoTime();
+      failingSinceNanos = peer.nanoTime();
       attempts = 0;
     }
     failure = stopped;
@@ -93,7 +94,7 @@ final class ApplyRetry {
     peer.timers().startSingleTimer(this, new RetryApply(), wait);
   }
 
-  private void endIfPassed(LogIndex index) {
+  private void resumeIfApplied(LogIndex index) {
     if (peer.applier().lastApplied().isAtLeast(index)) {
       failure = Optional.empty();
       peer.timers().cancel(this);
@@ -102,10 +103,10 @@ final class ApplyRetry {
   }
 
   private Duration failingFor() {
-    return Duration.ofNanos(peer.nanoTime() - failingSince);
+    return Duration.ofNanos(peer.nanoTime() - failingSinceNanos);
   }
 
-  Optional<Diagnostic> finding() {
+  Optional<Diagnostic> diagnostic() {
     return failure.map(
         stopped -> new Diagnostic.ApplyFailing(stopped.index(), stopped.reason(), failingFor()));
   }

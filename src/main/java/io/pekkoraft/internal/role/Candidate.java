@@ -9,7 +9,8 @@ import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
  * expires (§5.2).
  */
 final class Candidate extends AbstractCandidate {
-  private final long ownVote;
+  /** The number of the store event that holds this peer's vote for itself. */
+  private final long ownVoteEvent;
   private final boolean transfer;
 
   /**
@@ -18,7 +19,7 @@ final class Candidate extends AbstractCandidate {
   Candidate(Peer peer, RoleTransitions become, boolean transfer) {
     super(peer, become);
     this.transfer = transfer;
-    this.ownVote = peer.store().lastStaged();
+    this.ownVoteEvent = peer.store().lastStaged();
   }
 
   @Override
@@ -35,7 +36,7 @@ final class Candidate extends AbstractCandidate {
 
   @Override
   Role onDurable() {
-    return peer.store().isDurable(ownVote) ? count(state.id()) : this;
+    return peer.store().isDurable(ownVoteEvent) ? count(state.id()) : this;
   }
 
   /**
@@ -43,9 +44,9 @@ final class Candidate extends AbstractCandidate {
    * not succeed either, and would only add another vote to store.
    */
   @Override
-  Role onSilence() {
-    if (peer.store().isDurable(ownVote)) {
-      return super.onSilence();
+  Role onElectionTimeout() {
+    if (peer.store().isDurable(ownVoteEvent)) {
+      return super.onElectionTimeout();
     }
     peer.electionTimer().restart();
     return this;

@@ -6,14 +6,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Measures how long a leader's batches take until they are applied. It measures batches, because
+ * Measures the time from when a leader sends a batch of entries until it has applied them. The time is measured for each batch, because
  * reading the clock for each command would cost too much.
  */
 final class CommandLatency {
   private final Peer peer;
-  private final Deque<Batch> underWay = new ArrayDeque<>();
+  private final Deque<Batch> unapplied = new ArrayDeque<>();
 
-  private record Batch(LogIndex last, int size, long sentAt) {}
+  private record Batch(LogIndex last, int size, long sentAtNanos) {}
 
   CommandLatency(Peer peer) {
     this.peer = peer;
@@ -25,15 +25,15 @@ final class CommandLatency {
    */
   void sent(LogIndex last, int size) {
     if (peer.metrics() != RaftMetrics.NONE) {
-      underWay.addLast(new Batch(last, size, peer.nanoTime()));
+      unapplied.addLast(new Batch(last, size, peer.nanoTime()));
     }
   }
 
   /** Records that the entries through {@code index} are applied. */
   void applied(LogIndex index) {
-    while (!underWay.isEmpty() && index.isAtLeast(underWay.peekFirst().last())) {
-      var batch = underWay.removeFirst();
-      peer.metrics().applied(batch.size(), peer.nanoTime() - batch.sentAt());
+    while (!unapplied.isEmpty() && index.isAtLeast(unapplied.peekFirst().last())) {
+      var batch = unapplied.removeFirst();
+      peer.metrics().applied(batch.size(), peer.nanoTime() - batch.sentAtNanos());
     }
   }
 }

@@ -16,12 +16,12 @@ final class ConsistencyCheck {
   private boolean digesting;
   private boolean stateChanged;
   private boolean noOpPending;
-  private long checkedAt;
+  private long checkedAtNanos;
 
   ConsistencyCheck(Peer peer) {
     this.peer = peer;
     this.state = peer.state();
-    this.checkedAt = peer.nanoTime();
+    this.checkedAtNanos = peer.nanoTime();
   }
 
   void applied(LogIndex index, LogEntry entry) {
@@ -31,9 +31,9 @@ final class ConsistencyCheck {
     }
     stateChanged = false;
     noOpPending = false;
-    checkedAt = peer.nanoTime();
+    checkedAtNanos = peer.nanoTime();
     var settings = peer.settings().monitoring().stateCheck();
-    if (settings.interval().isPresent() && !digesting && isRecent(index)) {
+    if (settings.interval().isPresent() && !digesting && isNearCommitIndex(index)) {
       digest(index, settings.maxBytes());
     }
   }
@@ -58,18 +58,16 @@ final class ConsistencyCheck {
    * Whether {@code index} is close to the commit index. This keeps a peer that replays a long log
    * after its start from computing a digest at every old no-op.
    */
-  private boolean isRecent(LogIndex index) {
+  private boolean isNearCommitIndex(LogIndex index) {
     return state.log().committed().value() - index.value() <= peer.settings().maxApplyBatch();
   }
 
-  void done() {
+  void digestComputed() {
     digesting = false;
   }
 
   /**
-   * Whether the leader has to append a no-op so that the states can be compared after it. No no-op
-   * is due while the previous one is not applied yet: otherwise the log of a leader without a
-   * quorum would grow.
+   * Whether the leader has to append a no-op so that the states can be compared after it. The previous no-op must have been applied; otherwise the log of a leader without a quorum would keep growing.
    */
   boolean isDue() {
     return stateChanged
@@ -78,12 +76,11 @@ final class ConsistencyCheck {
             .monitoring()
             .stateCheck()
             .interval()
-            .filter(interval -> peer.nanoTime() - checkedAt >= interval.toNanos())
+            .filter(interval -> peer.nanoTime() - checkedAtNanos >= interval.toNanos())
             .isPresent();
   }
 
-  /** Records that the leader appends the no-op. */
-  void begin() {
+  void noOpAppended() {
     noOpPending = true;
   }
 }

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.protocol.SelfMessage;
 import java.time.Duration;
 
 /**
- * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeout}.
+ * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeoutNanos}.
  * The timer is not restarted for each write, because most writes end long before it expires.
  */
 final class DiskStallDetector {
@@ -14,7 +14,7 @@ final class DiskStallDetector {
 
   private final Peer peer;
   private final PeerState state;
-  private final long timeout;
+  private final long timeoutNanos;
   private final MailboxClock clock;
   private boolean isTimerRunning;
   private boolean isStalled;
@@ -22,7 +22,7 @@ final class DiskStallDetector {
   DiskStallDetector(Peer peer) {
     this.peer = peer;
     this.state = peer.state();
-    this.timeout = peer.leadership().diskTimeout().toNanos();
+    this.timeoutNanos = peer.leadership().diskTimeout().toNanos();
     this.clock = new MailboxClock(peer::nanoTime, peer.usualTimerDelay());
   }
 
@@ -37,9 +37,10 @@ final class DiskStallDetector {
         : Duration.ZERO;
   }
 
+  /** Starts the timer if a write is in progress and the timer is not running yet. */
   void watchWrite() {
     if (!isTimerRunning && peer.store().isWriting()) {
-      scheduleCheck(timeout);
+      scheduleCheck(timeoutNanos);
     }
   }
 
@@ -50,18 +51,18 @@ final class DiskStallDetector {
   }
 
   /**
-   * Handles the timer. If the timer is late, the disk's confirmation may still be in the peer's
+   * Handles the timer's message. If the timer is late, the disk's confirmation may still be in the peer's
    * mailbox, so the peer checks again later.
    *
    * @return whether the disk has just been found to be stalled
    */
   boolean check() {
     isTimerRunning = false;
-    var late = Math.min(clock.timerFired().toNanos(), timeout);
+    var late = Math.min(clock.timerFired().toNanos(), timeoutNanos);
     if (!peer.store().isWriting() || isStalled) {
       return false;
     }
-    var left = Math.max(timeout - writingFor().toNanos(), late);
+    var left = Math.max(timeoutNanos - writingFor().toNanos(), late);
     if (left > 0) {
       scheduleCheck(left);
       return false;
@@ -71,8 +72,7 @@ final class DiskStallDetector {
     return true;
   }
 
-  /** Records that the store has confirmed a write. */
-  void done() {
+  void writeConfirmed() {
     if (isStalled) {
       isStalled = false;
       peer.publish(new RaftEvent.DiskRecovered(state.group(), state.id(), writingFor()));

@@ -14,9 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Expires when the peer has not heard from a leader for an election timeout. The leader's messages
- * restart it often, so a restart usually only moves the deadline. If the underlying timer fires
- * before the deadline, it is set again for the remaining time.
+ * Expires when the peer has not heard from a leader for an election timeout. Each message of the leader restarts the election timer, so a restart must be cheap: it usually only moves the deadline. If the underlying Pekko timer fires before the deadline, that timer is set again for the remaining time.
  */
 final class ElectionTimer {
   private static final SelfMessage TIMEOUT = new SelfMessage.ElectionTimeout();
@@ -27,18 +25,19 @@ final class ElectionTimer {
   private final RandomGenerator random;
   private final Supplier<ElectionTimeout> timeout;
   private final IntSupplier rank;
+  /** When the current timeout ends, in nanoseconds of {@code clock}. */
   private long deadline;
 
   /** The duration of the current timeout. */
-  private Duration total = Duration.ZERO;
+  private Duration currentTimeout = Duration.ZERO;
 
   private boolean running;
 
-  /** Whether the deadline has passed and the peer first handles the messages in its mailbox. */
+  /** Whether the deadline has passed, but expiry waits until the peer has handled the messages in its mailbox. */
   private boolean recheckingMailbox;
 
   /**
-   * Whether {@link #restartAfter} has started the timer with the long timeout of a quiescent
+   * Whether {@link #restartQuiescent} has started the timer with the long timeout of a quiescent
    * follower. The next restart then has to reschedule the underlying timer, which would fire too
    * late.
    */
@@ -77,17 +76,16 @@ final class ElectionTimer {
   }
 
   /**
-   * Expires when it is this peer's turn to become a candidate, so that the voters do so one after
-   * the other.
+   * Restarts the timer for a staggered election, in which the voters become candidates one after the other.
    *
-   * @param first the election timeout from which the wait of the first candidate is derived
-   * @param place how many peers become candidates before this one
+   * @param firstTimeout the election timeout from which the wait of the first candidate is derived
+   * @param place how many peers become candidates before this peer
    */
-  void restartStaggered(ElectionTimeout first, int place) {
+  void restartStaggered(ElectionTimeout firstTimeout, int place) {
     var wait =
-        first
+        firstTimeout
             .staggeredDelay(place, timeout.get(), random)
-            .plus(first.priorityDelay(rank.getAsInt()));
+            .plus(firstTimeout.priorityDelay(rank.getAsInt()));
     setDeadline(wait);
     start(wait);
   }
@@ -99,7 +97,7 @@ final class ElectionTimer {
 
   private void setDeadline(Duration wait) {
     deadline = clock.now() + wait.toNanos();
-    total = wait;
+    currentTimeout = wait;
     recheckingMailbox = false;
   }
 
@@ -109,20 +107,20 @@ final class ElectionTimer {
     quiescent = false;
   }
 
-  private void schedule(Duration in) {
-    timers.startSingleTimer(TIMEOUT, TIMEOUT, in);
-    clock.expect(in);
+  private void schedule(Duration delay) {
+    timers.startSingleTimer(TIMEOUT, TIMEOUT, delay);
+    clock.expect(delay);
   }
 
-  /** Expires after {@code wait}, regardless of the election timeout, unless it is restarted. */
-  void restartAfter(Duration wait) {
+  /** Restarts the timer with the long timeout of a quiescent follower. */
+  void restartQuiescent(Duration wait) {
     setDeadline(wait);
     start(wait);
     quiescent = true;
   }
 
   /**
-   * Starts an election timeout, unless one is running. A timeout that {@link #restartAfter} has
+   * Starts an election timeout, unless one is running. A timeout that {@link #restartQuiescent} has
    * started is replaced.
    */
   void startUnlessRunning() {
@@ -134,7 +132,7 @@ final class ElectionTimer {
   /** The remaining time of the current timeout; empty if the timer is not running. */
   Optional<Countdown> countdown() {
     var left = Math.max(0, deadline - clock.now());
-    return running ? Optional.of(new Countdown(Duration.ofNanos(left), total)) : Optional.empty();
+    return running ? Optional.of(new Countdown(Duration.ofNanos(left), currentTimeout)) : Optional.empty();
   }
 
   void cancel() {

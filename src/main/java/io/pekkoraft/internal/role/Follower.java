@@ -44,11 +44,11 @@ final class Follower extends Role {
   void leave() {
     quiescence.end();
     peer.failureDetector().unwatchAll();
-    stop();
+    abandonRequests();
   }
 
   @Override
-  void stop() {
+  void abandonRequests() {
     reads.abandon(Optional.empty());
   }
 
@@ -72,25 +72,25 @@ final class Follower extends Role {
     return installer.receiving();
   }
 
-  /** Appends the leader's entries if this log contains the position before them (§5.3). */
+  /** Appends the leader's entries if this peer's log contains the position before them (§5.3). */
   Role onAppendEntries(AppendEntries request) {
     peer.leasePromise().give(request.lease());
-    if (!quiescence.isOld(request.round())) {
+    if (!quiescence.isStaleRound(request.round())) {
       quiescence.end();
       leaderSeen(request.from());
     }
-    peer.applyLoop().heardCommitted(request.committed());
+    peer.applyLoop().recordLeaderCommit(request.committed());
     reads.repeatRequest(request.from());
     if (!state.log().contains(request.previous())) {
       reject(request.from(), rejection(request));
       return this;
     }
-    if (!request.entries().isEmpty() && peer.snapshots().mustNotGrow()) {
+    if (!request.entries().isEmpty() && peer.snapshots().mustRejectEntries()) {
       return rejectForMemory(request);
     }
     state.append(request.previous(), request.entries());
     if (!answerRound(request)) {
-      // The leader counts this reply towards a majority, so it must not leave before the entries
+      // The leader counts this reply towards a quorum, so it must not leave before the entries
       // are durable (thesis §10.2.1).
       peer.outbox().whenDurable(request.from(), acceptance(request, request.lastIndex()));
     }
@@ -101,8 +101,7 @@ final class Follower extends Role {
   }
 
   /**
-   * Rejects the entries for lack of memory. The reply names index 0, which every log contains, so
-   * that the leader does not change the follower's progress.
+   * Rejects the entries for lack of memory. The rejection names index 0. Every log contains that index, so the leader sees no conflict and leaves the follower's progress unchanged.
    */
   private Role rejectForMemory(AppendEntries request) {
     peer.snapshots().makeRoom();
@@ -141,7 +140,7 @@ final class Follower extends Role {
   }
 
   /**
-   * Sends a rejection when term, vote and lease promise are durable, because the leader's lease may
+   * Sends a rejection once term, vote and lease promise are durable, because the leader's lease may
    * depend on this reply.
    */
   private void reject(PeerId leader, AppendRejected rejection) {
@@ -158,7 +157,7 @@ final class Follower extends Role {
     quiescence.heard(from);
     if (leader.isEmpty()) {
       leader = Optional.of(from);
-      become.announce();
+      become.publishRole();
     } else if (!leader.get().equals(from)) {
       throw twoLeaders(from);
     }
@@ -169,7 +168,7 @@ final class Follower extends Role {
   Role onInstallSnapshot(InstallSnapshot request) {
     quiescence.end();
     leaderSeen(request.from());
-    peer.applyLoop().heardCommitted(request.chunk().meta().position().index());
+    peer.applyLoop().recordLeaderCommit(request.chunk().meta().position().index());
     installer.onInstallSnapshot(request);
     return this;
   }
@@ -185,9 +184,9 @@ final class Follower extends Role {
 
   Role onQuiesce(Quiesce request) {
     peer.leasePromise().give(request.lease());
-    if (!quiescence.isOld(request.round())) {
+    if (!quiescence.isStaleRound(request.round())) {
       leaderSeen(request.from());
-      peer.applyLoop().heardCommitted(request.last().index());
+      peer.applyLoop().recordLeaderCommit(request.last().index());
       if (state.log().contains(request.last())) {
         commitThrough(request.last().index());
       }
@@ -208,25 +207,25 @@ final class Follower extends Role {
    * on their election timer.
    */
   @Override
-  Role onPeerDown(PeerDown gone) {
-    if (!quiescence.isAbout(gone, leader)) {
+  Role onPeerDown(PeerDown report) {
+    if (!quiescence.isAboutLeader(report, leader)) {
       return this;
     }
     // The report may have been deferred until the end of a lease promise (see below), and the
     // leader's node may have answered again meanwhile.
-    var hasEnded = gone.hasEnded() && !quiescence.hasSameUid(gone.peer());
+    var hasEnded = report.hasEnded() && !quiescence.hasSameUid(report.peer());
     if (hasEnded && !peer.leasePromise().isValid()) {
       var leaderless = become.toFollowerWithoutLeader();
-      awaitTurnAfter(gone.peer(), peer.settings().electionTimeout());
+      scheduleStaggeredElection(report.peer(), peer.settings().electionTimeout());
       return leaderless;
     }
     if (hasEnded) {
-      peer.timers().startSingleTimer(gone, gone, peer.leasePromise().left());
+      peer.timers().startSingleTimer(report, report, peer.leasePromise().left());
     }
     if (quiescence.isQuiescent()) {
       wakeLeader();
       if (!peer.leaderContact().isRecent() && !peer.leasePromise().isValid()) {
-        awaitTurnAfter(gone.peer(), peer.electionTimeout());
+        scheduleStaggeredElection(report.peer(), peer.electionTimeout());
       }
     }
     return this;
@@ -237,7 +236,7 @@ final class Follower extends Role {
    *
    * @param timeout the election timeout from which the wait of the first candidate is derived
    */
-  private void awaitTurnAfter(PeerId formerLeader, ElectionTimeout timeout) {
+  private void scheduleStaggeredElection(PeerId formerLeader, ElectionTimeout timeout) {
     var successors = new TreeSet<>(state.configuration().voters());
     successors.remove(formerLeader);
     peer.electionTimer()
@@ -247,9 +246,9 @@ final class Follower extends Role {
   @Override
   void onLeaderlessPeer(PeerId from) {
     if (quiescence.isQuiescent() && isMember(from)) {
-      if (!leader.equals(Optional.of(from)) && quiescence.isTrusting(leader)) {
-        // Give the leader an election timeout to send a message before this peer helps to replace
-        // it.
+      if (!leader.equals(Optional.of(from)) && quiescence.assumesLeaderIsAlive(leader)) {
+        // The leader's node still answers. Give the leader an election timeout to send a message
+        // before this peer grants votes to another peer.
         peer.leaderContact().heard();
       }
       wakeLeader();
@@ -310,8 +309,7 @@ final class Follower extends Role {
   }
 
   /**
-   * Redirects the waiting reads to the leader, because they would wait for as long as the entry
-   * fails.
+   * Redirects the waiting reads to the leader, because this peer can't answer them while it fails to apply an entry.
    */
   @Override
   void onApplyFailed() {
@@ -330,20 +328,18 @@ final class Follower extends Role {
   }
 
   /**
-   * A peer that may not become a candidate, such as a learner, stays a follower. Because its leader
-   * may be down, the peer forgets the leader and no longer redirects clients to it. The clients
-   * then ask another peer.
+   * Becomes a pre-candidate; a quiescent follower first wakes its leader instead. A peer that must not become a candidate, such as a learner, stays a follower. Such a peer forgets its leader, which may be down, so that clients are no longer redirected to that leader.
    */
   @Override
-  Role onSilence() {
+  Role onElectionTimeout() {
     if (quiescence.isQuiescent()) {
       wakeLeader();
       return this;
     }
     if (peer.mayCampaign()) {
-      return super.onSilence();
+      return super.onElectionTimeout();
     }
-    findLeader();
+    wakeOtherVoters();
     if (leader.isPresent()) {
       return become.toFollowerWithoutLeader();
     }
@@ -352,10 +348,9 @@ final class Follower extends Role {
   }
 
   /**
-   * Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that
-   * may become a candidate achieves the same with its pre-vote requests.
+   * Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that may become a candidate does not need this, because its pre-vote requests wake the leader.
    */
-  private void findLeader() {
+  private void wakeOtherVoters() {
     if (peer.settings().quiescence().isOn() && isMember(state.id())) {
       var wake = new Wake(state.id(), state.term());
       state.otherVoters().forEach(voter -> peer.outbox().now(voter, wake));
@@ -367,16 +362,16 @@ final class Follower extends Role {
    * entries.
    */
   @Override
-  Role incarnationMismatchFound() {
+  Role onOwnIncarnationMismatch() {
     reads.abandon(leader);
     return this;
   }
 
   @Override
-  boolean hearsLeader() {
-    return quiescence.isTrusting(leader)
+  boolean mayHaveActiveLeader() {
+    return quiescence.assumesLeaderIsAlive(leader)
         || leader.isPresent() && peer.leaderContact().isRecent()
-        || super.hearsLeader();
+        || super.mayHaveActiveLeader();
   }
 
   @Override

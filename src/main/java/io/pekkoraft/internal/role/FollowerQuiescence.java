@@ -11,8 +11,7 @@ import java.util.OptionalLong;
 
 /**
  * The quiescence of a follower ({@code pekko-raft.quiescence}). A quiescent follower waits for the
- * failure detector to report that the leader's node is down; in case this report is lost, the
- * follower also runs a long timeout.
+ * failure detector to report that the leader's node is down. In case this report is lost, the follower also runs its election timer, with a long timeout.
  */
 final class FollowerQuiescence {
   /** The minimum timeout of a quiescent follower, in heartbeat intervals of a quiescent group. */
@@ -22,8 +21,7 @@ final class FollowerQuiescence {
   private final PeerState state;
 
   /**
-   * The uid of the leader's node. It changes with a restart of the node, after which the restarted
-   * peer is no longer the leader of this term.
+   * The uid of the leader's node. A different uid means that the node was restarted, so that its peer no longer leads.
    */
   private OptionalLong leaderUid = OptionalLong.empty();
 
@@ -44,7 +42,7 @@ final class FollowerQuiescence {
   /**
    * Whether this follower is quiescent, and the leader's node answers and has not been restarted.
    */
-  boolean isTrusting(Optional<PeerId> leader) {
+  boolean assumesLeaderIsAlive(Optional<PeerId> leader) {
     return quiescent && leader.filter(this::hasSameUid).isPresent();
   }
 
@@ -74,7 +72,7 @@ final class FollowerQuiescence {
    * Whether a message of {@code round} was sent before the leader's request for quiescence and is
    * therefore outdated.
    */
-  boolean isOld(long round) {
+  boolean isStaleRound(long round) {
     return quiescent && round < requestRound;
   }
 
@@ -83,15 +81,15 @@ final class FollowerQuiescence {
    * leader, for example for an entry that it lacks, or if its failure detector could not report a
    * failure of the leader.
    *
-   * @param waiting whether reads or a snapshot of this follower wait for the leader
+   * @param needsLeader whether this follower has pending reads or is receiving a snapshot
    */
-  void onQuiesce(Quiesce request, boolean waiting) {
-    var hasAll =
+  void onQuiesce(Quiesce request, boolean needsLeader) {
+    var hasCommittedWholeLog =
         state.log().last().equals(request.last())
             && state.log().committed().equals(request.last().index());
     if (!peer.settings().quiescence().isOn()
-        || !hasAll
-        || waiting
+        || !hasCommittedWholeLog
+        || needsLeader
         || state.hasIncarnationMismatch()
         || !hasSameUid(request.from())) {
       end();
@@ -101,7 +99,7 @@ final class FollowerQuiescence {
     quiescent = true;
     peer.leaderContact().leaderQuiescent();
     requestRound = request.round();
-    peer.electionTimer().restartAfter(timeout());
+    peer.electionTimer().restartQuiescent(timeout());
     peer.outbox()
         .whenDurable(
             request.from(),
@@ -119,7 +117,7 @@ final class FollowerQuiescence {
   }
 
   /** Whether {@code report} is about the leader that this follower watches. */
-  boolean isAbout(PeerDown report, Optional<PeerId> leader) {
+  boolean isAboutLeader(PeerDown report, Optional<PeerId> leader) {
     return leader.equals(Optional.of(report.peer()))
         && leaderUid.equals(OptionalLong.of(report.uid()));
   }

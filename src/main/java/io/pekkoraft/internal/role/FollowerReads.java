@@ -97,16 +97,18 @@ final class FollowerReads {
       return;
     }
     // The reply may answer the first of several copies of the request, so the age of the index
-    // counts from that copy.
+    // counts from when the first copy was sent.
     confirmed = new ConfirmedIndex(Optional.of(firstSentAt), reply.index());
     reads.confirmed(reply.number(), reply.index());
     requestIndex(leader);
   }
 
+  /** Passes the reads whose read index is applied to {@code answer}. */
   void applied(Consumer<ReadRequest<?>> answer) {
     reads.applied(peer.applier().lastApplied(), answer);
   }
 
+  /** Refuses all waiting reads with {@code NotLeader}, and names {@code leader} as the peer to ask. */
   void abandon(Optional<PeerId> leader) {
     reads.abandon(read -> read.replyTo().tell(StatusReply.error(new NotLeader(leader))));
   }

@@ -14,23 +14,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Detects two misconfigurations: peers of other groups send messages to this peer; or another peer
- * waits to found a group with this peer, which already belongs to one.
+ * Detects that this peer and another peer disagree about their group, which indicates a misconfiguration. Either the other peer belongs to a different group, or it waits to found a new group with this peer, although this peer already belongs to a group.
  */
 final class ForeignGroupDetector {
-  private static final long REPORT_INTERVAL = Duration.ofMinutes(1).toNanos();
+  private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** How long a message counts as recent, in election timeouts. */
   private static final int MAX_AGE_TIMEOUTS = 20;
 
   private final Peer peer;
   private final PeerState state;
-  private final SortedMap<PeerId, ForeignPeer> heard = new TreeMap<>();
+  private final SortedMap<PeerId, ForeignPeer> foreignPeers = new TreeMap<>();
 
   /** The last discovery request that indicates a {@link #problem}. */
   private Optional<Discovery> discovery = Optional.empty();
 
-  /** A peer of another group, with the times of its last report and message, in nanoseconds. */
+  /** A peer of another group: when it was last reported and last heard from, in nanoseconds. */
   private record ForeignPeer(GroupId group, long reportedAt, long heardAt) {
     ForeignPeer heardAgain(long now) {
       return new ForeignPeer(group, reportedAt, now);
@@ -44,21 +43,21 @@ final class ForeignGroupDetector {
     this.state = peer.state();
   }
 
-  /** Records a message of another group. Reports and answers such messages at a limited rate. */
+  /** Records a message of another group. Publishes an event and answers the sender, at most once a minute for each sender and group. */
   void heard(Envelope envelope) {
     var from = envelope.message().from();
     var now = peer.nanoTime();
-    heard.values().removeIf(foreign -> now - foreign.heardAt() > REPORT_INTERVAL);
-    var before = heard.get(from);
-    if (before == null && heard.size() >= Configuration.MAX_PEERS) {
+    foreignPeers.values().removeIf(foreign -> now - foreign.heardAt() > REPORT_INTERVAL_NANOS);
+    var before = foreignPeers.get(from);
+    if (before == null && foreignPeers.size() >= Configuration.MAX_PEERS) {
       return;
     }
-    var isNews =
+    var mustReport =
         before == null
             || !before.group().equals(envelope.group())
-            || now - before.reportedAt() > REPORT_INTERVAL;
-    heard.put(from, isNews ? new ForeignPeer(envelope.group(), now, now) : before.heardAgain(now));
-    if (isNews) {
+            || now - before.reportedAt() > REPORT_INTERVAL_NANOS;
+    foreignPeers.put(from, mustReport ? new ForeignPeer(envelope.group(), now, now) : before.heardAgain(now));
+    if (mustReport) {
       peer.publish(
           new RaftEvent.OtherGroupDetected(
               state.group(), state.id(), from, envelope.group(), state.groupId()));
@@ -68,18 +67,19 @@ final class ForeignGroupDetector {
     }
   }
 
+  /** The peers of other groups that have sent a message recently, each with its group. */
   SortedMap<PeerId, GroupId> recent() {
     var recent = new TreeMap<PeerId, GroupId>();
-    heard.forEach(
+    foreignPeers.forEach(
         (from, last) -> {
-          if (isFresh(last.heardAt())) {
+          if (isRecent(last.heardAt())) {
             recent.put(from, last.group());
           }
         });
     return Collections.unmodifiableSortedMap(recent);
   }
 
-  /** Handles the request of a peer that belongs to no group. */
+  /** Handles the discovery request of a peer that belongs to no group. */
   void onDiscoveryRequest(DiscoverGroup request) {
     var founded = state.identity().founded();
     // The request is a problem only if this peer is configured with the same founders as the
@@ -95,12 +95,12 @@ final class ForeignGroupDetector {
   }
 
   /**
-   * Explains why another peer cannot found a group with this one. The text continues a sentence
+   * Explains why another peer cannot found a group with this peer. The text continues a sentence
    * that begins with this peer's id.
    */
   Optional<String> problem() {
     return discovery
-        .filter(last -> isFresh(last.heardAt()))
+        .filter(last -> isRecent(last.heardAt()))
         .map(Discovery::request)
         .filter(request -> !state.configuration().contains(request.from()))
         .map(
@@ -118,7 +118,7 @@ final class ForeignGroupDetector {
                     + " data of all peers on the node, and start the node again");
   }
 
-  private boolean isFresh(long heardAt) {
+  private boolean isRecent(long heardAt) {
     return peer.nanoTime() - heardAt
         < MAX_AGE_TIMEOUTS * peer.settings().electionTimeout().max().toNanos();
   }

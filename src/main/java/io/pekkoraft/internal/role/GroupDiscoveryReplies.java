@@ -25,16 +25,16 @@ final class GroupDiscoveryReplies {
     var from = request.from();
     var configuration = state.configuration();
     if (isFounder(request)) {
-      admit(request, state.identity().founded());
+      replyDiscovered(request, state.identity().founded());
     } else if (role.admit(request)) {
-      admit(request, Configuration.NONE);
+      replyDiscovered(request, Configuration.NONE);
     } else if (!configuration.allows(from, request.incarnation())) {
       role.onOtherIncarnation(from);
       replyMismatch(request, state.membership().version());
     } else if (!role.isMember(from)
         && !request.founders().equals(Configuration.NONE)
         && !state.identity().founded().allows(from, request.incarnation())) {
-      // The peer is a removed founder with a new journal. It must not found another group.
+      // The sender is a removed founder with a new journal. It must not found another group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!role.isMember(from)) {
       peer.foreignGroupDetector().onDiscoveryRequest(request);
@@ -50,12 +50,12 @@ final class GroupDiscoveryReplies {
   }
 
   private void replyMismatch(DiscoverGroup request, LogIndex version) {
-    var incarnationMismatch =
+    var mismatch =
         new IncarnationMismatch(state.id(), state.term(), version, request.incarnation());
-    peer.outbox().now(request.from(), incarnationMismatch);
+    peer.outbox().now(request.from(), mismatch);
   }
 
-  private void admit(DiscoverGroup request, Configuration founded) {
+  private void replyDiscovered(DiscoverGroup request, Configuration founded) {
     peer.outbox()
         .now(request.from(), new GroupDiscovered(state.id(), request.incarnation(), founded));
   }

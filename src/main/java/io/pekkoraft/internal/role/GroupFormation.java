@@ -31,10 +31,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Lets a new peer found or join a group before it takes a role in it. A group is founded once, by
- * the first of its founders, after every founder has reported an empty disk. A majority would not
- * be enough: the missing peers could hold entries that an earlier group has acknowledged. The only
- * exception is a founder that is being replaced; see {@link #awaitedFounders}.
+ * Lets a new peer found or join a group before the peer becomes a follower. A group is founded once, by the founder with the lowest id (the first founder), after every founder has reported an empty disk. A majority would not
+ * be enough: the other founders could hold entries that an earlier group has acknowledged. Only a founder that is being replaced need not report; see {@link #awaitedFounders}.
  *
  * <pre>
  *   p1, first of the founders         p2 and p3
@@ -47,10 +45,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>A peer that is not a founder waits until the group's leader adds it. No peer sends anything
  * before its incarnation is durable.
  *
- * <p>All founders may lose their disks one after the other while the group continues with other
- * peers. They must not found a second group. Therefore a peer stops acting as a founder once it
- * learns that the group knows it under another incarnation. It records this in its journal, so that
- * it holds after a restart too.
+ * <p>All founders may lose their disks one after the other while the group continues with other peers. These founders must not found a second group with their empty disks. Therefore a peer stops acting as a founder once it
+ * learns that the group knows it under another incarnation. The peer stores the mismatch in its journal, so that it does not act as a founder after a restart either.
  */
 final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
@@ -59,7 +55,7 @@ final class GroupFormation {
    * The number of rounds of discovery requests after which the peer logs why it belongs to no
    * group, and no longer waits for founders that are being replaced.
    */
-  private static final int ATTEMPTS_BEFORE_REPORT = 10;
+  private static final int ROUNDS_BEFORE_REPORT = 10;
 
   /** How long another founder may take to start before its absence is logged as a warning. */
   private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(1);
@@ -75,19 +71,19 @@ final class GroupFormation {
   private final SortedMap<PeerId, DiscoverGroup> discoveryRequests = new TreeMap<>();
 
   /** The group of each other peer that belongs to one. */
-  private final SortedMap<PeerId, GroupId> members = new TreeMap<>();
+  private final SortedMap<PeerId, GroupId> groupsOfOthers = new TreeMap<>();
 
   /**
    * The group that knows this peer under another incarnation; {@link GroupId#NONE} if none does.
    */
-  private GroupId former;
+  private GroupId formerGroup;
 
   private Optional<GroupJoined> joining = Optional.empty();
-  private long writes;
+  private long lastWriteNumber;
   private boolean incarnationDurable;
 
-  /** The number of rounds of discovery requests since this peer last heard from a new peer. */
-  private int attempts;
+  /** The number of rounds of discovery requests since the last peer was added to {@code discoveryRequests}. */
+  private int discoveryRounds;
 
   private Optional<RaftEvent.GroupNotJoined> reported = Optional.empty();
 
@@ -109,27 +105,27 @@ final class GroupFormation {
         recovered
             .map(PeerIdentity::incarnation)
             .orElseGet(() -> Incarnation.of(setup.environment().random().nextLong()));
-    this.former = recovered.map(PeerIdentity::former).orElse(GroupId.NONE);
+    this.formerGroup = recovered.map(PeerIdentity::former).orElse(GroupId.NONE);
     var events = new ArrayList<StoreEvent>();
     if (recovered.isEmpty()) {
       events.add(new PeerCreated(incarnation));
     }
     if (isFirstFounder() && founders.peers().size() == 1) {
-      events.add(found());
+      events.add(foundGroup());
     }
     if (events.isEmpty()) {
-      begin();
+      startDiscovery();
     } else {
       write(events);
     }
   }
 
   private void write(List<StoreEvent> events) {
-    store.tell(new RaftStore.Write(++writes, events));
+    store.tell(new RaftStore.Write(++lastWriteNumber, events));
   }
 
   /** Starts discovery. The incarnation is durable, so other peers may learn it. */
-  private void begin() {
+  private void startDiscovery() {
     incarnationDurable = true;
     discoverGroup();
   }
@@ -141,9 +137,9 @@ final class GroupFormation {
    */
   Optional<PeerIdentity> stored(Stored stored) {
     if (!incarnationDurable && joining.isEmpty()) {
-      begin();
+      startDiscovery();
     }
-    if (joining.isEmpty() || stored.staged() < writes) {
+    if (joining.isEmpty() || stored.staged() < lastWriteNumber) {
       return Optional.empty();
     }
     timers.cancel(RETRY);
@@ -161,7 +157,7 @@ final class GroupFormation {
   private void admitOthers(PeerIdentity identity) {
     var founded = identity.founded();
     for (var other : founded.peersExcept(setup.id())) {
-      // Absent for a founder that is being replaced.
+      // A founder that is being replaced has no recorded incarnation.
       Optional.ofNullable(founded.incarnations().get(other))
           .map(known -> new GroupDiscovered(setup.id(), known, founded))
           .ifPresent(message -> network().send(other, new Envelope(identity.group(), message)));
@@ -180,17 +176,16 @@ final class GroupFormation {
   }
 
   /**
-   * The other founders that have to report an empty disk. A founder that the placement driver is
-   * replacing may be lost for good, and can be replaced only after the group is founded. So after
-   * {@code ATTEMPTS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that founder,
+   * The other founders that have to report an empty disk. A founder that the placement driver is replacing may never answer, but the replacement can only complete after the group is founded. So after
+   * {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that founder,
    * provided that the remaining founders are a majority. All founders remain voters, so two groups
    * of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());
     var present = new TreeSet<>(others);
-    if (attempts > ATTEMPTS_BEFORE_REPORT) {
-      present.removeIf(other -> network().isMoving(other) && !members.containsKey(other));
+    if (discoveryRounds > ROUNDS_BEFORE_REPORT) {
+      present.removeIf(other -> network().isMoving(other) && !groupsOfOthers.containsKey(other));
     }
     var isMajority = 2 * (present.size() + 1) > others.size() + 1;
     return isMajority ? present : others;
@@ -204,17 +199,16 @@ final class GroupFormation {
     if (hasIncarnationMismatch()) {
       return Configuration.NONE;
     }
-    var empty = new TreeMap<PeerId, Incarnation>();
-    discoveryRequests.forEach((other, request) -> empty.put(other, request.incarnation()));
-    empty.keySet().removeIf(network()::isMoving);
-    empty.put(setup.id(), incarnation);
-    return founders.withIncarnations(empty);
+    var withEmptyDisk = new TreeMap<PeerId, Incarnation>();
+    discoveryRequests.forEach((other, request) -> withEmptyDisk.put(other, request.incarnation()));
+    withEmptyDisk.keySet().removeIf(network()::isMoving);
+    withEmptyDisk.put(setup.id(), incarnation);
+    return founders.withIncarnations(withEmptyDisk);
   }
 
   /**
    * Founds the group if the discovery request of every awaited founder lists the same incarnations
-   * that this peer knows. A request with other incarnations may be outdated: it may come from a
-   * time at which another founder still had a disk with the group's data.
+   * that this peer knows. A request with other incarnations may be outdated: it may have been sent while another founder still had a disk with the group's data.
    */
   private void foundIfAllAreEmpty() {
     var discovered = discoveredFounders();
@@ -222,7 +216,7 @@ final class GroupFormation {
         && awaitedFounders().stream()
             .map(discoveryRequests::get)
             .allMatch(request -> request != null && request.founders().equals(discovered))) {
-      write(List.of(found()));
+      write(List.of(foundGroup()));
     }
   }
 
@@ -230,7 +224,7 @@ final class GroupFormation {
    * Creates a group whose configuration names the known incarnations of the founders, so that no
    * peer with another disk can take the place of one of them.
    */
-  private GroupJoined found() {
+  private GroupJoined foundGroup() {
     var newGroup = GroupId.of(setup.environment().random().nextLong() | 1); // Never NONE.
     var joined = new GroupJoined(newGroup, discoveredFounders());
     joining = Optional.of(joined);
@@ -245,7 +239,7 @@ final class GroupFormation {
       return;
     }
     if (message instanceof DiscoverGroup request) {
-      heard(request);
+      onDiscoveryRequest(request);
     } else if (message instanceof GroupDiscovered groupDiscovered) {
       if (groupDiscovered.incarnation().equals(incarnation)
           && isFromKnownFounder(groupDiscovered)) {
@@ -253,15 +247,15 @@ final class GroupFormation {
         write(List.of(joining.get()));
       }
     } else {
-      heardMember(envelope);
+      onMemberMessage(envelope);
     }
   }
 
-  private void heard(DiscoverGroup request) {
-    members.remove(request.from());
+  private void onDiscoveryRequest(DiscoverGroup request) {
+    groupsOfOthers.remove(request.from());
     var before = discoveryRequests.put(request.from(), request);
     if (before == null || !before.incarnation().equals(request.incarnation())) {
-      attempts = before == null ? 0 : attempts;
+      discoveryRounds = before == null ? 0 : discoveryRounds;
       // Each founder has to learn which incarnations this peer knows.
       founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
     }
@@ -282,14 +276,14 @@ final class GroupFormation {
   }
 
   /** Handles a message of a peer that belongs to a group. */
-  private void heardMember(Envelope envelope) {
+  private void onMemberMessage(Envelope envelope) {
     var message = envelope.message();
     discoveryRequests.remove(message.from());
-    members.put(message.from(), envelope.group());
+    groupsOfOthers.put(message.from(), envelope.group());
     if (message instanceof IncarnationMismatch incarnationMismatch) {
       if (incarnationMismatch.heard().equals(incarnation) && !hasIncarnationMismatch()) {
-        former = envelope.group();
-        write(List.of(new StoreEvent.IncarnationMismatch(former)));
+        formerGroup = envelope.group();
+        write(List.of(new StoreEvent.IncarnationMismatch(formerGroup)));
         peerEventLog.publish(
             new RaftEvent.IncarnationMismatch(setup.group(), setup.id(), message.from()));
       }
@@ -313,16 +307,16 @@ final class GroupFormation {
     if (!others.isEmpty()) {
       timers.startSingleTimer(RETRY, RETRY, setup.settings().electionTimeout().max());
     }
-    if (++attempts > ATTEMPTS_BEFORE_REPORT) {
+    if (++discoveryRounds > ROUNDS_BEFORE_REPORT) {
       reportProblem();
     }
   }
 
   private void reportProblem() {
     var problem = problem();
-    var waiting = setup.settings().electionTimeout().max().multipliedBy(attempts);
+    var waiting = setup.settings().electionTimeout().max().multipliedBy(discoveryRounds);
     var isWarning =
-        !problem.equals(missingFounders()) || waiting.compareTo(STARTUP_GRACE_PERIOD) > 0;
+        !problem.equals(missingFoundersText()) || waiting.compareTo(STARTUP_GRACE_PERIOD) > 0;
     var event = new RaftEvent.GroupNotJoined(setup.group(), setup.id(), problem, isWarning);
     if (!reported.equals(Optional.of(event))) {
       reported = Optional.of(event);
@@ -339,14 +333,14 @@ final class GroupFormation {
   // Problems.
 
   boolean hasIncarnationMismatch() {
-    return !former.equals(GroupId.NONE);
+    return !formerGroup.equals(GroupId.NONE);
   }
 
   /**
    * The text of {@link #problem} while founders have not started yet, or have not heard from each
    * other yet.
    */
-  private String missingFounders() {
+  private String missingFoundersText() {
     var missing = new TreeSet<>(founders.peersExcept(setup.id()));
     missing.removeAll(discoveryRequests.keySet());
     return missing.isEmpty()
@@ -366,17 +360,17 @@ final class GroupFormation {
   String problem() {
     if (hasIncarnationMismatch()) {
       return "is known to group "
-          + former
+          + formerGroup
           + " under another incarnation. Restart it with its former data directory; if that is"
           + " lost, remove "
           + setup.id()
           + " from the group, if it is still a member, and add it again";
     }
-    if (!members.isEmpty()) {
+    if (!groupsOfOthers.isEmpty()) {
       return "belongs to no group, but "
-          + members.firstKey()
+          + groupsOfOthers.firstKey()
           + " already belongs to group "
-          + members.get(members.firstKey())
+          + groupsOfOthers.get(groupsOfOthers.firstKey())
           + ". Add "
           + setup.id()
           + " to that group";
@@ -388,7 +382,7 @@ final class GroupFormation {
         .filter(other -> founders.contains(other.from()))
         .flatMap(other -> disagreementWith(other).stream())
         .findFirst()
-        .orElseGet(this::missingFounders);
+        .orElseGet(this::missingFoundersText);
   }
 
   private Optional<String> disagreementWith(DiscoverGroup other) {

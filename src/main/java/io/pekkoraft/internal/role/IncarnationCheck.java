@@ -7,13 +7,20 @@ import java.util.Optional;
 
 /**
  * Decides whether to accept another peer's report that the group knows this peer under another
- * incarnation. The report has to be based on a newer configuration than this peer's, because this
- * peer may have been removed and added again. A report of the current leader also counts if this
- * peer's configuration is an uncommitted entry of an earlier term, which the leader may overwrite.
+ * incarnation.
+ *
+ * <p>The report must be based on a newer configuration than the one that this peer uses. An older
+ * report may be outdated, because this peer may have been removed and added again since then.
+ *
+ * <p>There is one exception. If this peer's configuration is an uncommitted entry of an earlier
+ * term, the current leader may overwrite that entry. A report of that leader is then accepted
+ * whatever its configuration.
  */
 final class IncarnationCheck {
   private final PeerState state;
+  /** The version of the newer configuration on which the accepted report is based. */
   private LogIndex reportedVersion = LogIndex.ZERO;
+  /** This peer's uncommitted configuration entry when it accepted a report of the leader. */
   private Optional<LogPosition> replaceableConfiguration = Optional.empty();
 
   IncarnationCheck(PeerState state) {
@@ -25,15 +32,15 @@ final class IncarnationCheck {
    * @return whether the report is accepted
    */
   boolean accept(IncarnationMismatch message, boolean byLeader) {
-    var inUse = state.membership().version();
+    var ownVersion = state.membership().version();
     if (!message.heard().equals(state.incarnation())) {
       return false;
     }
-    if (byLeader && mayBeReplaced(inUse)) {
-      replaceableConfiguration = Optional.of(state.log().at(inUse));
+    if (byLeader && mayBeReplaced(ownVersion)) {
+      replaceableConfiguration = Optional.of(state.log().at(ownVersion));
       return true;
     }
-    if (message.version().isAfter(inUse)) {
+    if (message.version().isAfter(ownVersion)) {
       reportedVersion = message.version();
       return true;
     }

@@ -46,9 +46,7 @@ import org.apache.pekko.pattern.StatusReply;
 import org.slf4j.event.Level;
 
 /**
- * Appends commands to its log, replicates them to its followers while it writes them to its own
- * disk, and commits entries that a majority has stored (§5.3, §5.4.2; writing in parallel: thesis
- * §10.2.1).
+ * Appends commands to its log, replicates them, and commits the entries that a quorum has stored (§5.3, §5.4.2). The leader writes entries to its own disk in parallel with replication (thesis §10.2.1).
  */
 final class Leader extends Role {
   private final Term term;
@@ -102,11 +100,11 @@ final class Leader extends Role {
     quiescence.leave();
     peer.snapshots().keepOnly(List.of());
     replicator.stageNew();
-    stop();
+    abandonRequests();
   }
 
   @Override
-  void stop() {
+  void abandonRequests() {
     commands.abandon();
     reads.abandon();
     transfer.abandon();
@@ -114,7 +112,7 @@ final class Leader extends Role {
   }
 
   @Override
-  boolean hearsLeader() {
+  boolean mayHaveActiveLeader() {
     return true;
   }
 
@@ -125,12 +123,12 @@ final class Leader extends Role {
   }
 
   @Override
-  Role incarnationMismatchFound() {
-    return become.steppedDown();
+  Role onOwnIncarnationMismatch() {
+    return become.toFollowerByStepDown();
   }
 
   /**
-   * Also checks followers whose incarnation is not in the log yet: each of their replies must have
+   * Checks the sender's incarnation. The log may not name the incarnation of some followers yet: each of their replies must have
    * the same incarnation as their first reply to this leader.
    */
   @Override
@@ -157,7 +155,7 @@ final class Leader extends Role {
 
   /** Wakes a quiescent group for each request that the leader can't answer alone. */
   @Override
-  void requested(ClientMessage request) {
+  void beforeRequest(ClientMessage request) {
     if (!mayAnswerAlone(request)) {
       quiescence.wake();
     }
@@ -213,9 +211,9 @@ final class Leader extends Role {
 
   @Override
   Role onRead(ReadRequest<?> request) {
-    quiescence.used();
+    quiescence.recordUse();
     heartbeatIfDue();
-    if (reads.isFreshEnough(request.consistency(), transfer.mayHappen())) {
+    if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       answer(request);
       return this;
     }
@@ -239,8 +237,7 @@ final class Leader extends Role {
   }
 
   /**
-   * Transfers leadership, because another peer may be able to apply the entry. Each failed attempt
-   * picks the next voter, because the leader does not know which peers can apply the entry.
+   * Transfers leadership, because another peer may be able to apply the failed entry. After each failed attempt to apply it, the leader picks the next voter as its successor, because it does not know which peers can apply the entry.
    */
   @Override
   void onApplyFailed() {
@@ -277,8 +274,7 @@ final class Leader extends Role {
   }
 
   /**
-   * The leader steps down if no majority has answered for an election timeout, because another
-   * leader may exist, and clients would wait in vain (thesis §6.2).
+   * Sends heartbeats and runs the leader's periodic checks. The leader steps down if no quorum has answered for an election timeout (check-quorum, thesis §6.2): another leader may exist by then, and the clients should find it.
    */
   Role onHeartbeatTick() {
     if (quiescence.isQuiescent()) {
@@ -290,17 +286,17 @@ final class Leader extends Role {
     var silence = replicator.quorumSilentFor(quiescence.awakeSince());
     if (silence.compareTo(peer.electionTimeout().max()) > 0) {
       transfer.quorumLost();
-      return become.lostQuorum(replicator.silentVoters(peer.electionTimeout().min()), silence);
+      return become.toFollowerByQuorumLoss(replicator.silentVoters(peer.electionTimeout().min()), silence);
     }
     replicator.discardUnneeded();
     transfer.giveUpIfTimedOut();
     membership.onHeartbeat();
     if (peer.disk().isStalled() && !transfer.isUnderWay()) {
-      return become.steppedDown();
+      return become.toFollowerByStepDown();
     }
     transferToPreferredPeerIfDue();
     if (peer.consistencyCheck().isDue() && !transfer.isUnderWay()) {
-      peer.consistencyCheck().begin();
+      peer.consistencyCheck().noOpAppended();
       replicator.append(LogEntry.noOp(term));
       replicator.endBatch();
     }
@@ -324,8 +320,7 @@ final class Leader extends Role {
   }
 
   /**
-   * Adapts the election timeout to the slowest follower, because the quorum may depend on it when
-   * others fail.
+   * Adapts the election timeout to the slowest follower, because the quorum may depend on that follower when others fail.
    */
   private void adaptElectionTimeout() {
     var current = replicator.silentFor(quiescence.awakeSince());
@@ -344,15 +339,15 @@ final class Leader extends Role {
   // State digests.
 
   @Override
-  void tellDigest(StateDigestReply own) {
-    onStateDigestReply(own);
+  void reportDigest(StateDigestReply digest) {
+    onStateDigestReply(digest);
   }
 
   Role onStateDigestReply(StateDigestReply reply) {
-    for (var found : digests.add(reply.from(), reply.index(), reply.digest())) {
+    for (var divergence : digests.add(reply.from(), reply.index(), reply.digest())) {
       peer.publish(
           new RaftEvent.StateDiverged(
-              state.group(), state.id(), found.follower(), found.equalAt(), found.differentAt()));
+              state.group(), state.id(), divergence.follower(), divergence.equalAt(), divergence.differentAt()));
     }
     return this;
   }
@@ -369,7 +364,7 @@ final class Leader extends Role {
         && reads.isEmpty()
         && !transfer.isUnderWay()
         && !willReturnLeadership()
-        && membership.isSettled()
+        && membership.isIdle()
         && replicator.areAllUpToDate();
   }
 
@@ -383,7 +378,7 @@ final class Leader extends Role {
   }
 
   Role onQuiesceAck(QuiesceAck reply) {
-    if (replicator.replicatesTo(reply.from()) && !replicator.isLate(reply.from(), reply.round())) {
+    if (replicator.replicatesTo(reply.from()) && !replicator.isStaleRound(reply.from(), reply.round())) {
       quiescence.answered(reply);
     }
     return this;
@@ -394,7 +389,7 @@ final class Leader extends Role {
    * then know no other peer until the leader sends it a message.
    */
   @Override
-  Role onPeerDown(PeerDown gone) {
+  Role onPeerDown(PeerDown report) {
     if (quiescence.isQuiescent()) {
       quiescence.wake();
     }
@@ -409,8 +404,7 @@ final class Leader extends Role {
   }
 
   /**
-   * Transfers leadership, because this leader has to refuse commands when the entries that wait for
-   * its disk reach their limit.
+   * Transfers leadership, because this leader will have to refuse commands once the entries that wait for its disk exceed {@code proposals.max-pending-size}.
    */
   @Override
   Role onDiskStalled() {
@@ -432,8 +426,8 @@ final class Leader extends Role {
               state.log().last());
       return this;
     }
-    if (replicator.isLate(reply.from(), reply.round())) {
-      return this; // Replication to the sender was started anew after the request.
+    if (replicator.isStaleRound(reply.from(), reply.round())) {
+      return this; // The reply answers a request from before replication was restarted.
     }
     replicator.accepted(reply);
     membership.accepted(reply);
@@ -442,8 +436,8 @@ final class Leader extends Role {
   }
 
   Role onAppendRejected(AppendRejected reply) {
-    if (replicator.isLate(reply.from(), reply.round())) {
-      return this; // Replication to the sender was started anew after the request.
+    if (replicator.isStaleRound(reply.from(), reply.round())) {
+      return this; // The reply answers a request from before replication was restarted.
     }
     replicator.rejected(reply);
     reads.answer(this::answer);
@@ -451,23 +445,24 @@ final class Leader extends Role {
   }
 
   Role onInstallSnapshotReply(InstallSnapshotReply reply) {
-    replicator.installing(reply);
+    replicator.snapshotAnswered(reply);
     return this;
   }
 
+  /** Handles the result of reading a chunk of a snapshot for a follower. */
   Role onReading(SnapshotProgress.Reading result) {
     replicator.snapshots().done(result);
     return this;
   }
 
   @Override
-  Collection<SnapshotMeta> snapshotsUnderWay() {
-    return replicator.snapshots().underWay();
+  Collection<SnapshotMeta> snapshotsBeingSent() {
+    return replicator.snapshots().beingSent();
   }
 
   @Override
-  Collection<LogIndex> neededAfter() {
-    return replicator.neededAfter();
+  Collection<LogIndex> logNeededAfter() {
+    return replicator.logNeededAfter();
   }
 
   // Committing.
@@ -478,7 +473,7 @@ final class Leader extends Role {
   }
 
   private Role commit() {
-    commitThrough(CommitRule.committable(state.log(), state.configuration(), term, this::matched));
+    commitThrough(CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex));
     reads.answer(this::answer);
     membership.continueChange();
     transfer.transferIfReady();
@@ -486,21 +481,21 @@ final class Leader extends Role {
   }
 
   /**
-   * Steps down, because the leader is no longer a voter and the configuration without it is
+   * Steps down after this leader's removal: it is no longer a voter, and the configuration without it is
    * committed (§6).
    */
   private Role stepDown() {
-    // Tells the followers and other removed peers that the configuration is committed.
+    // Tells the followers, including removed ones, that the configuration is committed.
     replicator.heartbeat();
-    transfer.promptBestSuccessor();
-    return become.steppedDown();
+    transfer.sendTimeoutNowToBestSuccessor();
+    return become.toFollowerByStepDown();
   }
 
   /**
    * The index through which a peer has stored the log. For the leader itself, only durable entries
    * count (thesis §10.2.1).
    */
-  private LogIndex matched(PeerId member) {
+  private LogIndex matchIndex(PeerId member) {
     return member.equals(state.id()) ? peer.store().durableIndex() : replicator.match(member);
   }
 

@@ -19,12 +19,13 @@ final class LeaderContact {
   private final RaftSettings settings;
   private final MailboxClock clock;
   private final RecentDelays recentDelays = new RecentDelays();
+  /** When the leader's silence began, in nanoseconds of {@code clock}. */
   private long heardAt;
 
   private Optional<Long> votedAt = Optional.empty();
 
-  /** The leader that sent the last message; null if its silence must not count as a delay. */
-  private Sender sender;
+  /** The leader that sent the last message; null if the time until that leader's next message must not count as a delay. */
+  private Sender lastSender;
 
   private record Sender(Term term, PeerId leader) {}
 
@@ -45,11 +46,11 @@ final class LeaderContact {
 
   /** Records a message of the leader of the current term. */
   void heard(PeerId leader) {
-    var now = new Sender(state.term(), leader);
-    if (now.equals(sender)) {
+    var sender = new Sender(state.term(), leader);
+    if (sender.equals(lastSender)) {
       recordDelay(clock.now() - heardAt);
     }
-    sender = now;
+    lastSender = sender;
     heard();
   }
 
@@ -59,16 +60,15 @@ final class LeaderContact {
   }
 
   /**
-   * Records a message of a deposed leader. Its silence counts as a delay if the election timeout
-   * can be extended to cover it. A longer silence suggests that the leader was disconnected, not
+   * Records a message of a leader of an older term. The time since that leader's previous message counts as a delay if the election timeout can be extended to cover that time. A longer silence suggests that the leader was disconnected, not
    * slow.
    */
-  void heardDeposed(Term inTerm, PeerId leader) {
+  void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
-    if (new Sender(inTerm, leader).equals(sender)
+    if (new Sender(inTerm, leader).equals(lastSender)
         && settings.electionTimeout().canExtendFor(silence)) {
       recordDelay(silence.toNanos());
-      sender = null;
+      lastSender = null;
     }
   }
 
@@ -85,10 +85,10 @@ final class LeaderContact {
   }
 
   /**
-   * Records that the leader is quiescent, so that its silence does not extend the election timeout.
+   * Records that the leader is quiescent, so that the time without heartbeats does not extend the election timeout.
    */
   void leaderQuiescent() {
-    sender = null;
+    lastSender = null;
   }
 
   /**

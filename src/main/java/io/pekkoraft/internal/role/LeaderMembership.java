@@ -44,7 +44,7 @@ final class LeaderMembership {
   private final LeadershipTransfer transfer;
   private final LeaderQuiescence quiescence;
 
-  private Optional<ChangeMembership> underWay = Optional.empty();
+  private Optional<ChangeMembership> currentChange = Optional.empty();
 
   /** A request that waits until the leader knows which followers are available. */
   private Optional<ChangeMembership> deferred = Optional.empty();
@@ -52,16 +52,15 @@ final class LeaderMembership {
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
   /**
-   * The heartbeat round that new voters must have answered. It began after the request for the
-   * change.
+   * The first heartbeat round after the change was requested. New voters must answer this round or a later one.
    */
   private long requiredRound;
 
   /** The removed peers that have not acknowledged their removal yet. */
   private final SortedMap<PeerId, RemovedPeerNotifier> removedPeers = new TreeMap<>();
 
-  /** The incarnation under which each follower first answered, and the leader's own. */
-  private final SortedMap<PeerId, Incarnation> answeredAs = new TreeMap<>();
+  /** The leader's incarnation, and the incarnation in each follower's first reply to this leader. */
+  private final SortedMap<PeerId, Incarnation> knownIncarnations = new TreeMap<>();
 
   LeaderMembership(
       Peer peer, Replicator replicator, LeadershipTransfer transfer, LeaderQuiescence quiescence) {
@@ -71,7 +70,7 @@ final class LeaderMembership {
     this.replicator = replicator;
     this.transfer = transfer;
     this.quiescence = quiescence;
-    answeredAs.put(state.id(), state.incarnation());
+    knownIncarnations.put(state.id(), state.incarnation());
     // The previous leader may not have notified these peers.
     state.membership().removedPeers().stream()
         .filter(removed -> !removed.equals(state.id()))
@@ -81,7 +80,7 @@ final class LeaderMembership {
   // Starting a change.
 
   void request(ChangeMembership request) {
-    if (quiescence.isSettling() && deferred.isEmpty()) {
+    if (quiescence.isAvailabilityUnknown() && deferred.isEmpty()) {
       deferred = Optional.of(request);
     } else {
       start(request);
@@ -89,7 +88,7 @@ final class LeaderMembership {
   }
 
   private void startDeferred() {
-    if (!quiescence.isSettling() && deferred.isPresent()) {
+    if (!quiescence.isAvailabilityUnknown() && deferred.isPresent()) {
       var request = deferred.get();
       deferred = Optional.empty();
       start(request);
@@ -98,10 +97,10 @@ final class LeaderMembership {
 
   private void start(ChangeMembership request) {
     try {
-      requireNothingUnderWay();
+      requireNoChangeOrTransfer();
       // Checked before any peer has to catch up.
-      requireMajority(next(request), request.change().voters());
-      underWay = Optional.of(request);
+      requireQuorum(nextConfiguration(request), request.change().voters());
+      currentChange = Optional.of(request);
       for (var newVoter : request.change().voters()) {
         restartReplication(newVoter);
         catchingUp.put(
@@ -110,19 +109,19 @@ final class LeaderMembership {
       }
       replicator.beginRound(); // Sends entries to the new peers at once.
       requiredRound = replicator.rounds().last();
-      beginWhenCaughtUp();
+      appendIfCaughtUp();
     } catch (ChangeRefused refusal) {
       request.replyTo().tell(StatusReply.error(refusal));
     }
   }
 
-  private void requireNothingUnderWay() {
+  private void requireNoChangeOrTransfer() {
     if (transfer.isUnderWay()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.IN_PROGRESS,
           state.id() + " is transferring leadership. Try again shortly.");
     }
-    var other = underWay.or(() -> deferred);
+    var other = currentChange.or(() -> deferred);
     if (other.isPresent()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.IN_PROGRESS,
@@ -132,7 +131,7 @@ final class LeaderMembership {
     }
   }
 
-  /** Starts replication to a peer outside of the configuration from scratch. */
+  /** Starts replication to {@code other} from scratch, unless it is in the configuration. */
   private void restartReplication(PeerId other) {
     if (!state.configuration().contains(other)) {
       forget(other);
@@ -141,15 +140,15 @@ final class LeaderMembership {
   }
 
   /**
-   * Refuses a change if the peers that currently answer would not be a majority of the new
+   * Refuses a change if the peers that currently answer would not be a quorum of the new
    * configuration.
    *
    * @param newVoters the peers being added, which count as answering, because the change only takes
    *     place once they have caught up
    */
-  private void requireMajority(Configuration next, Set<PeerId> newVoters) {
+  private void requireQuorum(Configuration next, Set<PeerId> newVoters) {
     var answering = new TreeSet<>(replicator.recentlyHeard());
-    answering.retainAll(answeredAs.keySet());
+    answering.retainAll(knownIncarnations.keySet());
     answering.addAll(newVoters);
     if (!next.isMajority(answering)) {
       throw new ChangeRefused(
@@ -164,7 +163,7 @@ final class LeaderMembership {
     }
   }
 
-  private Configuration next(ChangeMembership request) {
+  private Configuration nextConfiguration(ChangeMembership request) {
     return withKnownIncarnations(
         state
             .membership()
@@ -184,11 +183,11 @@ final class LeaderMembership {
   void checkCatchUp() {
     startDeferred();
     if (!catchingUp.isEmpty()) {
-      beginWhenCaughtUp();
+      appendIfCaughtUp();
     }
   }
 
-  private void beginWhenCaughtUp() {
+  private void appendIfCaughtUp() {
     var verdicts = new TreeMap<PeerId, Verdict>();
     catchingUp.forEach((newVoter, monitor) -> verdicts.put(newVoter, verdict(newVoter, monitor)));
     var tooSlow =
@@ -204,18 +203,18 @@ final class LeaderMembership {
                   + state.log().lastIndex()
                   + ". The members are unchanged. Check that the peer is running, and try again."));
     } else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {
-      begin();
+      appendChange();
     }
   }
 
   /**
    * Appends the configuration that begins the change. Other voters may have failed while the new
-   * ones caught up, so the majority is checked again.
+   * ones caught up, so the quorum is checked again.
    */
-  private void begin() {
+  private void appendChange() {
     try {
-      var next = next(underWay.orElseThrow());
-      requireMajority(next, PeerId.setOf());
+      var next = nextConfiguration(currentChange.orElseThrow());
+      requireQuorum(next, PeerId.setOf());
       append(next);
     } catch (ChangeRefused refusal) {
       giveUp(refusal);
@@ -240,7 +239,7 @@ final class LeaderMembership {
         .filter(newVoter -> !state.configuration().contains(newVoter))
         .forEach(this::forget);
     catchingUp.clear();
-    end(StatusReply.error(reason));
+    completeRequest(StatusReply.error(reason));
   }
 
   // The change is in the log.
@@ -260,20 +259,20 @@ final class LeaderMembership {
     replicator.endBatch();
   }
 
-  /** Continues the change after the commit index may have changed. */
+  /** Takes the next step of the change if the commit index allows it: appends C(new), or replies to the client. */
   void continueChange() {
     state
         .membership()
         .afterJoint(state.log().committed(), replicator.firstOwnIndex())
         .ifPresent(this::append);
     if (isCommitted()) {
-      if (underWay.isPresent() && catchingUp.isEmpty()) {
-        end(StatusReply.success(state.membership().latest()));
+      if (currentChange.isPresent() && catchingUp.isEmpty()) {
+        completeRequest(StatusReply.success(state.membership().latest()));
       }
       removedPeers
           .values()
           .forEach(
-              removedPeerNotifier -> removedPeerNotifier.committed(replicator.rounds().last()));
+              notifier -> notifier.committed(replicator.rounds().last()));
     }
   }
 
@@ -282,14 +281,14 @@ final class LeaderMembership {
         && state.membership().isCommitted(state.log().committed());
   }
 
-  private void end(StatusReply<VersionedConfiguration> reply) {
-    underWay.ifPresent(request -> request.replyTo().tell(reply));
-    underWay = Optional.empty();
+  private void completeRequest(StatusReply<VersionedConfiguration> reply) {
+    currentChange.ifPresent(request -> request.replyTo().tell(reply));
+    currentChange = Optional.empty();
   }
 
-  boolean isSettled() {
+  boolean isIdle() {
     return isCommitted()
-        && underWay.isEmpty()
+        && currentChange.isEmpty()
         && deferred.isEmpty()
         && catchingUp.isEmpty()
         && removedPeers.isEmpty();
@@ -310,24 +309,23 @@ final class LeaderMembership {
    * @return false if {@code reply} comes from another incarnation than the recorded one
    */
   boolean checkIncarnation(Reply reply) {
-    if (!answeredAs.containsKey(reply.from()) && !mayBeFirst(reply)) {
+    if (!knownIncarnations.containsKey(reply.from()) && !isCurrentAppendReply(reply)) {
       return true;
     }
-    return answeredAs
+    return knownIncarnations
         .computeIfAbsent(reply.from(), from -> reply.incarnation())
         .equals(reply.incarnation());
   }
 
   /**
-   * Whether {@code reply} may determine the recorded incarnation of a follower. Only a reply to an
-   * {@code AppendEntries} that was sent since replication to the follower last started may do so.
-   * Other replies, such as those to snapshot chunks, may be late ones of an earlier incarnation.
+   * Whether {@code reply} may determine the recorded incarnation of a follower. The reply must answer an {@code AppendEntries} that was sent since replication to the follower last started.
+   * Other replies, such as those to snapshot chunks, may be delayed messages of an earlier incarnation.
    */
-  private boolean mayBeFirst(Reply reply) {
+  private boolean isCurrentAppendReply(Reply reply) {
     return reply instanceof AppendAccepted accepted
-        ? !replicator.isLate(accepted.from(), accepted.round())
+        ? !replicator.isStaleRound(accepted.from(), accepted.round())
         : reply instanceof AppendRejected rejected
-            && !replicator.isLate(rejected.from(), rejected.round());
+            && !replicator.isStaleRound(rejected.from(), rejected.round());
   }
 
   /**
@@ -341,7 +339,7 @@ final class LeaderMembership {
       return false;
     }
     var hasSameIncarnation =
-        answeredAs.getOrDefault(from, request.incarnation()).equals(request.incarnation());
+        knownIncarnations.getOrDefault(from, request.incarnation()).equals(request.incarnation());
     if (catchingUp.containsKey(from) && !hasSameIncarnation) {
       giveUp(
           new ChangeRefused(
@@ -353,19 +351,20 @@ final class LeaderMembership {
     if (!catchingUp.containsKey(from) && !state.configuration().isLearner(from)) {
       return false;
     }
-    // The peer's log is empty, so any progress that the leader has recorded belongs to an earlier
-    // incarnation. That incarnation is not in answeredAs if it had only installed a snapshot.
+    // The sender's log is empty, so any progress that the leader has recorded belongs to an earlier
+    // incarnation. That incarnation is missing from knownIncarnations if it has only answered
+    // snapshot chunks.
     if (!hasSameIncarnation
-        || !answeredAs.containsKey(from) && replicator.match(from).isAfter(LogIndex.ZERO)) {
-      answeredAs.remove(from);
+        || !knownIncarnations.containsKey(from) && replicator.match(from).isAfter(LogIndex.ZERO)) {
+      knownIncarnations.remove(from);
       replicator.restartReplication(from);
     }
     return true;
   }
 
-  /** Adds the incarnations of voters. Learners have no vote, so theirs do not matter. */
+  /** Adds the incarnations of voters. Learners have no vote, so their incarnations do not matter. */
   private Configuration withKnownIncarnations(Configuration configuration) {
-    var voters = new TreeMap<>(answeredAs);
+    var voters = new TreeMap<>(knownIncarnations);
     voters.keySet().retainAll(configuration.voters());
     return configuration.withIncarnations(voters);
   }
@@ -382,7 +381,7 @@ final class LeaderMembership {
             state.membership().version(), peer.settings().membership().removalNoticeHeartbeats()));
   }
 
-  /** Handles the reply of a follower, which may be a removed peer. */
+  /** Stops replicating to a removed peer once its reply shows that it knows of its removal. */
   void accepted(AppendAccepted reply) {
     if (removedPeers.containsKey(reply.from())
         && removedPeers.get(reply.from()).isAcknowledgedBy(reply)) {
@@ -400,7 +399,7 @@ final class LeaderMembership {
 
   private void forget(PeerId other) {
     removedPeers.remove(other);
-    answeredAs.remove(other);
+    knownIncarnations.remove(other);
     replicator.forget(other);
   }
 
@@ -413,7 +412,7 @@ final class LeaderMembership {
                 .tell(StatusReply.error(new RaftException.NotLeader(Optional.empty()))));
     deferred = Optional.empty();
     if (catchingUp.isEmpty()) {
-      end(
+      completeRequest(
           StatusReply.error(
               new OutcomeUnknown(
                   state.id()
@@ -421,7 +420,7 @@ final class LeaderMembership {
                       + term
                       + ". The change may still complete. Check the members.")));
     } else {
-      end(StatusReply.error(new RaftException.NotLeader(Optional.empty())));
+      completeRequest(StatusReply.error(new RaftException.NotLeader(Optional.empty())));
     }
   }
 }

@@ -18,8 +18,7 @@ import java.util.TreeMap;
  *     └──── not idle, a request, or a follower is not quiescent ─┘
  * </pre>
  *
- * <p>A quiescent leader checks from time to time whether all followers still agree ({@code
- * quiescence.heartbeat-interval}).
+ * <p>About every {@code quiescence.heartbeat-interval}, a quiescent leader checks whether all followers still agree.
  */
 final class LeaderQuiescence {
   private static final SelfMessage HEARTBEAT = new SelfMessage.HeartbeatTick();
@@ -33,16 +32,16 @@ final class LeaderQuiescence {
 
   private long idleSince;
   private long awakeSince;
-  private long askedAt;
+  private long firstRequestAt;
 
   /** The heartbeat round of the first request for quiescence since the group became idle. */
-  private long firstAsked;
+  private long firstRequestRound;
 
   /** The heartbeat round of the last request for quiescence. */
-  private long lastAsked;
+  private long lastRequestRound;
 
   /** The last round in which each follower has agreed. */
-  private final SortedMap<PeerId, Long> agreed = new TreeMap<>();
+  private final SortedMap<PeerId, Long> agreedInRound = new TreeMap<>();
 
   /**
    * The uid of each follower's node when the follower agreed. A restart of the node ends the
@@ -64,14 +63,13 @@ final class LeaderQuiescence {
   }
 
   void scheduleHeartbeat() {
-    tickIn(peer.settings().heartbeatInterval());
+    scheduleTick(peer.settings().heartbeatInterval());
   }
 
   /**
-   * Schedules the next tick. The caller must have handled the previous one: ticks that pile up in
-   * the mailbox of a busy leader would count as time that has passed.
+   * Schedules the next tick. The timer is not periodic: ticks would accumulate in the mailbox of a busy leader, and each of them would count as a heartbeat interval in which the followers could have answered.
    */
-  private void tickIn(Duration wait) {
+  private void scheduleTick(Duration wait) {
     peer.timers().startSingleTimer(HEARTBEAT, HEARTBEAT, wait);
     peer.clock().expect(wait);
   }
@@ -98,13 +96,13 @@ final class LeaderQuiescence {
   }
 
   /** Records that the group is in use, without waking the followers. */
-  void used() {
+  void recordUse() {
     wasUsed = true;
   }
 
   /** Ends quiescence and sends a heartbeat, which ends the quiescence of the followers. */
   void wake() {
-    used();
+    recordUse();
     if (isAwake()) {
       return;
     }
@@ -135,34 +133,34 @@ final class LeaderQuiescence {
       replicator.heartbeatOnSchedule();
     } else if (isAwake()) {
       state = State.ASKING;
-      askedAt = peer.clock().now();
-      ask();
-      firstAsked = lastAsked;
+      firstRequestAt = peer.clock().now();
+      requestQuiescence();
+      firstRequestRound = lastRequestRound;
       becomeQuiescentIfAllAgree();
-    } else if (peer.clock().now() - askedAt > peer.electionTimeout().max().toNanos()) {
+    } else if (peer.clock().now() - firstRequestAt > peer.electionTimeout().max().toNanos()) {
       wake(); // A follower has not agreed.
     } else {
-      ask();
+      requestQuiescence();
     }
   }
 
   /** Asks the followers to become quiescent. The request replaces a heartbeat. */
-  private void ask() {
-    lastAsked = replicator.requestQuiescence();
+  private void requestQuiescence() {
+    lastRequestRound = replicator.requestQuiescence();
   }
 
   void answered(QuiesceAck reply) {
     replicator.answered(reply);
     var uid = peer.failureDetector().uid(reply.from());
-    if (!isAwake() && reply.round() >= firstAsked && uid.isPresent()) {
+    if (!isAwake() && reply.round() >= firstRequestRound && uid.isPresent()) {
       uids.put(reply.from(), uid.getAsLong());
-      agreed.merge(reply.from(), reply.round(), Math::max);
+      agreedInRound.merge(reply.from(), reply.round(), Math::max);
       becomeQuiescentIfAllAgree();
     }
   }
 
   private void becomeQuiescentIfAllAgree() {
-    if (state == State.ASKING && haveAllAgreed(firstAsked)) {
+    if (state == State.ASKING && haveAllAgreed(firstRequestRound)) {
       state = State.QUIESCENT;
       scheduleCheck();
       var self = peer.context().getSelf();
@@ -174,23 +172,23 @@ final class LeaderQuiescence {
 
   private boolean haveAllAgreed(long round) {
     return replicator.followers().stream()
-        .allMatch(follower -> agreed.getOrDefault(follower, 0L) >= round);
+        .allMatch(follower -> agreedInRound.getOrDefault(follower, 0L) >= round);
   }
 
   /**
-   * Schedules the next check, randomized so that not all groups of a process check at the same
+   * Schedules the next check, randomized so that not all groups of a node check at the same
    * time.
    */
   private void scheduleCheck() {
     var interval = peer.settings().quiescence().heartbeatInterval().toNanos();
     var wait = Duration.ofNanos(interval * 3 / 4 + peer.random().nextLong(interval / 2));
-    tickIn(wait);
+    scheduleTick(wait);
   }
 
   /** If all followers still agree, asks them again; otherwise wakes the group. */
   void checkAgreement() {
-    if (haveAllAgreed(lastAsked)) {
-      ask();
+    if (haveAllAgreed(lastRequestRound)) {
+      requestQuiescence();
       scheduleCheck();
     } else {
       wake();
@@ -201,7 +199,7 @@ final class LeaderQuiescence {
    * Whether the leader cannot tell yet which followers are available: the group is quiescent, or it
    * woke up within the last election timeout and a follower has not answered since.
    */
-  boolean isSettling() {
+  boolean isAvailabilityUnknown() {
     return isQuiescent()
         || replicator.isAnySilentSince(awakeSince)
             && peer.clock().now() - awakeSince <= peer.electionTimeout().max().toNanos();

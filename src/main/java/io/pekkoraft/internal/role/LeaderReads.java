@@ -18,19 +18,20 @@ import org.apache.pekko.pattern.StatusReply;
  * arrived. This proves that no newer leader had been elected when the reads arrived.
  */
 final class LeaderReads {
-  private static final int MAX_ROUNDS = 4;
+  /** The maximum number of unconfirmed rounds for reads. Further reads wait for a later round. */
+  private static final int MAX_ROUNDS_IN_FLIGHT = 4;
 
   /**
-   * A round for at least this many reads may be sent to only as many followers as a majority needs,
+   * A round for at least this many reads may be sent to only as many followers as a quorum needs,
    * which saves CPU time. A round for fewer reads is sent to all followers, because latency then
    * matters more, and the fastest replies confirm the round.
    */
-  private static final int MIN_READS_FOR_MAJORITY = 16;
+  private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 
   private final Peer peer;
   private final PeerState state;
   private final Replicator replicator;
-  private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS);
+  private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT);
   private final LeaderLease lease;
 
   /** Whether a follower's {@code ReadIndexRequest} waits for the next round. */
@@ -38,9 +39,9 @@ final class LeaderReads {
 
   private sealed interface Waiting {}
 
-  private record OwnRead(ReadRequest<?> read) implements Waiting {}
+  private record ClientRead(ReadRequest<?> read) implements Waiting {}
 
-  private record FollowersRead(ReadIndexRequest request) implements Waiting {}
+  private record FollowerRead(ReadIndexRequest request) implements Waiting {}
 
   LeaderReads(Peer peer, Replicator replicator) {
     this.peer = peer;
@@ -64,34 +65,33 @@ final class LeaderReads {
   /**
    * Whether a read with this consistency can be answered at once from the current state.
    *
-   * @param mayTransfer whether another peer may take over at this leader's request. A lease does
-   *     not prevent that
+   * @param mayTransfer whether another peer may take over through a leadership transfer. The lease is then not safe, because followers vote in a transfer despite their lease promise
    */
   boolean isFreshEnough(ReadConsistency consistency, boolean mayTransfer) {
     var applied = peer.applier().lastApplied();
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return applied.isAtLeast(atLeast.index());
     }
-    var knowsAll =
+    var hasAppliedAllCommitted =
         applied.isAtLeast(replicator.firstOwnIndex()) && applied.isAtLeast(state.log().committed());
-    var began = replicator.rounds().confirmedRoundStart();
+    var confirmedRoundStart = replicator.rounds().confirmedRoundStart();
     if (consistency instanceof ReadConsistency.Stale stale) {
-      return knowsAll && peer.nanoTime() - began <= stale.atMost().toNanos();
+      return hasAppliedAllCommitted && peer.nanoTime() - confirmedRoundStart <= stale.atMost().toNanos();
     }
     return consistency instanceof ReadConsistency.Lease
-        && knowsAll
+        && hasAppliedAllCommitted
         && !mayTransfer
         && peer.settings().reads().lease()
-        && lease.isValidAfter(peer.nanoTime() - began);
+        && lease.isValidAfter(peer.nanoTime() - confirmedRoundStart);
   }
 
   void add(ReadRequest<?> read) {
-    add(new OwnRead(read));
+    add(new ClientRead(read));
   }
 
   void add(ReadIndexRequest request) {
     isFollowerWaiting = true;
-    add(new FollowersRead(request));
+    add(new FollowerRead(request));
   }
 
   private void add(Waiting read) {
@@ -108,8 +108,8 @@ final class LeaderReads {
     if (reads.needsRound()) {
       // A follower that waits for a read index also needs the commit index, which the round's
       // messages carry. The round is then sent to all followers.
-      if (reads.waiting() >= MIN_READS_FOR_MAJORITY && !isFollowerWaiting) {
-        replicator.beginRoundOfMajority();
+      if (reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
+        replicator.beginRoundWithFastestQuorum();
       } else {
         replicator.beginRound();
       }
@@ -130,9 +130,9 @@ final class LeaderReads {
     reads.applied(
         peer.applier().lastApplied(),
         waiting -> {
-          if (waiting instanceof OwnRead read) {
+          if (waiting instanceof ClientRead read) {
             answerClient.accept(read.read());
-          } else if (waiting instanceof FollowersRead read) {
+          } else if (waiting instanceof FollowerRead read) {
             reply(read.request());
           }
         });
@@ -156,7 +156,7 @@ final class LeaderReads {
   void refuse(RaftException reason) {
     reads.abandon(
         waiting -> {
-          if (waiting instanceof OwnRead read) {
+          if (waiting instanceof ClientRead read) {
             read.read().replyTo().tell(StatusReply.error(reason));
           }
         });

@@ -40,16 +40,16 @@ final class LeaderSessions {
    */
   void applied(LogIndex index) {
     if (clock.isEmpty() && index.isAtLeast(replicator.firstOwnIndex())) {
-      clock = Optional.of(new LeaderClock(peer.applier().sessions(), millis()));
+      clock = Optional.of(new LeaderClock(peer.applier().sessions(), nowMillis()));
     }
   }
 
-  private long millis() {
+  private long nowMillis() {
     return peer.nanoTime() / NANOS_PER_MILLI;
   }
 
-  private long stamp() {
-    return clock.map(it -> it.stamp(millis())).orElseGet(peer.applier().sessions()::clock);
+  private long timestamp() {
+    return clock.map(it -> it.stamp(nowMillis())).orElseGet(peer.applier().sessions()::clock);
   }
 
   /**
@@ -66,16 +66,16 @@ final class LeaderSessions {
 
   private SessionEntry entry(SessionRequest<?> request) {
     if (request instanceof ProposeOnce<?> once) {
-      return new SessionEntry.Command(once.number(), stamp(), commands.encode(once.command()));
+      return new SessionEntry.Command(once.number(), timestamp(), commands.encode(once.command()));
     }
     if (request instanceof KeepAlive alive) {
-      return new SessionEntry.KeepAlive(alive.session(), alive.lowestUnanswered(), stamp());
+      return new SessionEntry.KeepAlive(alive.session(), alive.lowestUnanswered(), timestamp());
     }
     if (request instanceof CloseSession close) {
-      return new SessionEntry.Close(close.session(), stamp());
+      return new SessionEntry.Close(close.session(), timestamp());
     }
     return new SessionEntry.Open(
-        SessionId.of(peer.nextNumber()), peer.settings().sessions(), stamp());
+        SessionId.of(peer.nextNumber()), peer.settings().sessions(), timestamp());
   }
 
   private static StatusReply<Object> replyWithIndex(LogIndex index, Outcome outcome) {

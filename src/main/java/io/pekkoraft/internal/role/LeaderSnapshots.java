@@ -27,15 +27,15 @@ import org.slf4j.event.Level;
 
 /**
  * Sends snapshots to followers whose next entries the leader has discarded (§7). Each follower
- * receives one snapshot at a time, in chunks that another actor reads.
+ * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
  */
 final class LeaderSnapshots {
   private final Peer peer;
   private final PeerState state;
-  private final SortedMap<PeerId, SnapshotSender> sending = new TreeMap<>();
+  private final SortedMap<PeerId, SnapshotSender> senders = new TreeMap<>();
 
   /** The number of chunks of each transfer that are still being read from this peer's disk. */
-  private final Map<SnapshotTransfer, Integer> reading = new LinkedHashMap<>();
+  private final Map<SnapshotTransfer, Integer> pendingReads = new LinkedHashMap<>();
 
   /**
    * The followers whose snapshot could not be read. Their transfer starts again with the next
@@ -43,7 +43,7 @@ final class LeaderSnapshots {
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
-  private long transfers;
+  private long lastTransferNumber;
 
   LeaderSnapshots(Peer peer) {
     this.peer = peer;
@@ -51,27 +51,27 @@ final class LeaderSnapshots {
   }
 
   void begin(PeerId follower) {
-    if (sending.containsKey(follower) || toRestart.contains(follower)) {
+    if (senders.containsKey(follower) || toRestart.contains(follower)) {
       return;
     }
     peer.snapshots()
         .inEffect()
         .ifPresent(
             meta -> {
-              var transfer = new SnapshotTransfer(state.term(), ++transfers);
+              var transfer = new SnapshotTransfer(state.term(), ++lastTransferNumber);
               var sender =
                   new SnapshotSender(transfer, meta, peer.settings().snapshots().transferLimits());
-              sending.put(follower, sender);
-              advance(follower, sender);
+              senders.put(follower, sender);
+              sendNextChunks(follower, sender);
             });
   }
 
-  private void advance(PeerId follower, SnapshotSender sender) {
+  private void sendNextChunks(PeerId follower, SnapshotSender sender) {
     for (var slice = sender.next(); slice.isPresent(); slice = sender.next()) {
       if (slice.get().size() == 0) {
         send(follower, sender, slice.get(), Bytes.EMPTY);
       } else {
-        reading.merge(sender.transfer(), 1, Integer::sum);
+        pendingReads.merge(sender.transfer(), 1, Integer::sum);
         peer.snapshots()
             .workers()
             .reader()
@@ -86,7 +86,7 @@ final class LeaderSnapshots {
   }
 
   void done(Reading result) {
-    reading.computeIfPresent(result.slice().transfer(), (transfer, count) -> count - 1);
+    pendingReads.computeIfPresent(result.slice().transfer(), (transfer, count) -> count - 1);
     find(result.slice())
         .ifPresent(
             to -> {
@@ -101,7 +101,7 @@ final class LeaderSnapshots {
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
     end(follower);
     toRestart.add(follower);
-    if (peer.snapshots().replace()) {
+    if (peer.snapshots().replaceUnreadable()) {
       peer.peerEventLog()
           .log(
               Level.ERROR,
@@ -114,7 +114,7 @@ final class LeaderSnapshots {
   }
 
   private Optional<Map.Entry<PeerId, SnapshotSender>> find(Slice slice) {
-    return sending.entrySet().stream().filter(to -> to.getValue().isCurrent(slice)).findFirst();
+    return senders.entrySet().stream().filter(to -> to.getValue().isCurrent(slice)).findFirst();
   }
 
   /**
@@ -123,13 +123,13 @@ final class LeaderSnapshots {
    * @return the last index of the snapshot if the follower has installed it
    */
   Optional<LogIndex> answered(InstallSnapshotReply reply) {
-    var sender = sending.get(reply.from());
+    var sender = senders.get(reply.from());
     if (sender == null) {
       return Optional.empty();
     }
     if (sender.isSilent() && isOutdated(sender.meta())) {
-      // The log was compacted meanwhile, so after this snapshot the follower would need another
-      // one.
+      // The log was compacted while the follower was silent. After this snapshot the follower would
+      // need another one, so send the newest snapshot instead.
       end(reply.from());
       begin(reply.from());
       return Optional.empty();
@@ -139,7 +139,7 @@ final class LeaderSnapshots {
       end(reply.from());
       return Optional.of(sender.meta().position().index());
     }
-    advance(reply.from(), sender);
+    sendNextChunks(reply.from(), sender);
     return Optional.empty();
   }
 
@@ -152,31 +152,31 @@ final class LeaderSnapshots {
    * The fraction of a snapshot that a follower has written, from 0 to 1; 0 if none is being sent.
    */
   double progress(PeerId follower) {
-    return sending.containsKey(follower) ? sending.get(follower).progress() : 0;
+    return senders.containsKey(follower) ? senders.get(follower).progress() : 0;
   }
 
-  /** Repeats chunks that may have been lost. */
+  /** Restarts the transfers whose snapshot could not be read, and resends chunks that may have been lost. Called with each regular heartbeat. */
   void tick() {
     var again = List.copyOf(toRestart);
     toRestart.clear();
     again.forEach(this::begin);
-    sending.forEach(
+    senders.forEach(
         (follower, sender) -> {
-          // Repeat no chunk while others are still being read from disk, because it would delay
-          // them.
-          if (reading.getOrDefault(sender.transfer(), 0) == 0) {
+          // Resend nothing while chunks of this transfer are still being read from disk, because
+          // further reads would delay those chunks.
+          if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {
             sender.tick();
           }
-          advance(follower, sender);
+          sendNextChunks(follower, sender);
         });
   }
 
   void end(PeerId follower) {
     toRestart.remove(follower);
-    var ended = sending.remove(follower);
+    var ended = senders.remove(follower);
     if (ended != null) {
-      reading.remove(ended.transfer());
-      peer.snapshots().keepOnly(underWay());
+      pendingReads.remove(ended.transfer());
+      peer.snapshots().keepOnly(beingSent());
     }
   }
 
@@ -185,13 +185,13 @@ final class LeaderSnapshots {
    * after it. Followers that have been silent for long do not count, because they may never return.
    */
   Collection<LogIndex> beingReceived() {
-    return sending.values().stream()
+    return senders.values().stream()
         .filter(sender -> !sender.isSilent())
         .map(sender -> sender.meta().position().index())
         .toList();
   }
 
-  Collection<SnapshotMeta> underWay() {
-    return sending.values().stream().map(SnapshotSender::meta).toList();
+  Collection<SnapshotMeta> beingSent() {
+    return senders.values().stream().map(SnapshotSender::meta).toList();
   }
 }

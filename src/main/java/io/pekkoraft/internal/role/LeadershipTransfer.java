@@ -44,10 +44,9 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Whether a transfer is under way, or was cancelled after the successor had been asked to take
-   * over and may still do so.
+   * Whether a successor may take over: a transfer is under way, or an earlier transfer has timed out after {@code TimeoutNow} was sent.
    */
-  boolean mayHappen() {
+  boolean successorMayTakeOver() {
     return isUnderWay() || timeoutNowSent;
   }
 
@@ -66,7 +65,7 @@ final class LeadershipTransfer {
                 + underWay.get().to()
                 + ". Try again shortly.");
       }
-      var to = request.to().or(() -> best(PeerId.setOf())).orElseThrow(this::noSuccessor);
+      var to = request.to().or(() -> bestSuccessor(PeerId.setOf())).orElseThrow(this::noSuccessor);
       if (to.equals(state.id())) {
         request.replyTo().tell(StatusReply.success(to));
       } else if (!state.configuration().isVoter(to)) {
@@ -79,7 +78,7 @@ final class LeadershipTransfer {
                 + state.configuration().voters()
                 + ".");
       } else {
-        begin(to, Cause.REQUESTED).whenOver(ended -> reply(request, ended));
+        begin(to, Cause.REQUESTED).whenEnded(ended -> reply(request, ended));
         transferIfReady();
       }
     } catch (RaftException refusal) {
@@ -88,8 +87,7 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Sends an error at once, but holds back the reply of success until the successor has won the
-   * election.
+   * Sends an error at once. Otherwise the reply waits for the result of the successor's election.
    */
   private void reply(TransferLeadership request, StatusReply<PeerId> ended) {
     if (ended.isSuccess()) {
@@ -107,8 +105,8 @@ final class LeadershipTransfer {
     return pendingTransfer;
   }
 
-  private Optional<PeerId> best(Set<PeerId> leaving) {
-    return replicator.best(successor -> !leaving.contains(successor));
+  private Optional<PeerId> bestSuccessor(Set<PeerId> leaving) {
+    return replicator.bestSuccessor(successor -> !leaving.contains(successor));
   }
 
   /**
@@ -117,21 +115,22 @@ final class LeadershipTransfer {
    */
   void prepareToStop(PrepareToStop request) {
     if (underWay.isEmpty()) {
-      best(request.leaving()).ifPresent(to -> begin(to, Cause.STOPPING));
+      bestSuccessor(request.leaving()).ifPresent(to -> begin(to, Cause.STOPPING));
     }
     underWay.ifPresentOrElse(
-        pendingTransfer -> pendingTransfer.whenOver(ended -> request.replyTo().tell(Done.done())),
+        pendingTransfer -> pendingTransfer.whenEnded(ended -> request.replyTo().tell(Done.done())),
         () -> request.replyTo().tell(Done.done()));
     transferIfReady();
   }
 
   /**
-   * Starts a transfer without a request, to {@code to} or else to the best successor, unless one is
-   * under way.
+   * Starts a transfer on the leader's own initiative, unless a transfer is under way.
+   *
+   * @param to the successor; empty for the best one
    */
   void start(Optional<PeerId> to, Cause cause) {
     if (underWay.isEmpty()) {
-      to.or(() -> best(PeerId.setOf())).ifPresent(successor -> begin(successor, cause));
+      to.or(() -> bestSuccessor(PeerId.setOf())).ifPresent(successor -> begin(successor, cause));
       transferIfReady();
     }
   }
@@ -143,9 +142,7 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Asks the successor to take over once it has the whole log. Before that, this peer applies all
-   * entries, so that all waiting clients receive their results. If this peer cannot apply an entry,
-   * it does not wait, because these clients have already received an error.
+   * Asks the successor to take over once it has the whole log. The leader also waits until it has applied all entries, so that its clients receive their results. A leader that cannot apply an entry does not wait for that, because its clients have already received an error.
    */
   void transferIfReady() {
     underWay
@@ -172,9 +169,9 @@ final class LeadershipTransfer {
    * Asks the best successor to take over, if it has the whole log, so that the group does not wait
    * for an election timeout.
    */
-  void promptBestSuccessor() {
+  void sendTimeoutNowToBestSuccessor() {
     replicator
-        .best(successor -> true)
+        .bestSuccessor(successor -> true)
         .filter(best -> replicator.match(best).equals(state.log().lastIndex()))
         .ifPresent(best -> peer.outbox().now(best, new TimeoutNow(state.id(), state.term())));
   }
@@ -187,8 +184,8 @@ final class LeadershipTransfer {
         .ifPresent(
             pendingTransfer -> {
               underWay = Optional.empty();
-              pendingTransfer.givenUp(limit);
-              ended(pendingTransfer, Outcome.TIMED_OUT);
+              pendingTransfer.timedOut(limit);
+              publishEnded(pendingTransfer, Outcome.TIMED_OUT);
             });
   }
 
@@ -205,19 +202,19 @@ final class LeadershipTransfer {
     underWay.ifPresent(
         pendingTransfer -> {
           pendingTransfer.leaderSteppedDown();
-          ended(
+          publishEnded(
               pendingTransfer,
               pendingTransfer.isTimeoutNowSent() ? Outcome.COMPLETED : Outcome.SUPERSEDED);
         });
   }
 
-  private void ended(PendingTransfer pendingTransfer, Outcome outcome) {
+  private void publishEnded(PendingTransfer pendingTransfer, Outcome outcome) {
     peer.publish(
         new LeadershipTransferEnded(
             state.group(), state.id(), state.term(), pendingTransfer.to(), outcome));
   }
 
-  /** A transfer with the clients that wait for its end. */
+  /** A transfer that is under way, and the clients that wait for its result. */
   static final class PendingTransfer {
     private final PeerId to;
     private final long began;
@@ -240,7 +237,7 @@ final class LeadershipTransfer {
       return began;
     }
 
-    void whenOver(Consumer<StatusReply<PeerId>> ended) {
+    void whenEnded(Consumer<StatusReply<PeerId>> ended) {
       waiting.add(ended);
     }
 
@@ -255,7 +252,7 @@ final class LeadershipTransfer {
     /**
      * @param limit the election timeout, within which the successor did not take over
      */
-    void givenUp(Duration limit) {
+    void timedOut(Duration limit) {
       var failure =
           to + " did not take over within an election timeout (" + limit.toMillis() + " ms)";
       end(
@@ -272,6 +269,7 @@ final class LeadershipTransfer {
                           + " again.")));
     }
 
+    /** Counts {@code TimeoutNow} as not sent, because it may not have reached the successor. */
     void quorumLost() {
       timeoutNowSent = false;
     }

@@ -5,10 +5,10 @@ import java.util.function.LongSupplier;
 
 /**
  * The time during which this peer neither votes for another peer nor becomes a candidate, so that
- * its leader can answer reads from a lease (thesis §6.4.1).
+ * its leader can answer reads without asking the followers (thesis §6.4.1).
  *
  * <p>The leader sends the lease duration in its requests, because this peer's settings may differ.
- * After each such request, the promise lasts at least that duration from the request's arrival. A
+ * The promise lasts at least that duration from the arrival of each request. A
  * request never shortens the promise.
  *
  * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
@@ -21,12 +21,12 @@ import java.util.function.LongSupplier;
 final class LeasePromise {
   private final PeerState state;
   private final LongSupplier nanoTime;
-  private long until;
+  private long untilNanos;
 
   LeasePromise(PeerState state, LongSupplier nanoTime) {
     this.state = state;
     this.nanoTime = nanoTime;
-    this.until = nanoTime.getAsLong() + state.promisedLease();
+    this.untilNanos = nanoTime.getAsLong() + state.promisedLease();
   }
 
   boolean isValid() {
@@ -34,16 +34,17 @@ final class LeasePromise {
   }
 
   Duration left() {
-    return Duration.ofNanos(Math.max(0, until - nanoTime.getAsLong()));
+    return Duration.ofNanos(Math.max(0, untilNanos - nanoTime.getAsLong()));
   }
 
+  /** Promises a lease of {@code nanos} nanoseconds from now, and stores the duration if necessary. */
   void give(long nanos) {
     var now = nanoTime.getAsLong();
-    if (now + nanos - until > 0) {
-      until = now + nanos;
+    if (now + nanos - untilNanos > 0) {
+      untilNanos = now + nanos;
     }
     var longest = state.promisedLease();
-    var haveLongerPromisesEnded = nanos < longest && until - now <= nanos;
+    var haveLongerPromisesEnded = nanos < longest && untilNanos - now <= nanos;
     if (nanos > longest || haveLongerPromisesEnded) {
       state.promiseLease(nanos);
     }

@@ -83,7 +83,7 @@ final class MessageTable {
         .onMessage(
             HeartbeatTick.class,
             tick -> role instanceof Leader leader ? leader.onHeartbeatTick() : role)
-        .onMessage(ElectionTimeout.class, timeout -> role.onElectionTimeout())
+        .onMessage(ElectionTimeout.class, timeout -> role.onElectionTimerMessage())
         .onMessage(PeerDown.class, role::onPeerDown)
         .onMessage(SnapshotProgress.Digested.class, role::onDigested)
         .onMessage(SnapshotProgress.Taking.class, role::onTaking)
@@ -93,7 +93,7 @@ final class MessageTable {
         .onMessage(
             SnapshotProgress.Reading.class,
             result -> role instanceof Leader leader ? leader.onReading(result) : role)
-        .onMessage(RetryDiscovery.class, late -> role)
+        .onMessage(RetryDiscovery.class, ignored -> role)
         .onMessage(CheckDisk.class, check -> role.onCheckDisk())
         .onMessage(Recovered.class, role::onRecovered)
         .onMessage(SnapshotProgress.Loaded.class, role::onRecovered)
@@ -101,8 +101,8 @@ final class MessageTable {
         .onSignal(
             ChildFailed.class,
             failure -> role.onFailed(failure.getRef().path().name(), failure.cause()))
-        .onSignal(PostStop.class, stop -> role.onEnd())
-        .onSignal(PreRestart.class, restart -> role.onEnd())
+        .onSignal(PostStop.class, stop -> role.onStop())
+        .onSignal(PreRestart.class, restart -> role.onStop())
         .build();
   }
 
@@ -136,20 +136,20 @@ final class MessageTable {
         .onMessage(
             StateDigestReply.class, m -> handle(m, only(Leader.class, Leader::onStateDigestReply)))
         .onMessage(DiscoverGroup.class, role::onDiscoverGroup)
-        .onMessage(PeerMessage.Formation.class, late -> role)
+        .onMessage(PeerMessage.Formation.class, ignored -> role)
         .build();
   }
 
   private Receive<RaftMessage> requests() {
     return ReceiveBuilder.<RaftMessage>create()
-        .onMessage(Propose.class, m -> ask(m, leader -> leader.onPropose(m)))
+        .onMessage(Propose.class, m -> ifLeader(m, leader -> leader.onPropose(m)))
         .onMessage(ReadRequest.class, role::onRead)
-        .onMessage(SessionRequest.class, m -> ask(m, leader -> leader.onSessionRequest(m)))
+        .onMessage(SessionRequest.class, m -> ifLeader(m, leader -> leader.onSessionRequest(m)))
         .onMessage(TakeSnapshot.class, role::onTakeSnapshot)
-        .onMessage(TransferLeadership.class, m -> ask(m, leader -> leader.onTransferLeadership(m)))
-        .onMessage(ChangeMembership.class, m -> ask(m, leader -> leader.onChangeMembership(m)))
-        .onMessage(SkipEntry.class, m -> ask(m, leader -> leader.onSkipEntry(m)))
-        .onMessage(GetMembers.class, m -> ask(m, leader -> leader.onGetMembers(m)))
+        .onMessage(TransferLeadership.class, m -> ifLeader(m, leader -> leader.onTransferLeadership(m)))
+        .onMessage(ChangeMembership.class, m -> ifLeader(m, leader -> leader.onChangeMembership(m)))
+        .onMessage(SkipEntry.class, m -> ifLeader(m, leader -> leader.onSkipEntry(m)))
+        .onMessage(GetMembers.class, m -> ifLeader(m, leader -> leader.onGetMembers(m)))
         .onMessage(PrepareToStop.class, role::onPrepareToStop)
         .onMessage(GetStatus.class, role::onGetStatus)
         .onMessage(Inspect.class, role::onInspect)
@@ -168,19 +168,20 @@ final class MessageTable {
   }
 
   private Behavior<RaftMessage> onRequest(ClientMessage request) throws Exception {
-    role.requested(request);
+    role.beforeRequest(request);
     return requests.receiveMessage(request);
   }
 
-  private <M extends PeerMessage> Role handle(M message, BiFunction<Role, M, Role> current) {
-    return termCheck.handle(role, message, current);
+  private <M extends PeerMessage> Role handle(M message, BiFunction<Role, M, Role> onCurrentTerm) {
+    return termCheck.handle(role, message, onCurrentTerm);
   }
 
   private <M extends PeerMessage> Role handle(
-      M message, BiFunction<Role, M, Role> current, BiFunction<Role, M, Role> stale) {
-    return termCheck.handle(role, message, current, stale);
+      M message, BiFunction<Role, M, Role> onCurrentTerm, BiFunction<Role, M, Role> onStaleTerm) {
+    return termCheck.handle(role, message, onCurrentTerm, onStaleTerm);
   }
 
+  /** Handles a message only in the role {@code receiver}. Other roles ignore the message. */
   private static <R extends Role, M> BiFunction<Role, M, Role> only(
       Class<R> receiver, BiFunction<R, M, Role> handler) {
     return (role, message) ->
@@ -196,7 +197,8 @@ final class MessageTable {
     return (role, message) -> handler.apply(role.follow(message.from()), message);
   }
 
-  private Role ask(Request<?> request, Function<Leader, Role> handler) {
+  /** Passes a request to {@code handler} if this peer leads, and refuses it otherwise. */
+  private Role ifLeader(Request<?> request, Function<Leader, Role> handler) {
     return role instanceof Leader leader ? handler.apply(leader) : role.refuse(request);
   }
 }

@@ -19,12 +19,10 @@ final class Outbox {
   private final StoreWriter store;
   private final Deque<Held> held = new ArrayDeque<>();
 
-  /** A message that is sent when the change with the number {@code staged} is durable. */
+  /** A message that is sent when the store event with the number {@code staged} is durable. */
   private record Held(long staged, PeerId to, PeerMessage message) {
     /**
-     * Whether {@code later} makes this message superfluous: both accept or both reject entries of
-     * the same leader, and {@code later} has at least the same round and, if it accepts, at least
-     * the same match index.
+     * Whether {@code later} makes this message superfluous. Both must be acceptances, or both rejections, for the same leader and term. The round of {@code later} must not be lower; for an acceptance, its match index must not be lower either.
      */
     boolean isSupersededBy(Held later) {
       if (!to.equals(later.to) || !message.term().equals(later.message.term())) {
@@ -47,7 +45,7 @@ final class Outbox {
     this.store = store;
   }
 
-  /** Sends a message at once, because it does not depend on the disk. */
+  /** Sends a message at once. The message must not depend on a change that is not durable yet. */
   void now(PeerId to, PeerMessage message) {
     network.send(to, new Envelope(group, message));
   }

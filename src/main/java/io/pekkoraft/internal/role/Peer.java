@@ -52,11 +52,11 @@ final class Peer {
   private long lastNumber;
   private boolean flushRequested;
 
-  /** When this peer was last told to prepare to be stopped, in nanoseconds. */
-  private Optional<Long> preparingToStop = Optional.empty();
+  /** When this peer last received {@code PrepareToStop}, in nanoseconds. */
+  private Optional<Long> preparingToStopSince = Optional.empty();
 
   /**
-   * @param restored the state in the snapshot, if there is one
+   * @param restored the state that was loaded from the recovered snapshot; empty if there is no snapshot
    */
   Peer(
       ActorContext<RaftMessage> context,
@@ -92,18 +92,18 @@ final class Peer {
             this::electionTimeout,
             () -> leadership().priorities().rank(state.id(), state.configuration().voters()));
     this.foreignGroupDetector = new ForeignGroupDetector(this);
-    this.lastNumber = random().nextLong() >>> 2; // Leaves room to count up.
+    this.lastNumber = random().nextLong() >>> 2; // Small enough never to overflow.
     this.applier = new Applier<>(setup.machine(), setup.codec());
     this.applyRetry = new ApplyRetry(this);
     this.applyLoop = new ApplyLoop(this, format());
     this.snapshots = new PeerSnapshots(this, workers, recovered.snapshot());
     this.consistencyCheck = new ConsistencyCheck(this);
     restored.ifPresent(
-        read -> {
+        loaded -> {
           var snapshot = recovered.snapshot().orElseThrow();
           applier.restore(
-              new CapturedState(snapshot.position(), read.machineState(), read.sessions()));
-          snapshots.restored(snapshot);
+              new CapturedState(snapshot.position(), loaded.machineState(), loaded.sessions()));
+          snapshots.publishInstalled(snapshot);
         });
   }
 
@@ -126,7 +126,7 @@ final class Peer {
     return settings().leadership();
   }
 
-  /** The founders with which this peer was started. The group may have been founded by others. */
+  /** The founders with which this peer was started. Its group may have had other founders. */
   Configuration founders() {
     return setup.founders();
   }
@@ -183,6 +183,7 @@ final class Peer {
     return transferReply;
   }
 
+  /** Whether this peer may become a pre-candidate or candidate. */
   boolean mayCampaign() {
     return !state.hasIncarnationMismatch()
         && state.membership().mayCampaign(state.id(), state.log().committed())
@@ -191,15 +192,14 @@ final class Peer {
   }
 
   /**
-   * Prepares this peer to be stopped: for the duration of {@code transfer-timeout} it does not
-   * become leader.
+   * Prepares this peer to be stopped: for the duration of {@code transfer-timeout} it does not become a candidate.
    */
   void prepareToStop() {
-    preparingToStop = Optional.of(nanoTime());
+    preparingToStopSince = Optional.of(nanoTime());
   }
 
   boolean isPreparingToStop() {
-    return preparingToStop
+    return preparingToStopSince
         .map(since -> nanoTime() - since < leadership().transferTimeout().toNanos())
         .orElse(false);
   }
@@ -243,7 +243,7 @@ final class Peer {
 
   /**
    * Returns a number that identifies a request or a session. Counting starts at a random number, so
-   * that other peers and earlier starts of this one use different numbers.
+   * that other peers and earlier starts of this peer use different numbers.
    */
   long nextNumber() {
     return ++lastNumber;
@@ -294,13 +294,13 @@ final class Peer {
     store.flush();
     disk.watchWrite();
     snapshots.makeRoom();
-    state.countMemory();
+    state.updateMemoryAccount();
   }
 
   /** Records that the store has confirmed a write. */
   void stored(long staged) {
     store.stored(staged);
-    state.countMemory();
+    state.updateMemoryAccount();
   }
 
   // The actor.
@@ -309,7 +309,7 @@ final class Peer {
     return context;
   }
 
-  void end() {
+  void releaseResources() {
     memory.close();
     failureDetector().unwatchAll();
     setup.environment().network().unregister();

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * Reports a peer's state at one moment: its status, its details, and the facts from which {@code
  * Diagnosis} derives an explanation.
  */
-record PeerInspector(Peer peer, PeerState state, RoleTransitions become, Role role) {
+record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Role role) {
   RaftStatus status() {
     var log = state.log();
     return new RaftStatus(
@@ -38,6 +38,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions become, Role ro
         peer.foreignGroupDetector().problem());
   }
 
+  /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */
   PeerDetails inspection(int maxEntries) {
     var log = state.log();
     var last = log.lastIndex().value();
@@ -54,7 +55,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions become, Role ro
   PeerFacts facts() {
     return new PeerFacts(
         status(),
-        become.leaderless(),
+        transitions.leaderlessFor(),
         peer.disk().writingFor(),
         new PeerFacts.Memory(peer.sharedMemory().used(), peer.sharedMemory().max()),
         peer.isPreparingToStop(),
@@ -67,7 +68,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions become, Role ro
 
   private List<Diagnostic> failures() {
     var failures = new ArrayList<Diagnostic>();
-    peer.applyRetry().finding().ifPresent(failures::add);
+    peer.applyRetry().diagnostic().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
     peer.applier()
         .unavailableParts()

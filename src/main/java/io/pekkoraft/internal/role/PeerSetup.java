@@ -21,9 +21,11 @@ import java.util.random.RandomGenerator;
 /**
  * Everything that is needed to create a peer.
  *
+ * @param group the name of the group
  * @param founders the first configuration of the group, which contains {@code id}; {@link
  *     Configuration#NONE} for a peer that joins a group and receives the configuration from the
  *     leader. The founders are only used while the journal is empty
+ * @param codec serializes and deserializes the state machine's commands
  * @param format how the state machine's state is written to snapshots
  * @param store starts the child actor that stores the persistent state
  */
@@ -49,6 +51,7 @@ public record PeerSetup(
    *
    * @param nanoTime a monotonic clock, in nanoseconds
    * @param snapshots opens the store of this peer's snapshots; returns the same store each time
+   * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
    */
   public record PeerEnvironment(
@@ -60,6 +63,7 @@ public record PeerSetup(
       RaftMetrics metrics,
       PeerFailureDetector failureDetector,
       MemoryBudget memory) {
+    /** Creates an environment without metrics, failure detection or memory limit. */
     public PeerEnvironment(
         PeerNetwork network,
         LongSupplier nanoTime,

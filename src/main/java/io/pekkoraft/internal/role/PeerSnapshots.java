@@ -28,8 +28,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Decides when a peer takes a snapshot, which snapshot is in effect, and which entries the log
- * keeps (§7). The journal names the snapshot in effect. The previous snapshot file is deleted only
- * after the journal durably names the new one.
+ * keeps (§7). The snapshot in effect is the one from which the peer recovers after a restart; the journal names it. The previous snapshot file is deleted only after the journal durably names the new one.
  */
 final class PeerSnapshots {
   private final Peer peer;
@@ -41,16 +40,14 @@ final class PeerSnapshots {
   private Optional<ActorRef<StatusReply<LogPosition>>> requester = Optional.empty();
 
   /**
-   * The size in bytes of the applied entries that are in no snapshot, including the one that is
-   * being taken.
+   * The size in bytes of the entries that were applied after the last snapshot began.
    */
-  private long bytes;
+  private long bytesSinceSnapshot;
 
   /**
-   * The value of {@code bytes} when the last snapshot began. It is added back if that snapshot
-   * fails.
+   * The value of {@code bytesSinceSnapshot} just before the last snapshot began. It is added back if that snapshot fails.
    */
-  private long bytesTaken;
+  private long bytesBeforeSnapshot;
 
   private boolean taking;
 
@@ -58,7 +55,7 @@ final class PeerSnapshots {
    * After a failed snapshot, the next attempt waits until this index is applied or the retry delay
    * has passed.
    */
-  private LogIndex notBefore = LogIndex.ZERO;
+  private LogIndex retryAtIndex = LogIndex.ZERO;
 
   private Optional<Long> failedAt = Optional.empty();
 
@@ -69,7 +66,7 @@ final class PeerSnapshots {
    * The number of the last store event that changed the snapshot in effect; 0 if the superseded
    * snapshot files are deleted.
    */
-  private long supersededSince;
+  private long supersedingEvent;
 
   PeerSnapshots(Peer peer, SnapshotWorkers workers, Optional<SnapshotMeta> recovered) {
     this.peer = peer;
@@ -90,23 +87,23 @@ final class PeerSnapshots {
     return failure;
   }
 
-  private LogIndex covered() {
+  private LogIndex lastIncludedIndex() {
     return inEffect.map(meta -> meta.position().index()).orElse(LogIndex.ZERO);
   }
 
   // Taking a snapshot.
 
   void applied(LogEntry entry) {
-    bytes += entry.packedSize();
+    bytesSinceSnapshot += entry.packedSize();
   }
 
   void takeIfDue() {
     var applied = peer.applier().lastApplied();
     var mayTry =
         !taking
-            && (applied.isAtLeast(notBefore) || isLongAfterFailure())
+            && (applied.isAtLeast(retryAtIndex) || hasRetryDelayPassed())
             && !state.log().isWithinSkip(applied);
-    var sinceSnapshot = new AppliedEntries(applied.value() - covered().value(), bytes);
+    var sinceSnapshot = new AppliedEntries(applied.value() - lastIncludedIndex().value(), bytesSinceSnapshot);
     var lastLength = inEffect.map(SnapshotMeta::length).orElse(0L);
     var policy = peer.settings().snapshots().policy();
     if (mayTry && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
@@ -114,21 +111,21 @@ final class PeerSnapshots {
     }
   }
 
-  private boolean isLongAfterFailure() {
+  private boolean hasRetryDelayPassed() {
     var retryAfter = peer.settings().snapshots().retryAfter().toNanos();
     return failedAt.map(failed -> peer.nanoTime() - failed >= retryAfter).orElse(true);
   }
 
   private void take() {
     taking = true;
-    bytesTaken = bytes;
-    bytes = 0;
+    bytesBeforeSnapshot = bytesSinceSnapshot;
+    bytesSinceSnapshot = 0;
     CapturedState capturedState;
     try {
       capturedState = peer.applyLoop().captureState();
     } catch (RuntimeException e) {
-      // The peer continues without a snapshot. If the exception stopped the peer, it might stop all
-      // other peers too, and again after each restart.
+      // The peer continues without a snapshot. All peers have the same state, so the exception
+      // could otherwise stop all of them, and do so again after each restart.
       done(new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
       return;
     }
@@ -144,11 +141,11 @@ final class PeerSnapshots {
   /**
    * Takes a new snapshot, because the one in effect cannot be read.
    *
-   * @return whether it was started
+   * @return whether the peer has started to take the new snapshot
    */
-  boolean replace() {
+  boolean replaceUnreadable() {
     var mayTake =
-        !taking && isLongAfterFailure() && !state.log().isWithinSkip(peer.applier().lastApplied());
+        !taking && hasRetryDelayPassed() && !state.log().isWithinSkip(peer.applier().lastApplied());
     if (mayTake) {
       take();
     }
@@ -164,7 +161,7 @@ final class PeerSnapshots {
                   new ChangeRefused(
                       ChangeRefused.Reason.IN_PROGRESS,
                       state.id() + " is already taking a snapshot. Try again shortly.")));
-    } else if (inEffect.isPresent() && covered().isAtLeast(peer.applier().lastApplied())) {
+    } else if (inEffect.isPresent() && lastIncludedIndex().isAtLeast(peer.applier().lastApplied())) {
       request.replyTo().tell(StatusReply.success(inEffect.get().position()));
     } else if (state.log().isWithinSkip(peer.applier().lastApplied())) {
       request
@@ -189,12 +186,12 @@ final class PeerSnapshots {
    */
   void done(Taking result, Collection<LogIndex> needed) {
     taking = false;
-    var outcome = unlessSkipped(result);
+    var outcome = rejectIfSkipped(result);
     if (outcome instanceof Taken taken) {
       failedAt = Optional.empty();
       failure = Optional.empty();
       // A leader's snapshot that arrived meanwhile may include more.
-      if (taken.meta().position().index().isAtLeast(covered())) {
+      if (taken.meta().position().index().isAtLeast(lastIncludedIndex())) {
         discard(taken.meta(), needed);
         state.compact(taken.meta());
         putInEffect(taken.meta());
@@ -206,10 +203,10 @@ final class PeerSnapshots {
     } else if (outcome instanceof NotTaken failed) {
       failedAt = Optional.of(peer.nanoTime());
       failure = Optional.of(new Diagnostic.SnapshotFailed(failed.reason()));
-      bytes += bytesTaken;
-      notBefore =
+      bytesSinceSnapshot += bytesBeforeSnapshot;
+      retryAtIndex =
           peer.applier().lastApplied().plus(peer.settings().snapshots().policy().minEntries());
-      failed(failed.position(), failed.reason());
+      publishFailure(failed.position(), failed.reason());
       requester.ifPresent(
           replyTo ->
               replyTo.tell(
@@ -226,10 +223,9 @@ final class PeerSnapshots {
   }
 
   /**
-   * Rejects a snapshot that includes a command which a later entry of the log skips. Without the
-   * snapshot, this peer can still restore its state from the log once the skip is committed.
+   * Rejects a snapshot that includes a command which a later entry of the log skips. Once the skip is committed, this peer has to rebuild its state without that command, which would be impossible from such a snapshot.
    */
-  private Taking unlessSkipped(Taking result) {
+  private Taking rejectIfSkipped(Taking result) {
     return result instanceof Taken taken
             && state.log().isWithinSkip(taken.meta().position().index())
         ? new NotTaken(
@@ -258,9 +254,7 @@ final class PeerSnapshots {
   }
 
   /**
-   * Frees memory if the log has reached its limit or other peers of the process need the memory.
-   * This cannot wait for the next applied entry, because there may be none while commands are
-   * refused.
+   * Frees memory if the log has reached its limit or other peers of the node need the memory. The peer cannot wait until it applies the next entry, because no entry may follow while commands are refused.
    */
   void makeRoom() {
     if (mustFreeMemory()) {
@@ -278,14 +272,13 @@ final class PeerSnapshots {
 
   /**
    * Whether a follower must reject entries, because it is short of memory and cannot free any: its
-   * snapshot is slow or has failed, or it cannot apply an entry. A follower's log may grow to twice
-   * {@code max-log-size}, the limit of a leader. Without this reserve, a group in which no peer can
+   * snapshot is slow or has failed, or it cannot apply an entry. A leader's log is limited to {@code max-log-size}; a follower's log may grow to twice that size. Without this reserve, a group in which no peer can
    * apply a command could not replicate the entry that skips the command.
    */
-  boolean mustNotGrow() {
-    var isStuck = peer.applyRetry().failure().isPresent();
-    return isStuck && peer.sharedMemory().isScarce()
-        || (isStuck || taking || failedAt.isPresent())
+  boolean mustRejectEntries() {
+    var cannotApply = peer.applyRetry().failure().isPresent();
+    return cannotApply && peer.sharedMemory().isScarce()
+        || (cannotApply || taking || failedAt.isPresent())
             && (state.log().bytes() / 2 > peer.settings().snapshots().maxLogBytes()
                 || peer.sharedMemory().isOverdrawn());
   }
@@ -298,7 +291,7 @@ final class PeerSnapshots {
 
   private void putInEffect(SnapshotMeta meta) {
     inEffect = Optional.of(meta);
-    supersededSince = peer.store().lastStaged();
+    supersedingEvent = peer.store().lastStaged();
   }
 
   /**
@@ -306,22 +299,22 @@ final class PeerSnapshots {
    *
    * @param meta the snapshot, which ends after this peer's commit index
    */
-  void install(SnapshotMeta meta, State read) {
+  void install(SnapshotMeta meta, State loaded) {
     peer.applier()
-        .restore(new CapturedState(meta.position(), read.machineState(), read.sessions()));
+        .restore(new CapturedState(meta.position(), loaded.machineState(), loaded.sessions()));
     state.install(meta);
     putInEffect(meta);
-    bytes = 0;
-    bytesTaken = 0;
-    restored(meta);
+    bytesSinceSnapshot = 0;
+    bytesBeforeSnapshot = 0;
+    publishInstalled(meta);
   }
 
-  void restored(SnapshotMeta meta) {
+  void publishInstalled(SnapshotMeta meta) {
     peer.publish(
         new RaftEvent.SnapshotInstalled(state.group(), state.id(), meta.position(), meta.length()));
   }
 
-  void failed(LogPosition position, String reason) {
+  void publishFailure(LogPosition position, String reason) {
     peer.publish(new RaftEvent.SnapshotFailed(state.group(), state.id(), position, reason));
   }
 
@@ -331,15 +324,15 @@ final class PeerSnapshots {
    * @param sending the snapshots that are being sent to followers
    */
   void deleteSuperseded(Supplier<Collection<SnapshotMeta>> sending) {
-    if (supersededSince > 0 && peer.store().isDurable(supersededSince)) {
-      supersededSince = 0;
+    if (supersedingEvent > 0 && peer.store().isDurable(supersedingEvent)) {
+      supersedingEvent = 0;
       keepOnly(sending.get());
     }
   }
 
   /** Deletes all snapshots except the one in effect and those in {@code sending}. */
   void keepOnly(Collection<SnapshotMeta> sending) {
-    if (supersededSince > 0) {
+    if (supersedingEvent > 0) {
       return; // The journal may still name an older snapshot.
     }
     var kept = new TreeSet<SnapshotId>();

@@ -51,7 +51,7 @@ final class PeerState {
   private long replyBarrier;
 
   /**
-   * @param requestFlush called after a change, which the next flush writes
+   * @param requestFlush called after each change, so that the change is written to the journal
    */
   PeerState(
       PeerSetup setup,
@@ -83,7 +83,7 @@ final class PeerState {
             configurationAppended(index, entry);
           }
         });
-    countMemory();
+    updateMemoryAccount();
   }
 
   private VersionedConfiguration configurationIn(SnapshotMeta snapshot) {
@@ -119,11 +119,11 @@ final class PeerState {
    * @return whether the report is new and accepted
    */
   boolean acceptMismatch(IncarnationMismatch message, boolean byLeader) {
-    var isNews = !hasIncarnationMismatch() && incarnationCheck.accept(message, byLeader);
-    if (isNews) {
+    var isAccepted = !hasIncarnationMismatch() && incarnationCheck.accept(message, byLeader);
+    if (isAccepted) {
       peerEventLog.publish(new RaftEvent.IncarnationMismatch(group(), id(), message.from()));
     }
-    return isNews;
+    return isAccepted;
   }
 
   /** Whether the group knows this peer under another incarnation, as far as this peer knows. */
@@ -149,7 +149,7 @@ final class PeerState {
     return others;
   }
 
-  private void announceConfiguration(boolean committed) {
+  private void publishConfiguration(boolean committed) {
     var latest = membership.latest();
     peerEventLog.publish(new RaftEvent.ConfigurationChanged(group(), id(), latest, committed));
     if (committed && !latest.configuration().contains(id())) {
@@ -204,7 +204,7 @@ final class PeerState {
     }
   }
 
-  /** The number of the last change that must be durable before a reply to a leader is sent. */
+  /** The number of the last store event that must be durable before a reply to a leader is sent. */
   long replyBarrier() {
     return replyBarrier;
   }
@@ -236,9 +236,9 @@ final class PeerState {
               (entry, i) -> configurationAppended(appended.first().plus(i), entry));
     }
     if (!membership.version().equals(before)) {
-      announceConfiguration(false);
+      publishConfiguration(false);
     }
-    countMemory();
+    updateMemoryAccount();
   }
 
   /**
@@ -249,9 +249,9 @@ final class PeerState {
     var index = log.append(entry);
     if (entry.kind() == LogEntry.Kind.CONFIGURATION) {
       configurationAppended(index, entry);
-      announceConfiguration(false);
+      publishConfiguration(false);
     }
-    countMemory();
+    updateMemoryAccount();
     return index;
   }
 
@@ -274,7 +274,7 @@ final class PeerState {
       return false;
     }
     if (!wasCommitted && membership.isCommitted(index)) {
-      announceConfiguration(true);
+      publishConfiguration(true);
     }
     return true;
   }
@@ -285,7 +285,7 @@ final class PeerState {
   void discardThrough(LogIndex index) {
     log.discardThrough(index);
     membership.compactedThrough(log.base().index());
-    countMemory();
+    updateMemoryAccount();
   }
 
   /** Puts a snapshot into effect: a restart begins with it and the log after it. */
@@ -304,29 +304,30 @@ final class PeerState {
     } else {
       if (log.lastIndex().isAfter(position.index())) {
         // Truncate only the entries after the snapshot, which certainly conflict with the leader's
-        // log. This peer may have acknowledged earlier ones.
+        // log. Earlier entries stay on disk until the snapshot replaces them, because this peer may
+        // have acknowledged them.
         stage(new LogTruncated(position.index().next()));
       }
       membership.installSnapshot(configurationIn(snapshot));
     }
     log.installSnapshot(position);
     if (!membership.version().equals(before)) {
-      announceConfiguration(membership.isCommitted(position.index()));
+      publishConfiguration(membership.isCommitted(position.index()));
     }
-    countMemory();
+    updateMemoryAccount();
     compact(snapshot);
     raiseReplyBarrier();
   }
 
   // The store.
 
-  /** Adds a change to the next write. */
+  /** Adds a store event to the next write. */
   private void stage(StoreEvent event) {
     store.stage(event);
     requestFlush.run();
   }
 
-  void countMemory() {
+  void updateMemoryAccount() {
     memory.holds(log.heapBytes() + store.heapBytes());
   }
 }

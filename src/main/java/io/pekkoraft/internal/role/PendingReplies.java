@@ -12,7 +12,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * The clients that wait for a leader to apply their entries. An instance belongs to one leader in
- * one term, so an entry of another leader at the same index does not answer a client.
+ * one term, so a client never receives the result of another leader's entry at the same index.
  */
 final class PendingReplies {
   private final Proposals limits;
@@ -20,12 +20,12 @@ final class PendingReplies {
   private long bytes;
 
   private record Waiting(
-      LogIndex index, int size, ActorRef<StatusReply<Object>> replyTo, Replying reply) {}
+      LogIndex index, int size, ActorRef<StatusReply<Object>> replyTo, ReplyFactory reply) {}
 
   /** Converts the outcome of the entry at an index into the reply. */
   @FunctionalInterface
-  interface Replying {
-    StatusReply<Object> to(LogIndex index, Outcome outcome);
+  interface ReplyFactory {
+    StatusReply<Object> create(LogIndex index, Outcome outcome);
   }
 
   PendingReplies(Proposals limits) {
@@ -60,7 +60,7 @@ final class PendingReplies {
   }
 
   /** Adds a client that waits for {@code index}, which must not be below the last index added. */
-  <R> void add(LogIndex index, int size, ActorRef<StatusReply<R>> replyTo, Replying reply) {
+  <R> void add(LogIndex index, int size, ActorRef<StatusReply<R>> replyTo, ReplyFactory reply) {
     @SuppressWarnings("unchecked") // The entry's result has the type that the client expects.
     var untyped = (ActorRef<StatusReply<Object>>) (ActorRef<?>) replyTo;
     waiting.addLast(new Waiting(index, size, untyped, reply));
@@ -83,7 +83,7 @@ final class PendingReplies {
                 + next.index()
                 + ", for which a client waits.");
       }
-      var reply = next.reply().to(next.index(), outcome);
+      var reply = next.reply().create(next.index(), outcome);
       waiting.removeFirst();
       bytes -= next.size();
       next.replyTo().tell(reply);

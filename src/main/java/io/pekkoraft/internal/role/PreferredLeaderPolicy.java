@@ -5,10 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when a leader transfers leadership to a preferred peer ({@code pekko-raft.leadership}).
- * The preferred peer must have kept up for the whole waiting time, so that an unstable peer does
- * not cause repeated transfers. If a transfer fails, the waiting time doubles, because the leader
- * accepts no commands during a transfer.
+ * Decides when a leader transfers leadership to a peer with a higher leader priority ({@code pekko-raft.leadership}). That preferred peer must keep up with the leader's log for a waiting time first, so that an unstable peer does
+ * not cause repeated transfers. The waiting time doubles after each failed transfer, because each attempt interrupts the clients: the leader accepts no commands during a transfer.
  */
 final class PreferredLeaderPolicy {
   /** The longest waiting time is 64 times the first one. */
@@ -19,7 +17,7 @@ final class PreferredLeaderPolicy {
   /** When the waiting time began, in nanoseconds. */
   private long waitingSince;
 
-  private int transfers;
+  private int attempts;
 
   /**
    * Returns the peer to transfer leadership to, if it is time to do so.
@@ -33,14 +31,14 @@ final class PreferredLeaderPolicy {
     if (!upToDateSuccessor.equals(successor)) {
       successor = upToDateSuccessor;
       waitingSince = now;
-      transfers = 0;
+      attempts = 0;
     }
-    var wait = firstWait.multipliedBy(1L << Math.min(transfers, MAX_DOUBLINGS));
+    var wait = firstWait.multipliedBy(1L << Math.min(attempts, MAX_DOUBLINGS));
     if (successor.isEmpty() || now - waitingSince < wait.toNanos()) {
       return Optional.empty();
     }
     waitingSince = now;
-    transfers++;
+    attempts++;
     return successor;
   }
 }

@@ -37,15 +37,14 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The behavior of a peer before its first role. The store reads its journal, and a peer that
- * belongs to no group founds or joins one ({@link GroupFormation}).
+ * The behavior of a peer before its first role. The peer waits until its store has read the journal and its snapshot is loaded. A peer that belongs to no group founds or joins one ({@link GroupFormation}).
  */
 public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final TimerScheduler<RaftMessage> timers;
   private final PeerSetup setup;
   private final ActorRef<RaftStore.Write> store;
   private final SnapshotWorkers workers;
-  private final long began;
+  private final long startedAtNanos;
   private final PeerEventLog peerEventLog;
   private Optional<Recovered> recovered = Optional.empty();
   private Optional<GroupFormation> formation = Optional.empty();
@@ -55,7 +54,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     super(context);
     this.timers = timers;
     this.setup = setup;
-    this.began = nanoTime();
+    this.startedAtNanos = nanoTime();
     this.peerEventLog = new PeerEventLog(context, setup, () -> Term.ZERO);
     setup.environment().network().register(context.getSelf());
     try {
@@ -69,6 +68,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     }
   }
 
+  /** Creates the initial behavior of a peer. */
   public static Behavior<RaftMessage> create(PeerSetup setup) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new Recovering(context, timers, setup)));
@@ -92,28 +92,28 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onAnyMessage(message -> this)
         .onSignal(
             ChildFailed.class, failure -> onFailed(failure.getRef().path().name(), failure.cause()))
-        .onSignal(PostStop.class, stop -> onEnd())
-        .onSignal(PreRestart.class, restart -> onEnd())
+        .onSignal(PostStop.class, stop -> onStop())
+        .onSignal(PreRestart.class, restart -> onStop())
         .build();
   }
 
   private Behavior<RaftMessage> onRecovered(Recovered journal) {
     recovered = Optional.of(journal);
     if (journal.identity().filter(PeerIdentity::hasGroup).isEmpty()) {
-      peerEventLog.enters(RaftStatus.Role.JOINING);
+      peerEventLog.roleChanged(RaftStatus.Role.JOINING);
       formation =
           Optional.of(new GroupFormation(setup, journal.identity(), timers, store, peerEventLog));
       return this;
     }
     if (journal.snapshot().isEmpty()) {
-      return begin(journal, Optional.empty());
+      return becomeFollower(journal, Optional.empty());
     }
     workers.writer().tell(new SnapshotWriter.Load(journal.snapshot().get()));
     return this;
   }
 
   private Behavior<RaftMessage> onLoaded(Loaded loaded) {
-    return begin(recovered.orElseThrow(), Optional.of(loaded.state()));
+    return becomeFollower(recovered.orElseThrow(), Optional.of(loaded.state()));
   }
 
   private Behavior<RaftMessage> onEnvelope(Envelope envelope) {
@@ -130,11 +130,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return formation
         .orElseThrow()
         .stored(stored)
-        .map(identity -> begin(recovered.orElseThrow().with(identity), Optional.empty()))
+        .map(identity -> becomeFollower(recovered.orElseThrow().with(identity), Optional.empty()))
         .orElse(this);
   }
 
-  private Behavior<RaftMessage> begin(Recovered journal, Optional<State> state) {
+  private Behavior<RaftMessage> becomeFollower(Recovered journal, Optional<State> state) {
     var self = getContext().getSelf();
     var memory = setup.environment().memory().open(() -> self.tell(new SelfMessage.Flush()));
     try {
@@ -165,7 +165,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   private Behavior<RaftMessage> onExplain(ClientMessage.Explain request) {
-    var since = Duration.ofNanos(nanoTime() - began);
+    var elapsed = Duration.ofNanos(nanoTime() - startedAtNanos);
     request
         .replyTo()
         .tell(
@@ -177,7 +177,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
                 List.of(
                     formation
                         .<Diagnostic>map(it -> new Diagnostic.GroupProblem(it.problem()))
-                        .orElseGet(() -> new Diagnostic.Recovering(since)))));
+                        .orElseGet(() -> new Diagnostic.Recovering(elapsed)))));
     return this;
   }
 
@@ -216,18 +216,19 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .orElse(recovering);
   }
 
-  private Behavior<RaftMessage> onEnd() {
+  private Behavior<RaftMessage> onStop() {
     setup.environment().network().unregister();
     workers.cancellationFlag().cancel();
     return this;
   }
 
   private Behavior<RaftMessage> onFailed(String child, Throwable cause) {
-    onEnd(); // PostStop only arrives after all other children have stopped.
-    throw failed(setup.group(), setup.id(), child, cause);
+    onStop(); // PostStop only arrives after all other children have stopped.
+    throw childFailure(setup.group(), setup.id(), child, cause);
   }
 
-  static IllegalStateException failed(String group, PeerId id, String child, Throwable cause) {
+  /** Creates the exception that stops a peer after its child actor {@code child} has failed. */
+  static IllegalStateException childFailure(String group, PeerId id, String child, Throwable cause) {
     return new IllegalStateException(
         group
             + "/"

@@ -14,7 +14,7 @@ final class RemovedPeerNotifier {
   private int heartbeatsLeft;
 
   /** The round in which the leader learned that the removal is committed. */
-  private OptionalLong committedIn = OptionalLong.empty();
+  private OptionalLong committedInRound = OptionalLong.empty();
 
   /**
    * @param version the index of the configuration that no longer contains the peer
@@ -32,20 +32,24 @@ final class RemovedPeerNotifier {
    * @param round the current round
    */
   void committed(long round) {
-    if (committedIn.isEmpty()) {
-      committedIn = OptionalLong.of(round);
+    if (committedInRound.isEmpty()) {
+      committedInRound = OptionalLong.of(round);
     }
   }
 
   /** Whether {@code reply} proves that the peer knows that it was removed. */
   boolean isAcknowledgedBy(AppendAccepted reply) {
-    return committedIn.isPresent()
-        && reply.round() > committedIn.getAsLong()
+    return committedInRound.isPresent()
+        && reply.round() > committedInRound.getAsLong()
         && reply.matched().isAtLeast(version);
   }
 
-  /** Called before each heartbeat. Returns whether all heartbeats to the peer have been sent. */
+  /**
+   * Counts a heartbeat that is about to be sent. Heartbeats count only after the removal is committed.
+   *
+   * @return whether the limit of heartbeats is reached, so that the leader gives up
+   */
   boolean countHeartbeat() {
-    return committedIn.isPresent() && heartbeatsLeft-- <= 0;
+    return committedInRound.isPresent() && heartbeatsLeft-- <= 0;
   }
 }

@@ -29,8 +29,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Replicates a leader's log to its followers (§5.3). New entries are sent in batches, at the same
- * time to the leader's own store and to the followers (thesis §10.2.1).
+ * Replicates a leader's log to its followers (§5.3). New entries are collected in batches. Each batch goes to the leader's own store and to the followers in parallel (thesis §10.2.1).
  */
 final class Replicator {
   private final Peer peer;
@@ -38,13 +37,13 @@ final class Replicator {
   private final Term term;
   private final SortedMap<PeerId, Progress> followers = new TreeMap<>();
 
-  /** When the silence of each follower began, in nanoseconds. */
-  private final SortedMap<PeerId, Long> heard = new TreeMap<>();
+  /** When each follower last answered, or else when replication to it started, in nanoseconds. */
+  private final SortedMap<PeerId, Long> lastHeardAt = new TreeMap<>();
 
   private final HeartbeatRounds rounds;
 
   /** The duration of the leader's lease, in nanoseconds. */
-  private final long lease;
+  private final long leaseNanos;
 
   /**
    * The followers that needed a snapshot, and whose match index has not reached the leader's newest
@@ -53,7 +52,7 @@ final class Replicator {
   private final SortedSet<PeerId> catchingUp = new TreeSet<>();
 
   /**
-   * The heartbeat round in which replication to a follower was started anew. The follower's replies
+   * The heartbeat round in which replication to a follower was restarted. The follower's replies
    * to earlier rounds do not count.
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
@@ -63,14 +62,14 @@ final class Replicator {
   private final LogIndex firstOwnIndex;
 
   /** The last index that was passed to the store and can be sent. */
-  private LogIndex batched;
+  private LogIndex lastBatchedIndex;
 
   private int unbatchedBytes;
   private long lastHeartbeat;
 
   private LogIndex lastIndexAtPreviousHeartbeat;
 
-  /** The last round before the previous regular heartbeat. */
+  /** The last round that began before the most recent regular heartbeat. */
   private long previousRound;
 
   Replicator(Peer peer) {
@@ -79,11 +78,11 @@ final class Replicator {
     this.term = state.term();
     this.snapshots = new LeaderSnapshots(peer);
     this.commandLatency = new CommandLatency(peer);
-    this.batched = state.log().lastIndex();
-    this.firstOwnIndex = batched.next();
-    this.lastIndexAtPreviousHeartbeat = batched;
+    this.lastBatchedIndex = state.log().lastIndex();
+    this.firstOwnIndex = lastBatchedIndex.next();
+    this.lastIndexAtPreviousHeartbeat = lastBatchedIndex;
     this.lastHeartbeat = peer.nanoTime();
-    this.lease = peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
+    this.leaseNanos = peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
     this.rounds = new HeartbeatRounds(state.id(), lastHeartbeat);
     state.configuration().peersExcept(state.id()).forEach(this::startReplication);
   }
@@ -97,8 +96,8 @@ final class Replicator {
   }
 
   private void startReplication(PeerId follower) {
-    heard.put(follower, peer.clock().now());
-    followers.put(follower, new Progress(batched.next(), peer.settings().replication()));
+    lastHeardAt.put(follower, peer.clock().now());
+    followers.put(follower, new Progress(lastBatchedIndex.next(), peer.settings().replication()));
   }
 
   /**
@@ -117,7 +116,7 @@ final class Replicator {
 
   void forget(PeerId follower) {
     followers.remove(follower);
-    heard.remove(follower);
+    lastHeardAt.remove(follower);
     startedInRound.remove(follower);
     rounds.forget(follower);
     snapshots.end(follower);
@@ -127,14 +126,13 @@ final class Replicator {
   // Sending.
 
   /**
-   * Appends an entry to the log. It is sent with the next batch, which leaves at once if it is
-   * full.
+   * Appends an entry to the log and to the current batch. The batch is sent with the next flush, or as soon as it is full.
    */
   LogIndex append(LogEntry entry) {
     var index = state.append(entry);
     peer.requestFlush();
-    // A full batch is sent at once: under load, the Flush waits behind many messages in the
-    // mailbox.
+    // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
+    // wait for it.
     unbatchedBytes += entry.payload().size();
     if (unbatchedBytes >= peer.settings().replication().maxBatchBytes()) {
       endBatch();
@@ -142,6 +140,7 @@ final class Replicator {
     return index;
   }
 
+  /** Passes the new entries to the store and sends them to the followers. */
   void endBatch() {
     stageNew();
     followers.forEach(this::replicate);
@@ -153,12 +152,12 @@ final class Replicator {
    */
   void stageNew() {
     unbatchedBytes = 0;
-    while (state.log().lastIndex().isAfter(batched)) {
-      var first = batched.next();
+    while (state.log().lastIndex().isAfter(lastBatchedIndex)) {
+      var first = lastBatchedIndex.next();
       var batch = pack(first, state.log().lastIndex());
       state.write(first, batch);
-      batched = batched.plus(batch.size());
-      commandLatency.sent(batched, batch.size());
+      lastBatchedIndex = lastBatchedIndex.plus(batch.size());
+      commandLatency.sent(lastBatchedIndex, batch.size());
     }
   }
 
@@ -167,7 +166,7 @@ final class Replicator {
   }
 
   /**
-   * Sends a follower new entries as far as its window allows, or starts to send a snapshot if the
+   * Sends a follower new entries as far as its in-flight window allows, or starts to send a snapshot if the
    * follower's next entry is discarded.
    */
   private void replicate(PeerId follower, Progress progress) {
@@ -176,8 +175,8 @@ final class Replicator {
       catchingUp.add(follower);
       snapshots.begin(follower);
     }
-    while (progress.maySend() && batched.isAtLeast(progress.next())) {
-      send(follower, progress, pack(progress.next(), batched), false);
+    while (progress.maySend() && lastBatchedIndex.isAtLeast(progress.next())) {
+      send(follower, progress, pack(progress.next(), lastBatchedIndex), false);
     }
   }
 
@@ -191,7 +190,7 @@ final class Replicator {
     progress.sent(batch);
     var message =
         new AppendEntries(
-            state.id(), term, previous, batch, state.log().committed(), rounds.last(), lease);
+            state.id(), term, previous, batch, state.log().committed(), rounds.last(), leaseNanos);
     if (mayCoalesce && progress.isUpToDate()) {
       peer.outbox().coalesced(follower, message);
     } else {
@@ -210,10 +209,10 @@ final class Replicator {
   }
 
   /**
-   * Begins a round and asks only the fastest majority, if it is known. If one of these peers does
+   * Begins a round and asks only the fastest followers that make up a quorum, if they are known. If one of these peers does
    * not answer, the replies to the next heartbeat can confirm the round.
    */
-  void beginRoundOfMajority() {
+  void beginRoundWithFastestQuorum() {
     var fastest = rounds.fastestMajority(state.configuration());
     beginRound(fastest.isEmpty() ? followers.keySet() : fastest, false);
   }
@@ -226,7 +225,7 @@ final class Replicator {
     stageNew();
     followers.forEach(
         (follower, progress) -> {
-          if (progress.maySend() && batched.isAtLeast(progress.next())) {
+          if (progress.maySend() && lastBatchedIndex.isAtLeast(progress.next())) {
             replicate(follower, progress);
           } else if (asked.contains(follower)) {
             send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
@@ -257,7 +256,7 @@ final class Replicator {
     return silence;
   }
 
-  /** Sends a heartbeat to all followers and allows new probes in place of lost ones. */
+  /** Sends a heartbeat to all followers. A follower that is being probed may be probed again, in case the last probe was lost. */
   void heartbeat() {
     heartbeat(false);
   }
@@ -279,8 +278,7 @@ final class Replicator {
   }
 
   /**
-   * Whether a follower has answered the last round before the previous regular heartbeat, and has
-   * all entries that were in the log at that time.
+   * Whether a follower lags by at most about one heartbeat interval: it has answered the last round that began before the most recent regular heartbeat, and has all entries that were in the log at that heartbeat.
    */
   boolean keepsUp(PeerId follower) {
     return rounds.answeredBy(follower) >= previousRound
@@ -315,7 +313,7 @@ final class Replicator {
   long requestQuiescence() {
     lastHeartbeat = peer.nanoTime();
     rounds.begin(lastHeartbeat);
-    var request = new Quiesce(state.id(), term, state.log().last(), rounds.last(), lease);
+    var request = new Quiesce(state.id(), term, state.log().last(), rounds.last(), leaseNanos);
     followers.keySet().forEach(follower -> peer.outbox().now(follower, request));
     rounds.updateConfirmed(state.configuration());
     return rounds.last();
@@ -329,14 +327,15 @@ final class Replicator {
     return new TreeSet<>(followers.keySet());
   }
 
-  /** Whether a follower has been silent since before {@code since}, in nanoseconds. */
+  /** Whether some follower has not answered since the time {@code since}, in nanoseconds. */
   boolean isAnySilentSince(long since) {
-    return heard.values().stream().anyMatch(at -> at - since < 0);
+    return lastHeardAt.values().stream().anyMatch(at -> at - since < 0);
   }
 
   // Receiving.
 
-  boolean isLate(PeerId follower, long round) {
+  /** Whether {@code round} began before replication to {@code follower} was restarted. */
+  boolean isStaleRound(PeerId follower, long round) {
     return round < startedInRound.getOrDefault(follower, 0L);
   }
 
@@ -346,7 +345,7 @@ final class Replicator {
     progress.accepted(reply.matched(), reply.round());
     endSnapshot(reply.from(), progress);
     if (hasCaughtUp(progress) && catchingUp.remove(reply.from())) {
-      peer.snapshots().discardLog(neededAfter());
+      peer.snapshots().discardLog(logNeededAfter());
     }
     replicate(reply.from(), progress);
   }
@@ -370,7 +369,7 @@ final class Replicator {
     }
   }
 
-  void installing(InstallSnapshotReply reply) {
+  void snapshotAnswered(InstallSnapshotReply reply) {
     var progress = followers.get(reply.from());
     snapshots
         .answered(reply)
@@ -399,11 +398,10 @@ final class Replicator {
 
   /**
    * The indexes after which followers still need the log, because they are installing a snapshot or
-   * have just done so. If those entries were discarded meanwhile, the followers would need another
-   * snapshot, and so on. Followers that have been silent for long do not count, because they may
+   * have just done so. If those entries were discarded meanwhile, the followers would need another snapshot, and might never catch up. Followers that have been silent for long do not count, because they may
    * never return.
    */
-  Collection<LogIndex> neededAfter() {
+  Collection<LogIndex> logNeededAfter() {
     var needed = new ArrayList<>(snapshots.beingReceived());
     for (var follower : catchingUp) {
       var progress = followers.get(follower);
@@ -417,19 +415,19 @@ final class Replicator {
   /** Discards entries that were kept for followers that have been silent for too long. */
   void discardUnneeded() {
     if (!catchingUp.isEmpty()) {
-      peer.snapshots().discardLog(neededAfter());
+      peer.snapshots().discardLog(logNeededAfter());
     }
   }
 
   private boolean isResponsive(PeerId follower) {
     var heartbeats = peer.settings().snapshots().transferLimits().resendAfterHeartbeats();
     var atMost = peer.settings().heartbeatInterval().multipliedBy(heartbeats);
-    return peer.clock().now() - heard.get(follower) <= atMost.toNanos();
+    return peer.clock().now() - lastHeardAt.get(follower) <= atMost.toNanos();
   }
 
   private void answered(PeerId follower, long round) {
     if (rounds.answered(follower, round)) {
-      heard.put(follower, peer.clock().now());
+      lastHeardAt.put(follower, peer.clock().now());
       rounds.updateConfirmed(state.configuration());
     }
   }
@@ -437,7 +435,7 @@ final class Replicator {
   /** Counts a follower as silent, because another incarnation of it sent a message. */
   void countAsSilent(PeerId follower) {
     var before = recentlyHeardSince() - 1;
-    heard.computeIfPresent(follower, (id, at) -> at - before < 0 ? at : before);
+    lastHeardAt.computeIfPresent(follower, (id, at) -> at - before < 0 ? at : before);
   }
 
   private long recentlyHeardSince() {
@@ -449,7 +447,7 @@ final class Replicator {
     var recentlyHeard = new TreeSet<PeerId>();
     recentlyHeard.add(state.id());
     var since = recentlyHeardSince();
-    heard.forEach(
+    lastHeardAt.forEach(
         (follower, last) -> {
           if (last - since >= 0) {
             recentlyHeard.add(follower);
@@ -462,7 +460,7 @@ final class Replicator {
    * The best successor among the {@code eligible} voters: preferably one that has answered
    * recently, and of these the one with the highest match index.
    */
-  Optional<PeerId> best(Predicate<PeerId> eligible) {
+  Optional<PeerId> bestSuccessor(Predicate<PeerId> eligible) {
     return followers.keySet().stream()
         .filter(state.configuration()::isVoter)
         .filter(eligible)
@@ -480,7 +478,7 @@ final class Replicator {
   SortedMap<PeerId, Duration> silentFor(long since) {
     var now = peer.clock().now();
     var silent = new TreeMap<PeerId, Duration>();
-    heard.forEach(
+    lastHeardAt.forEach(
         (follower, at) -> silent.put(follower, Duration.ofNanos(now - Math.max(at, since))));
     return silent;
   }
@@ -489,7 +487,7 @@ final class Replicator {
   SortedSet<PeerId> silentVoters(Duration silence) {
     var before = peer.clock().now() - silence.toNanos();
     var silent = state.otherVoters();
-    silent.removeIf(voter -> heard.getOrDefault(voter, before) - before > 0);
+    silent.removeIf(voter -> lastHeardAt.getOrDefault(voter, before) - before > 0);
     return silent;
   }
 

@@ -61,7 +61,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   protected final RoleTransitions become;
   private final TermCheck termCheck;
   private final VoteHandler voteHandler;
-  private boolean ended;
+  private boolean stopped;
 
   Role(Peer peer, RoleTransitions become) {
     super(peer.context());
@@ -78,23 +78,21 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Stops the peer, because a child actor has failed. The peer releases its resources here, because
-   * its {@code PostStop} signal only arrives after all other children have stopped.
+   * Stops the peer after one of its child actors has failed. The peer releases its resources at once, because its {@code PostStop} signal only arrives after all other children have stopped.
    */
   Behavior<RaftMessage> onFailed(String child, Throwable cause) {
-    onEnd();
-    throw Recovering.failed(state.group(), state.id(), child, cause);
+    onStop();
+    throw Recovering.childFailure(state.group(), state.id(), child, cause);
   }
 
   /**
-   * Unregisters the peer before it answers its waiting clients, so that they do not find the
-   * stopped peer when they ask again.
+   * Releases the peer's resources and fails its waiting requests. The peer is unregistered first, so that clients that retry do not find the stopped peer.
    */
-  Role onEnd() {
-    if (!ended) {
-      ended = true;
-      peer.end();
-      stop();
+  Role onStop() {
+    if (!stopped) {
+      stopped = true;
+      peer.releaseResources();
+      abandonRequests();
       peer.transferReply().abandon();
     }
     return this;
@@ -107,23 +105,23 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   /** Ends the role before the next one begins. */
   void leave() {}
 
-  /** Ends all waiting requests. */
-  void stop() {}
+  /** Fails all client requests that wait in this role. */
+  void abandonRequests() {}
 
   // Messages of other peers.
 
   /**
-   * Handles the report of an incarnation mismatch. Unlike most messages, it does not change this
+   * Handles another peer's report that the group knows this peer under another incarnation. Unlike most messages, the report does not change this
    * peer's term.
    */
   Role onIncarnationMismatch(IncarnationMismatch message) {
     var byLeader =
         message.term().equals(state.term()) && leader().equals(Optional.of(message.from()));
-    return state.acceptMismatch(message, byLeader) ? incarnationMismatchFound() : this;
+    return state.acceptMismatch(message, byLeader) ? onOwnIncarnationMismatch() : this;
   }
 
   /** Called when this peer learns that the group knows it under another incarnation. */
-  abstract Role incarnationMismatchFound();
+  abstract Role onOwnIncarnationMismatch();
 
   Role onDiscoverGroup(DiscoverGroup request) {
     new GroupDiscoveryReplies(peer).answer(this, request);
@@ -131,7 +129,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Admits a peer that belongs to no group, if it is being added to this one.
+   * Admits the sender, which belongs to no group yet, if it is being added to this group.
    *
    * @return whether the peer is admitted
    */
@@ -140,8 +138,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Handles a pre-vote reply. The voter may be in an older term, so the reply is matched by the
-   * term of the request.
+   * Handles a pre-vote reply. The voter may be in an older term, so the reply counts if the term of the request that it answers is this peer's current term.
    */
   Role onPreVoteReply(PreVoteReply reply) {
     if (reply.term().isNewerThan(state.term())) {
@@ -153,16 +150,15 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Ignores a vote request while this peer hears from a leader (thesis §4.2.3), unless that leader
-   * transfers leadership. A removed or reconnected peer therefore does not disrupt the group with a
-   * newer term, and a leader can rely on a majority that has answered it recently (thesis §6.4.1).
+   * Handles a vote request. While this peer may have an active leader, it ignores the request (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or reconnected peer therefore does not disrupt the group with a
+   * newer term, and a leader can rely on a quorum that has answered it recently (thesis §6.4.1).
    */
   Role onRequestVote(RequestVote request) {
     onLeaderlessPeer(request.from());
     // A vote in the current term can't depose the leader of that term. But if this peer knows no
     // leader, a leader of an earlier term may still rely on this peer's lease promise.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
-    var isDisruptive = mayDepose && hearsLeader() && !request.transfer();
+    var isDisruptive = mayDepose && mayHaveActiveLeader() && !request.transfer();
     return isDisruptive ? this : termCheck.handle(this, request, Role::voteOn, Role::refuseStale);
   }
 
@@ -181,7 +177,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role refuseStale(AppendEntries request) {
-    peer.leaderContact().heardDeposed(request.term(), request.from());
+    peer.leaderContact().heardDeposedLeader(request.term(), request.from());
     peer.outbox().now(request.from(), rejection(request));
     return this;
   }
@@ -192,14 +188,14 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  /** Wakes a leader of an older term, so that it learns that it was replaced. */
+  /** Wakes a leader of an older term, which learns from the newer term that it was deposed. */
   Role refuseStale(Quiesce request) {
     peer.outbox().now(request.from(), new Wake(state.id(), state.term()));
     return this;
   }
 
   /**
-   * Creates a rejection of {@code request}, which names the last position at which this log could
+   * Creates a rejection of {@code request}. The rejection names the last position at which this peer's log could
    * match the leader's.
    */
   protected final AppendRejected rejection(AppendEntries request) {
@@ -236,16 +232,15 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   Role onPreVote(PreVote request) {
     onLeaderlessPeer(request.from());
-    voteHandler.answer(request, hearsLeader() || peer.leaderContact().hasJustVoted());
+    voteHandler.answer(request, mayHaveActiveLeader() || peer.leaderContact().hasJustVoted());
     return this;
   }
 
   /**
-   * Whether this peer must not help to replace a leader, because it has heard from the leader
-   * recently (thesis §4.2.3) or has promised it a lease. The promise also holds after a crash, and
+   * Whether a leader may still be active, so that this peer must not help to elect another one. This is so if the peer has heard from the leader recently (thesis §4.2.3) or has promised it a lease. The promise also holds after a crash, and
    * in a newer term in which the peer knows no leader (thesis §6.4.1).
    */
-  boolean hearsLeader() {
+  boolean mayHaveActiveLeader() {
     return peer.leasePromise().isValid();
   }
 
@@ -273,7 +268,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   void onLeaderlessPeer(PeerId from) {}
 
   /** Handles the report that a watched peer is down. */
-  Role onPeerDown(PeerDown gone) {
+  Role onPeerDown(PeerDown report) {
     return this;
   }
 
@@ -284,7 +279,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   // Client requests.
 
   /** Called with each request before its handler. */
-  void requested(ClientMessage request) {}
+  void beforeRequest(ClientMessage request) {}
 
   Role onRead(ReadRequest<?> request) {
     return refuse(request);
@@ -297,7 +292,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  /** Called before a client is told to ask another peer. */
+  /** Called before a request is refused with {@code NotLeader}. */
   void onRefusal() {}
 
   protected final Role refuse(Request<?> request) {
@@ -347,16 +342,16 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Messages of the peer to itself.
 
-  Role onElectionTimeout() {
+  Role onElectionTimerMessage() {
     if (!peer.electionTimer().handleTimerMessage()) {
       return this;
     }
     peer.transferReply().abandon();
-    return onSilence();
+    return onElectionTimeout();
   }
 
-  /** Handles an election timeout without a message of a leader (§5.2). */
-  Role onSilence() {
+  /** Called when no leader has sent a message for an election timeout (§5.2). */
+  Role onElectionTimeout() {
     return peer.mayCampaign() ? become.toPreCandidate() : become.toFollowerOf(Optional.empty());
   }
 
@@ -367,11 +362,11 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   Role onStored(Stored stored) {
     peer.metrics().written(peer.disk().writingFor().toNanos());
-    peer.disk().done();
+    peer.disk().writeConfirmed();
     peer.stored(stored.staged());
     peer.disk().watchWrite();
     peer.outbox().release();
-    peer.snapshots().deleteSuperseded(this::snapshotsUnderWay);
+    peer.snapshots().deleteSuperseded(this::snapshotsBeingSent);
     return onDurable();
   }
 
@@ -399,24 +394,25 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Snapshots (§7).
 
+  /** Handles the result of taking a snapshot. */
   Role onTaking(SnapshotProgress.Taking result) {
-    peer.snapshots().done(result, neededAfter());
+    peer.snapshots().done(result, logNeededAfter());
     return this;
   }
 
   Role onDigested(SnapshotProgress.Digested result) {
-    peer.consistencyCheck().done();
+    peer.consistencyCheck().digestComputed();
     result
         .digest()
         .ifPresent(
             digest ->
-                tellDigest(new StateDigestReply(state.id(), state.term(), result.index(), digest)));
+                reportDigest(new StateDigestReply(state.id(), state.term(), result.index(), digest)));
     return this;
   }
 
   /** Sends this peer's digest to the leader, if there is one. */
-  void tellDigest(StateDigestReply own) {
-    leader().ifPresent(to -> peer.outbox().now(to, own));
+  void reportDigest(StateDigestReply digest) {
+    leader().ifPresent(to -> peer.outbox().now(to, digest));
   }
 
   Role onTakeSnapshot(TakeSnapshot request) {
@@ -425,12 +421,12 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /** The snapshots that are being sent to followers. */
-  Collection<SnapshotMeta> snapshotsUnderWay() {
+  Collection<SnapshotMeta> snapshotsBeingSent() {
     return List.of();
   }
 
-  /** The indexes after which followers that install a snapshot still need the log. */
-  Collection<LogIndex> neededAfter() {
+  /** For each follower that catches up from a snapshot, the index after which it needs the log. */
+  Collection<LogIndex> logNeededAfter() {
     return List.of();
   }
 
@@ -438,13 +434,13 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   protected final Role commitThrough(LogIndex index) {
     if (peer.applyLoop().commitThrough(index)) {
-      applied(peer.applyLoop().applyCommitted(this::onApplied));
+      afterApplying(peer.applyLoop().applyCommitted(this::onApplied));
     }
     return this;
   }
 
   Role onContinueApplying() {
-    applied(peer.applyLoop().continueApplying(this::onApplied));
+    afterApplying(peer.applyLoop().continueApplying(this::onApplied));
     return this;
   }
 
@@ -453,7 +449,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return onContinueApplying();
   }
 
-  private void applied(boolean failed) {
+  private void afterApplying(boolean failed) {
     if (failed) {
       onApplyFailed();
     }
@@ -485,8 +481,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Checks that the index of an {@code AtLeast} read exists. After this peer has asked the leader
-   * for a read index, it has applied every index that was ever returned to a client.
+   * Refuses an {@code AtLeast} read whose index the group has not committed. A read whose index is not applied gets here only after ReadIndex, and by then this peer has applied every index that a client can have received before the read.
    */
   private void requireExistingIndex(ReadConsistency consistency) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast

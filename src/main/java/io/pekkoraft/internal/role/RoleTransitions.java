@@ -23,8 +23,7 @@ final class RoleTransitions {
   private Optional<Long> leaderlessSince = Optional.empty();
 
   /**
-   * When this peer lost its quorum as the leader; empty if it did not, or if a later leader is
-   * known.
+   * When this peer lost its quorum as the leader, in nanoseconds; empty if it has not lost a quorum, or has known a leader since.
    */
   private Optional<Long> quorumLostAt = Optional.empty();
 
@@ -55,9 +54,7 @@ final class RoleTransitions {
   }
 
   /**
-   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election
-   * timer continues: if a newer term restarted it, a peer that cannot win could delay the elections
-   * of all others forever.
+   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election timer is not restarted. Otherwise a candidate that cannot win could keep all other peers from starting an election, by sending ever newer terms.
    */
   Role toFollower(Term newer) {
     state.startTerm(newer);
@@ -73,6 +70,7 @@ final class RoleTransitions {
         EnumSet.of(RaftStatus.Role.PRE_CANDIDATE, RaftStatus.Role.CANDIDATE));
   }
 
+  /** Stays a follower in the current term, but forgets the leader. */
   Role toFollowerWithoutLeader() {
     peer.electionTimer().restart();
     return enter(new Follower(peer, this, Optional.empty()), EnumSet.of(RaftStatus.Role.FOLLOWER));
@@ -98,35 +96,35 @@ final class RoleTransitions {
     return campaign(true, RaftStatus.Role.FOLLOWER);
   }
 
-  private Role campaign(boolean transfer, RaftStatus.Role from) {
+  private Role campaign(boolean transfer, RaftStatus.Role allowedFrom) {
     state.startTerm(state.term().next());
     state.voteFor(state.id());
     peer.leaderContact().voted();
     peer.electionTimer().restart();
     peer.metrics().electionStarted();
     campaignStartedAt = peer.nanoTime();
-    return enter(new Candidate(peer, this, transfer), EnumSet.of(from)).begin();
+    return enter(new Candidate(peer, this, transfer), EnumSet.of(allowedFrom)).begin();
   }
 
   /**
-   * Steps down in the current term, because no majority has answered (thesis §6.2).
+   * Steps down in the current term, because no quorum has answered (thesis §6.2).
    *
    * @param silentVoters the voters that have not answered recently
-   * @param silence for how long no majority has answered
+   * @param silence for how long no quorum has answered
    */
-  Role lostQuorum(SortedSet<PeerId> silentVoters, Duration silence) {
+  Role toFollowerByQuorumLoss(SortedSet<PeerId> silentVoters, Duration silence) {
     quorumLostAt = Optional.of(peer.nanoTime() - silence.toNanos());
     peer.publish(
         new RaftEvent.QuorumLost(state.group(), state.id(), state.term(), silentVoters, silence));
-    return steppedDown();
+    return toFollowerByStepDown();
   }
 
-  Role steppedDown() {
+  Role toFollowerByStepDown() {
     peer.electionTimer().restart();
     return enter(new Follower(peer, this, Optional.empty()), EnumSet.of(RaftStatus.Role.LEADER));
   }
 
-  /** Becomes leader after a majority has voted for this peer (§5.2). */
+  /** Becomes leader after a quorum has voted for this peer (§5.2). */
   Role toLeader() {
     peer.electionTimer().cancel();
     var took = peer.nanoTime() - campaignStartedAt;
@@ -136,22 +134,22 @@ final class RoleTransitions {
     return enter(new Leader(peer, this), EnumSet.of(RaftStatus.Role.CANDIDATE)).begin();
   }
 
-  private <R extends Role> R enter(R next, Set<RaftStatus.Role> from) {
+  private <R extends Role> R enter(R next, Set<RaftStatus.Role> allowedFrom) {
     if (current != null) {
-      if (!from.contains(current.name())) {
+      if (!allowedFrom.contains(current.name())) {
         throw new IllegalStateException(
             state.id() + " can't change its role from " + current.name() + " to " + next.name());
       }
       current.leave();
     }
     current = next;
-    peer.peerEventLog().enters(next.name());
-    announce();
+    peer.peerEventLog().roleChanged(next.name());
+    publishRole();
     return next;
   }
 
   /** Publishes the role, the term and the leader if one of them has changed. */
-  void announce() {
+  void publishRole() {
     var leader = current.leader();
     var now =
         new RaftEvent.RoleChanged(state.group(), state.id(), current.name(), state.term(), leader);
@@ -163,7 +161,7 @@ final class RoleTransitions {
   }
 
   /** How long this peer has known no leader; empty if it knows one. */
-  Optional<Duration> leaderless() {
+  Optional<Duration> leaderlessFor() {
     return leaderlessSince.map(since -> Duration.ofNanos(peer.nanoTime() - since));
   }
 

@@ -23,6 +23,7 @@ final class SnapshotInstaller {
   private final Peer peer;
   private final PeerState state;
   private final SnapshotReceiver receiver;
+  /** The progress that was last published, in tenths of the snapshot. */
   private int publishedTenths;
 
   SnapshotInstaller(Peer peer) {
@@ -78,9 +79,9 @@ final class SnapshotInstaller {
     if (result instanceof NotReceived failed) {
       failed(failed);
     } else if (result instanceof Opened opened) {
-      advance(result, receiver.opened(opened.attempt(), opened.next()), leader);
+      acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
     } else if (result instanceof Appended appended) {
-      advance(result, receiver.written(appended.attempt(), appended.through()), leader);
+      acknowledge(result, receiver.written(appended.attempt(), appended.through()), leader);
     }
     return false;
   }
@@ -88,12 +89,12 @@ final class SnapshotInstaller {
   private void failed(NotReceived failed) {
     receiver
         .failed(failed.attempt())
-        .ifPresent(meta -> peer.snapshots().failed(meta.position(), failed.reason()));
-    // Deletes the file, which may be complete and still unusable.
+        .ifPresent(meta -> peer.snapshots().publishFailure(meta.position(), failed.reason()));
+    // Deletes the received file, which is unusable even if it is complete.
     peer.snapshots().keepOnly(List.of());
   }
 
-  private void advance(Receiving result, Optional<SnapshotAck> ack, Optional<PeerId> leader) {
+  private void acknowledge(Receiving result, Optional<SnapshotAck> ack, Optional<PeerId> leader) {
     if (ack.isEmpty()) {
       return; // The attempt was cancelled.
     }
@@ -105,16 +106,16 @@ final class SnapshotInstaller {
   }
 
   private void publishProgress() {
-    var tenth = (int) (receiver.progress() * 10);
-    if (tenth != publishedTenths) {
-      publishedTenths = tenth;
+    var tenths = (int) (receiver.progress() * 10);
+    if (tenths != publishedTenths) {
+      publishedTenths = tenths;
       receiver
           .receiving()
           .ifPresent(
               meta ->
                   peer.publish(
                       new RaftEvent.ReceivingSnapshot(
-                          state.group(), state.id(), meta.position(), meta.length(), 10 * tenth)));
+                          state.group(), state.id(), meta.position(), meta.length(), 10 * tenths)));
     }
   }
 

@@ -28,23 +28,26 @@ final class TermCheck {
         && !(message instanceof FromMember && rejectSender(role, message));
   }
 
-  /** Handles a message that is ignored if its term is outdated. */
-  <M extends PeerMessage> Role handle(Role role, M message, BiFunction<Role, M, Role> current) {
-    return handle(role, message, current, (receiver, late) -> receiver);
+  /** Handles a message by its term, and ignores the message if its term is stale. */
+  <M extends PeerMessage> Role handle(Role role, M message, BiFunction<Role, M, Role> onCurrentTerm) {
+    return handle(role, message, onCurrentTerm, (receiver, ignored) -> receiver);
   }
 
   /**
    * Handles a message by its term (§5.1). A message of a newer term makes the peer a follower,
    * which then handles the message.
+   *
+   * @param onCurrentTerm handles a message of the current or a newer term
+   * @param onStaleTerm handles a message of an older term
    */
   <M extends PeerMessage> Role handle(
-      Role role, M message, BiFunction<Role, M, Role> current, BiFunction<Role, M, Role> stale) {
+      Role role, M message, BiFunction<Role, M, Role> onCurrentTerm, BiFunction<Role, M, Role> onStaleTerm) {
     if (message.term().isNewerThan(state.term())) {
-      return current.apply(become.toFollower(message.term()), message);
+      return onCurrentTerm.apply(become.toFollower(message.term()), message);
     }
     return state.term().isNewerThan(message.term())
-        ? stale.apply(role, message)
-        : current.apply(role, message);
+        ? onStaleTerm.apply(role, message)
+        : onCurrentTerm.apply(role, message);
   }
 
   /**

@@ -32,7 +32,7 @@ class CandidateTest {
   class PreCandidates {
     @Test
     @DisplayName("ask all other voters without starting a new term or voting")
-    void asks() {
+    void asksForPreVotes() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).follower();
       peer.electionTimerExpires();
       var request = new PreVote(P1, Term.of(3), at(2, 1));
@@ -53,7 +53,7 @@ class CandidateTest {
 
     @Test
     @DisplayName("count the reply of a voter that is in an older term")
-    void countsAVoterBehind() {
+    void countsAVoterInAnOlderTerm() {
       var peer = given().inTerm(3).preCandidate();
       peer.receives(preVoteReply(P2, Term.of(1), Term.of(3), true));
       assertThat(peer.role()).isEqualTo(Role.CANDIDATE);
@@ -81,12 +81,12 @@ class CandidateTest {
 
     @Test
     @DisplayName("ignore replies of peers outside of the group")
-    void ignoresOtherPeers() {
+    void ignoresNonMembers() {
       var peer = given().inTerm(3).preCandidate();
-      var stranger = PeerId.of("stranger");
+      var nonMember = PeerId.of("non-member");
       peer.receives(
-          preVoteReply(stranger, Term.of(99), Term.of(3), false),
-          preVoteReply(stranger, Term.of(3), Term.of(3), true));
+          preVoteReply(nonMember, Term.of(99), Term.of(3), false),
+          preVoteReply(nonMember, Term.of(3), Term.of(3), true));
       assertThat(peer.term()).isEqualTo(Term.of(3));
       assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
     }
@@ -138,7 +138,7 @@ class CandidateTest {
   class Candidates {
     @Test
     @DisplayName("start a term, vote for themselves, and ask all other voters once that is durable")
-    void asks() {
+    void asksForVotesOnceItsOwnIsDurable() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).preCandidate();
       peer.diskStalls();
       peer.winsPreVote();
@@ -194,7 +194,7 @@ class CandidateTest {
 
     @Test
     @DisplayName("become followers if a request has a newer term, and handle the request")
-    void stepsDown() {
+    void followsANewerTermInARequest() {
       var peer = given().inTerm(3).candidate();
       peer.receives(requestVote(P2, 9, at(0, 0)));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
@@ -204,7 +204,7 @@ class CandidateTest {
 
     @Test
     @DisplayName("become followers if a reply has a newer term")
-    void stepsDownOnAReply() {
+    void followsANewerTermInAReply() {
       var peer = given().inTerm(3).candidate();
       peer.receives(refusal(P2, 9));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
@@ -213,7 +213,7 @@ class CandidateTest {
 
     @Test
     @DisplayName("become pre-candidates in the same term when the election timer expires")
-    void splitVote() {
+    void startsOverAfterASplitVote() {
       var peer = given().inTerm(3).candidate();
       peer.electionTimerExpires();
       assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
@@ -222,7 +222,7 @@ class CandidateTest {
 
     @Test
     @DisplayName("start no further election while their disk is stalled")
-    void stalledDisk() {
+    void startsNoElectionWithAStalledDisk() {
       var peer = given().inTerm(3).preCandidate();
       peer.diskStalls();
       peer.winsPreVote();
@@ -237,8 +237,8 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("give clients no leader hint")
-    void refusesClients() {
+    @DisplayName("refuse commands without naming a leader")
+    void givesNoLeaderHint() {
       var peer = given().candidate();
       assertThat(peer.receivesProposal("x").receiveMessage().getError())
           .isInstanceOfSatisfying(
@@ -246,8 +246,8 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("win at once as the only peer of a group, when their vote is durable")
-    void groupOfOne() {
+    @DisplayName("win in a group of one as soon as their own vote is durable")
+    void winsAloneInAGroupOfOne() {
       var peer = given().ofPeers(1).follower();
       peer.diskStalls();
       peer.electionTimerExpires();

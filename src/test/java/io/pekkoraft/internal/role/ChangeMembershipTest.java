@@ -38,7 +38,6 @@ import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.util.SafetyViolation;
 import java.time.Duration;
 import java.util.List;
-import java.util.SortedSet;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
@@ -47,8 +46,7 @@ import org.junit.jupiter.api.Test;
 
 /** Membership changes (§6, thesis §4). */
 class ChangeMembershipTest {
-  private static final SortedSet<PeerId> NONE = PeerId.setOf();
-  private static final Configuration THREE = Configuration.of(List.of(P1, P2, P3));
+  private static final Configuration FOUNDERS = Configuration.of(List.of(P1, P2, P3));
 
   /** An empty change of the founders' configuration. */
   private static MembershipChange change() {
@@ -56,27 +54,27 @@ class ChangeMembershipTest {
   }
 
   private static MembershipChange changeFrom(long version) {
-    return new VersionedConfiguration(LogIndex.of(version), THREE).change();
+    return new VersionedConfiguration(LogIndex.of(version), FOUNDERS).change();
   }
 
-  private static TestInbox<StatusReply<VersionedConfiguration>> ask(
+  private static TestInbox<StatusReply<VersionedConfiguration>> requestChange(
       PeerUnderTest peer, MembershipChange change) {
     var inbox = TestInbox.<StatusReply<VersionedConfiguration>>create();
     peer.receives(new ChangeMembership(change, inbox.getRef()));
     return inbox;
   }
 
-  private static StatusReply<VersionedConfiguration> askForMembers(PeerUnderTest peer) {
+  private static StatusReply<VersionedConfiguration> requestMembers(PeerUnderTest peer) {
     var inbox = TestInbox.<StatusReply<VersionedConfiguration>>create();
     peer.receives(new GetMembers(inbox.getRef()));
     return inbox.receiveMessage();
   }
 
-  private static Configuration inUse(PeerUnderTest peer) {
+  private static Configuration configurationOf(PeerUnderTest peer) {
     return peer.status().configuration().configuration();
   }
 
-  private static void refused(TestInbox<StatusReply<VersionedConfiguration>> reply, Reason reason) {
+  private static void assertRefused(TestInbox<StatusReply<VersionedConfiguration>> reply, Reason reason) {
     assertThat(reply.receiveMessage().getError())
         .isInstanceOfSatisfying(
             ChangeRefused.class, refusal -> assertThat(refusal.reason()).isEqualTo(reason));
@@ -89,13 +87,13 @@ class ChangeMembershipTest {
     @DisplayName(
         "§6 uses the joint configuration at once, then appends the new one, and replies when that"
             + " is committed")
-    void throughJoint() {
+    void changesThroughAJointConfiguration() {
       var leader = given().replicatingLeader();
-      var reply = ask(leader, change().remove("p3"));
-      assertThat(inUse(leader).isJoint()).isTrue();
+      var reply = requestChange(leader, change().remove("p3"));
+      assertThat(configurationOf(leader).isJoint()).isTrue();
       leader.receives(accepted(P2, 2));
-      assertThat(inUse(leader).isJoint()).isFalse();
-      assertThat(inUse(leader).voters()).containsExactly(P1, P2);
+      assertThat(configurationOf(leader).isJoint()).isFalse();
+      assertThat(configurationOf(leader).voters()).containsExactly(P1, P2);
       assertThat(reply.hasMessages()).isFalse();
       leader.receives(accepted(P2, 3));
       var changed = reply.receiveMessage().getValue();
@@ -105,9 +103,9 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("§6 needs a majority of each set of voters in a joint configuration")
-    void bothMajorities() {
+    void needsBothMajorities() {
       var leader = given().replicatingLeader();
-      ask(leader, change().remove("p2"));
+      requestChange(leader, change().remove("p2"));
       leader.receives(accepted(P2, 2));
       assertThat(leader.commitIndex()).isEqualTo(1);
       leader.receives(accepted(P3, 2));
@@ -116,42 +114,42 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("starts no change before an entry of its own term is committed")
-    void notReady() {
+    void waitsForAnEntryOfItsTerm() {
       var leader = given().leader();
-      refused(ask(leader, change().remove("p3")), Reason.NOT_READY);
+      assertRefused(requestChange(leader, change().remove("p3")), Reason.NOT_READY);
       assertThat(leader.lastIndex()).isEqualTo(1);
     }
 
     @Test
-    @DisplayName("refuses an impossible change with the reason")
-    void refusals() {
+    @DisplayName("refuses an impossible change and names the reason")
+    void refusesImpossibleChanges() {
       var leader = given().replicatingLeader();
-      refused(ask(leader, change()), Reason.MALFORMED);
-      refused(ask(leader, change().add("p4").remove("p4")), Reason.MALFORMED);
-      refused(ask(leader, change().remove("p9")), Reason.NO_SUCH_PEER);
-      refused(ask(leader, change().add("p2")), Reason.ALREADY_MEMBER);
-      refused(ask(leader, change().remove("p1").remove("p2").remove("p3")), Reason.NO_VOTER_LEFT);
-      refused(ask(leader, changeFrom(7).remove("p3")), Reason.STALE);
+      assertRefused(requestChange(leader, change()), Reason.MALFORMED);
+      assertRefused(requestChange(leader, change().add("p4").remove("p4")), Reason.MALFORMED);
+      assertRefused(requestChange(leader, change().remove("p9")), Reason.NO_SUCH_PEER);
+      assertRefused(requestChange(leader, change().add("p2")), Reason.ALREADY_MEMBER);
+      assertRefused(requestChange(leader, change().remove("p1").remove("p2").remove("p3")), Reason.NO_VOTER_LEFT);
+      assertRefused(requestChange(leader, changeFrom(7).remove("p3")), Reason.STALE);
       assertThat(leader.lastIndex()).isEqualTo(1);
-      assertThat(inUse(leader).peers()).isEqualTo(THREE.peers());
+      assertThat(configurationOf(leader).peers()).isEqualTo(FOUNDERS.peers());
     }
 
     @Test
     @DisplayName("§6 makes one change at a time")
     void oneAtATime() {
       var leader = given().replicatingLeader();
-      ask(leader, change().remove("p3"));
-      refused(ask(leader, change().remove("p2")), Reason.IN_PROGRESS);
+      requestChange(leader, change().remove("p3"));
+      assertRefused(requestChange(leader, change().remove("p2")), Reason.IN_PROGRESS);
     }
 
     @Test
-    @DisplayName("does not remove an available peer while too many others are down")
-    void noMajority() {
+    @DisplayName("does not remove a peer if the remaining peers that answer would not be a quorum")
+    void keepsAQuorumAvailable() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));
       leader.advanceTime(Duration.ofMillis(301));
       leader.receives(accepted(P2, 1));
-      assertThat(ask(leader, change().remove("p2")).receiveMessage().getError())
+      assertThat(requestChange(leader, change().remove("p2")).receiveMessage().getError())
           .hasMessage(
               "The change needs a majority of the voters [p1, p3] and of the outgoing voters"
                   + " [p1, p2, p3], but only [p1, p2] answer. Start more of them first.");
@@ -159,15 +157,15 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("thesis §4.2.1 lets new voters catch up before it appends the change")
-    void catchUp() {
+    void letsNewVotersCatchUp() {
       var leader = given().replicatingLeader();
-      var reply = ask(leader, change().add("p4"));
+      var reply = requestChange(leader, change().add("p4"));
       assertThat(leader.sentTo(P4, AppendEntries.class)).isNotEmpty();
       assertThat(leader.lastIndex()).isEqualTo(1);
       leader.receives(accepted(P4, 1));
       assertThat(leader.lastIndex()).isEqualTo(2);
-      assertThat(inUse(leader).voters()).contains(P4);
-      assertThat(inUse(leader).incarnationOf(P4)).contains(incarnationOf(P4));
+      assertThat(configurationOf(leader).voters()).contains(P4);
+      assertThat(configurationOf(leader).incarnationOf(P4)).contains(incarnationOf(P4));
       leader.receives(accepted(P2, 2), accepted(P4, 2), accepted(P2, 3), accepted(P4, 3));
       assertThat(reply.receiveMessage().isSuccess()).isTrue();
     }
@@ -176,41 +174,41 @@ class ChangeMembershipTest {
     @DisplayName("makes a learner a voter only after a reply from its known incarnation")
     void learnerNeedsCurrentReply() {
       var leader = given().replicatingLeader();
-      ask(leader, change().addLearner("p4"));
+      requestChange(leader, change().addLearner("p4"));
       leader.receives(accepted(P2, 2), accepted(P4, 2));
-      ask(leader, changeFrom(2).add("p4"));
+      requestChange(leader, changeFrom(2).add("p4"));
       leader.receives(accepted(P2, 2), accepted(P4, 2, Incarnation.of(99)));
       assertThat(leader.lastIndex()).isEqualTo(2);
       leader.receives(accepted(P4, 2));
-      assertThat(inUse(leader).voters()).contains(P4);
+      assertThat(configurationOf(leader).voters()).contains(P4);
     }
 
     @Test
     @DisplayName("does not count a voter that answers under another incarnation")
-    void otherIncarnation() {
+    void ignoresAnotherIncarnation() {
       var leader = given().replicatingLeader();
-      // The leader has had time to receive replies of its followers.
+      // Both followers answer for longer than an election timeout.
       leader.heartbeatsFor(Duration.ofMillis(350), accepted(P2, 1), accepted(P3, 1));
       leader.receives(accepted(P3, 1, Incarnation.of(99)));
-      refused(ask(leader, change().remove("p2")), Reason.NO_QUORUM);
+      assertRefused(requestChange(leader, change().remove("p2")), Reason.NO_QUORUM);
     }
 
     @Test
     @DisplayName("thesis §4.2.1 aborts the change if a new voter makes no progress")
-    void tooSlow() {
+    void abortsForASlowVoter() {
       var leader = given().replicatingLeader();
-      var reply = ask(leader, change().add("p4"));
+      var reply = requestChange(leader, change().add("p4"));
       leader.heartbeatsFor(Duration.ofSeconds(11), accepted(P2, 1));
-      refused(reply, Reason.TIMED_OUT);
+      assertRefused(reply, Reason.TIMED_OUT);
       assertThat(leader.lastIndex()).isEqualTo(1);
       assertThat(leader.status().followers()).doesNotContainKey(P4);
     }
 
     @Test
     @DisplayName("thesis §4.2.1 replicates to a learner without counting it towards a quorum")
-    void learner() {
+    void learnerDoesNotCount() {
       var leader = given().replicatingLeader();
-      ask(leader, change().addLearner("p4"));
+      requestChange(leader, change().addLearner("p4"));
       assertThat(leader.sentTo(P4, AppendEntries.class)).isNotEmpty();
       leader.receives(accepted(P4, 2));
       assertThat(leader.commitIndex()).isEqualTo(1);
@@ -221,14 +219,14 @@ class ChangeMembershipTest {
     @Test
     @DisplayName(
         "completes the change of an earlier leader after it has committed an entry of its own term")
-    void completes() {
-      var joint = THREE.changedBy(change().remove("p3"));
+    void completesAnEarlierChange() {
+      var joint = FOUNDERS.changedBy(change().remove("p3"));
       var leader = given().withEntries(entry(0, withIncarnations(joint))).leader();
       assertThat(leader.lastIndex()).isEqualTo(2);
       leader.receives(accepted(P2, 1));
-      assertThat(inUse(leader).isJoint()).isTrue();
+      assertThat(configurationOf(leader).isJoint()).isTrue();
       leader.receives(accepted(P2, 2));
-      assertThat(inUse(leader).isJoint()).isFalse();
+      assertThat(configurationOf(leader).isJoint()).isFalse();
     }
 
     @Test
@@ -236,9 +234,9 @@ class ChangeMembershipTest {
         "thesis §4.2.2 does not count towards the quorum for its own removal, and then steps down")
     void removesItself() {
       var leader = given().replicatingLeader();
-      var reply = ask(leader, change().remove("p1"));
+      var reply = requestChange(leader, change().remove("p1"));
       leader.receives(accepted(P2, 2), accepted(P3, 2));
-      assertThat(inUse(leader).voters()).containsExactly(P2, P3);
+      assertThat(configurationOf(leader).voters()).containsExactly(P2, P3);
 
       leader.receives(accepted(P2, 3));
       assertThat(leader.commitIndex()).isEqualTo(2);
@@ -259,7 +257,7 @@ class ChangeMembershipTest {
     @DisplayName("§6 notifies a removed peer until it has acknowledged the removal")
     void notifiesRemovedPeer() {
       var leader = given().replicatingLeader();
-      ask(leader, change().remove("p3"));
+      requestChange(leader, change().remove("p3"));
       leader.receives(accepted(P2, 2), accepted(P2, 3));
       leader.clearOutput();
       leader.heartbeats();
@@ -271,9 +269,9 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName("thesis §4.2.2 does not notify itself if it wins an election after its removal")
+    @DisplayName("thesis §4.2.2 does not replicate to itself if it is elected after its own removal")
     void electedAfterItsRemoval() {
-      var joint = withIncarnations(THREE.changedBy(change().remove("p1")));
+      var joint = withIncarnations(FOUNDERS.changedBy(change().remove("p1")));
       var leader = given().withEntries(entry(0, joint), entry(0, joint.leaveJoint())).leader();
       assertThat(leader.status().followers()).containsOnlyKeys(P2, P3);
     }
@@ -282,7 +280,7 @@ class ChangeMembershipTest {
     @DisplayName("§6 stops notifying a removed peer that does not answer")
     void stopsNotifying() {
       var leader = given().replicatingLeader();
-      ask(leader, change().remove("p3"));
+      requestChange(leader, change().remove("p3"));
       leader.receives(accepted(P2, 2), accepted(P2, 3));
       for (var i = 0; i < 12; i++) {
         leader.heartbeats();
@@ -294,7 +292,7 @@ class ChangeMembershipTest {
     @DisplayName("reports an unknown outcome when it is deposed after it has appended a change")
     void deposedAfterAppending() {
       var leader = given().replicatingLeader();
-      var reply = ask(leader, change().remove("p3"));
+      var reply = requestChange(leader, change().remove("p3"));
       leader.receives(append(2, P2, at(0, 0)));
       assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
     }
@@ -303,15 +301,15 @@ class ChangeMembershipTest {
     @DisplayName("refuses a change when it is deposed before it has appended the change")
     void deposedBeforeAppending() {
       var leader = given().replicatingLeader();
-      var reply = ask(leader, change().add("p4"));
+      var reply = requestChange(leader, change().add("p4"));
       leader.receives(append(2, P2, at(0, 0)));
       assertThat(reply.receiveMessage().getError()).isInstanceOf(NotLeader.class);
     }
 
     @Test
     @DisplayName("returns the members")
-    void members() {
-      assertThat(askForMembers(given().replicatingLeader()).getValue().configuration().voters())
+    void returnsTheMembers() {
+      assertThat(requestMembers(given().replicatingLeader()).getValue().configuration().voters())
           .containsExactly(P1, P2, P3);
     }
   }
@@ -319,30 +317,30 @@ class ChangeMembershipTest {
   @Nested
   @DisplayName("A follower")
   class Following {
-    private final Configuration joint = withIncarnations(THREE.changedBy(change().remove("p1")));
+    private final Configuration joint = withIncarnations(FOUNDERS.changedBy(change().remove("p1")));
 
     @Test
     @DisplayName("refuses to change the members or to return them")
-    void refuses() {
-      assertThat(askForMembers(given().follower()).getError()).isInstanceOf(NotLeader.class);
-      assertThat(ask(given().follower(), change().remove("p3")).receiveMessage().getError())
+    void refusesMembershipRequests() {
+      assertThat(requestMembers(given().follower()).getError()).isInstanceOf(NotLeader.class);
+      assertThat(requestChange(given().follower(), change().remove("p3")).receiveMessage().getError())
           .isInstanceOf(NotLeader.class);
     }
 
     @Test
-    @DisplayName("uses a configuration from when it is appended until it is truncated")
-    void inUse() {
+    @DisplayName("uses a configuration as soon as its entry is appended, and until the entry is truncated")
+    void usesAConfigurationUntilItIsTruncated() {
       var follower = given().inTerm(1).follower();
       follower.receives(append(1, P2, at(0, 0), entry(1, "a"), entry(1, joint)));
-      assertThat(ChangeMembershipTest.inUse(follower)).isEqualTo(joint);
+      assertThat(configurationOf(follower)).isEqualTo(joint);
       follower.receives(append(2, P3, at(1, 1), entry(2, "b")));
-      assertThat(ChangeMembershipTest.inUse(follower)).isEqualTo(withIncarnations(THREE));
+      assertThat(configurationOf(follower)).isEqualTo(withIncarnations(FOUNDERS));
       assertThat(follower.events(ConfigurationChanged.class)).hasSize(2);
     }
 
     @Test
     @DisplayName("§6 recovers the configuration from its log")
-    void recovers() {
+    void recoversTheConfiguration() {
       var follower = given().withEntries(entry(1, "a"), entry(1, joint)).follower();
       assertThat(follower.status().configuration())
           .isEqualTo(new VersionedConfiguration(LogIndex.of(2), joint));
@@ -352,7 +350,7 @@ class ChangeMembershipTest {
     @DisplayName(
         "thesis §4.2.2 may become a candidate after its removal until it knows that the removal is"
             + " committed")
-    void removed() {
+    void campaignsUntilItsRemovalIsCommitted() {
       var follower = given().inTerm(1).follower();
       follower.receives(append(1, P2, at(0, 0), entry(1, joint), entry(1, joint.leaveJoint())));
       follower.electionTimerExpires();
@@ -370,8 +368,8 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName(
-        "thesis §4.2.1 does not become a candidate as a learner, even if its leader asks for it")
-    void learner() {
+        "thesis §4.2.1 does not become a candidate as a learner, even on TimeoutNow")
+    void learnerDoesNotCampaign() {
       var learner =
           given()
               .inTerm(1)
@@ -386,15 +384,15 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("votes for a candidate that is not in its configuration")
-    void votes() {
-      var stranger = PeerId.of("stranger");
+    void votesForANonMember() {
+      var nonMember = PeerId.of("non-member");
       var learner =
           given()
               .inTerm(1)
               .in(Configuration.of(PeerId.setOf("p2", "p3")).withLearners(PeerId.setOf("p1")))
               .follower();
-      learner.receives(requestVote(stranger, 2, at(0, 0)));
-      assertThat(learner.sentTo(stranger, VoteReply.class).get(0).granted()).isTrue();
+      learner.receives(requestVote(nonMember, 2, at(0, 0)));
+      assertThat(learner.sentTo(nonMember, VoteReply.class).get(0).granted()).isTrue();
     }
 
     @Test
@@ -414,10 +412,10 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("stops if its group was founded with another configuration than its leader's")
-    void otherFounders() {
+    void stopsWithOtherFounders() {
       var other = given().in(Configuration.of(List.of(P1, P4))).follower();
       assertThatThrownBy(
-              () -> other.receives(append(1, P2, at(0, 0), entry(1, withIncarnations(THREE)))))
+              () -> other.receives(append(1, P2, at(0, 0), entry(1, withIncarnations(FOUNDERS)))))
           .isInstanceOf(SafetyViolation.class);
     }
 
@@ -427,10 +425,10 @@ class ChangeMembershipTest {
       var follower = given().inTerm(1).follower();
       follower.receives(append(1, P2, at(0, 0)));
       follower.clearOutput();
-      follower.receives(new RequestVote(PeerId.of("gone"), Term.of(9), at(9, 9), false));
+      follower.receives(new RequestVote(PeerId.of("removed"), Term.of(9), at(9, 9), false));
       assertThat(follower.term()).isEqualTo(Term.of(1));
       follower.sendsNothing();
-      follower.receives(new PreVote(PeerId.of("gone"), Term.of(9), at(9, 9)));
+      follower.receives(new PreVote(PeerId.of("removed"), Term.of(9), at(9, 9)));
       assertThat(follower.term()).isEqualTo(Term.of(1));
     }
   }

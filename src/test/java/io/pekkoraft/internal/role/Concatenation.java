@@ -11,8 +11,9 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Joins its commands with commas; a query returns the state. The texts "!", "overflow" and "null"
- * make a handler fail.
+ * A state machine for tests. Its state is the texts of all commands, joined with commas; a query returns the state.
+ *
+ * <p>Three texts make the command handler and the query handler fail: "!" throws an exception, "overflow" throws a {@code StackOverflowError}, and "null" returns null.
  */
 final class Concatenation extends StateMachine<String> {
   @Override
@@ -24,7 +25,8 @@ final class Concatenation extends StateMachine<String> {
   public CommandHandler<String> commandHandler() {
     return (context, state, command) -> {
       var text = ((Text) command).text();
-      if (returnsNull(text)) {
+      throwIfRequested(text);
+      if (text.equals("null")) {
         return null;
       }
       var next = state.isEmpty() ? text : state + "," + text;
@@ -34,21 +36,23 @@ final class Concatenation extends StateMachine<String> {
 
   @Override
   public QueryHandler<String> queryHandler() {
-    return (state, query) -> returnsNull(((Text) query).text()) ? null : state;
+    return (state, query) -> {
+      var text = ((Text) query).text();
+      throwIfRequested(text);
+      return text.equals("null") ? null : state;
+    };
   }
 
-  /** Whether a handler must return null for {@code text}. Throws if the handler must throw. */
-  private static boolean returnsNull(String text) {
+  private static void throwIfRequested(String text) {
     if (text.equals("!")) {
       throw new UnsupportedOperationException("on purpose");
     }
     if (text.equals("overflow")) {
       throw new StackOverflowError("on purpose");
     }
-    return text.equals("null");
   }
 
-  /** Writes a state as its characters. A state that ends with "unfreezable" can't be frozen. */
+  /** Writes a state as UTF-8. A state that ends with "unfreezable" can't be frozen. */
   static final class Format implements SnapshotFormat<String> {
     @Override
     public String freeze(String state) {

@@ -15,16 +15,17 @@ class ConsistencyCheckTest {
 
   @Test
   @DisplayName("a leader without a quorum appends at most one no-op to compare states")
-  void withoutQuorum() {
+  void appendsOneNoOpWithoutAQuorum() {
     leader.receivesProposal("x");
     leader.receives(accepted(P2, 2));
     leader.heartbeatsFor(Duration.ofMillis(250));
+    // The no-op of the election, the command, and one no-op for the comparison.
     assertThat(leader.lastIndex()).isEqualTo(3);
   }
 
   @Test
-  @DisplayName("states are not compared again until they have changed")
-  void unchanged() {
+  @DisplayName("a leader appends no no-op to compare states while its state is unchanged")
+  void skipsUnchangedStates() {
     leader.heartbeatsFor(Duration.ofMillis(250), accepted(P2, 1));
     assertThat(leader.lastIndex()).isEqualTo(1);
   }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** The disk timeout in these tests is 1 s. */
 class DiskStallDetectorTest {
   private static void checksDiskAfter(PeerUnderTest peer, Duration duration) {
     peer.advanceTime(duration);
@@ -28,7 +29,7 @@ class DiskStallDetectorTest {
 
   @Test
   @DisplayName("a leader with a stalled disk reports it and transfers leadership")
-  void stalledDiskOfALeader() {
+  void leaderTransfersLeadership() {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
@@ -50,7 +51,7 @@ class DiskStallDetectorTest {
 
   @Test
   @DisplayName("a leader with a stalled disk steps down if the transfer fails")
-  void failedTransferWithStalledDisk() {
+  void leaderStepsDownIfTheTransferFails() {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
@@ -75,14 +76,14 @@ class DiskStallDetectorTest {
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
 
     peer.diskRecovers();
-    // The peer has observed its own delay, so its election timeout has grown.
+    // The peer handled its election timer late, which has extended its election timeout.
     peer.receivesNothingFor(Duration.ofSeconds(3));
     assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
   }
 
   @Test
   @DisplayName("a write that takes less than the disk timeout is not reported")
-  void slowDisk() {
+  void slowWriteIsNotReported() {
     var leader = given().leader();
     leader.diskStalls();
     leader.receivesProposal("x");

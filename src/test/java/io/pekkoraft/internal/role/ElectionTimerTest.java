@@ -27,11 +27,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a follower becomes a pre-candidate. */
+/** Tests when a follower becomes a pre-candidate. The election timeout is 150 ms to 300 ms. */
 class ElectionTimerTest {
   @Test
   @DisplayName("§5.2 a follower becomes a pre-candidate when the election timer expires")
-  void electionTimeout() {
+  void expiryStartsAPreVote() {
     var follower = given().inTerm(1).follower();
     follower.electionTimerExpires();
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
@@ -97,9 +97,8 @@ class ElectionTimerTest {
 
   @Test
   @DisplayName(
-      "a follower whose leader's process has ended becomes a pre-candidate before an election"
-          + " timeout")
-  void leaderHasEnded() {
+      "a follower whose leader has certainly stopped does not wait for a whole election timeout")
+  void stoppedLeaderShortensTheWait() {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(0, 0)), new PeerDown(P3, UID, false));
     assertThat(follower.status().leader()).contains(P3);
@@ -114,37 +113,37 @@ class ElectionTimerTest {
 
   @Test
   @DisplayName(
-      "the end of the leader's process does not end a lease promise, and the end of another process"
-          + " is ignored")
-  void endReportIsIgnored() {
-    var bound = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
-    var following = given().inTerm(3).follower();
-    for (var follower : List.of(bound, following)) {
+      "a follower keeps its leader after a PeerDown report if it has promised a lease, or if the"
+          + " report is about another peer or uid")
+  void keepsItsLeaderDespiteAReport() {
+    var withPromise = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
+    var withoutPromise = given().inTerm(3).follower();
+    for (var follower : List.of(withPromise, withoutPromise)) {
       follower.receives(append(3, P3, at(0, 0)));
     }
-    bound.receivesEndOf(P3);
-    following.receives(new PeerDown(P3, UID + 1, true));
-    following.receivesEndOf(P2);
-    for (var follower : List.of(bound, following)) {
+    withPromise.receivesEndOf(P3);
+    withoutPromise.receives(new PeerDown(P3, UID + 1, true));
+    withoutPromise.receivesEndOf(P2);
+    for (var follower : List.of(withPromise, withoutPromise)) {
       assertThat(follower.status().leader()).contains(P3);
     }
   }
 
   @Test
   @DisplayName("the peer with the lowest leader priority waits longer than an election timeout")
-  void waitsForOthers() {
-    var last = given().with("leadership.priorities { p3 = 2, p2 = 1 }").follower();
-    last.electionTimerExpires();
-    assertThat(last.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
-    last.receivesNothingFor(Duration.ofMillis(300));
-    assertThat(last.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
+  void lowPriorityWaitsLonger() {
+    var lowestPriority = given().with("leadership.priorities { p3 = 2, p2 = 1 }").follower();
+    lowestPriority.electionTimerExpires();
+    assertThat(lowestPriority.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
+    lowestPriority.receivesNothingFor(Duration.ofMillis(300));
+    assertThat(lowestPriority.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
   }
 
   @Test
-  @DisplayName("after a process pause, the timer is restarted with its most recent timeout")
-  void lastTimeoutWasShorter() {
+  @DisplayName("after a process pause, the extra wait is limited by the current election timeout")
+  void extraWaitUsesTheCurrentTimeout() {
     var now = new AtomicLong();
-    var timeout = new AtomicReference<>(millis(900));
+    var timeout = new AtomicReference<>(timeoutOfMillis(900));
     var kit =
         BehaviorTestKit.<RaftMessage>create(
             Behaviors.withTimers(
@@ -158,7 +157,7 @@ class ElectionTimerTest {
                           timeout::get,
                           () -> 0);
                   timer.restart();
-                  timeout.set(millis(150));
+                  timeout.set(timeoutOfMillis(150));
                   timer.restart();
                   now.addAndGet(Duration.ofSeconds(2).toNanos());
                   assertThat(timer.handleTimerMessage()).isFalse();
@@ -170,7 +169,7 @@ class ElectionTimerTest {
         .isEqualTo(Duration.ofMillis(150));
   }
 
-  private static ElectionTimeout millis(long millis) {
+  private static ElectionTimeout timeoutOfMillis(long millis) {
     return new ElectionTimeout(Duration.ofMillis(millis), Duration.ofMillis(millis + 1));
   }
 }

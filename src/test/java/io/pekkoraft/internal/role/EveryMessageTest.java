@@ -56,6 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+/** Sends each type of message to each role, so that a new message can't be left without a handler. */
 class EveryMessageTest {
   private static final Term TERM = Term.of(1);
   private static final SnapshotMeta META = SampleSnapshots.meta(5, SampleSnapshots.content(10));
@@ -135,7 +136,8 @@ class EveryMessageTest {
         new SelfMessage.RetryDiscovery());
   }
 
-  private static final List<Class<?>> ONLY_EXPECTED =
+  /** Messages of child actors that stop the peer, or are valid only in certain states of it. */
+  private static final List<Class<?>> STATE_DEPENDENT =
       List.of(
           SelfMessage.Stored.class,
           SelfMessage.StoreFailed.class,
@@ -155,9 +157,9 @@ class EveryMessageTest {
   }
 
   @Test
-  @DisplayName("the list of messages is complete")
+  @DisplayName("this test lists each type of message that a peer can receive")
   void listIsComplete() {
-    var listed = Stream.concat(messages().stream().map(Object::getClass), ONLY_EXPECTED.stream());
+    var listed = Stream.concat(messages().stream().map(Object::getClass), STATE_DEPENDENT.stream());
     assertThat(listed.distinct().toList())
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(Envelope.class, PeerMessage.class, ClientMessage.class, SelfMessage.class)
@@ -174,7 +176,7 @@ class EveryMessageTest {
   @ParameterizedTest
   @MethodSource("roles")
   @DisplayName("each message has a handler in each role")
-  void handles(RaftStatus.Role role) {
+  void hasAHandler(RaftStatus.Role role) {
     for (var message : messages()) {
       var peer = ROLES.get(role).get();
       assertThat(peer.role()).isEqualTo(role);
@@ -188,7 +190,7 @@ class EveryMessageTest {
   @ParameterizedTest
   @MethodSource("roles")
   @DisplayName("an unexpected message of the store stops the peer")
-  void unexpectedMessage(RaftStatus.Role role) {
+  void unexpectedMessageStopsThePeer(RaftStatus.Role role) {
     var peer = ROLES.get(role).get();
     assertThat(catchThrowable(() -> peer.kit().run(new SelfMessage.Stored(99))))
         .isInstanceOf(IllegalStateException.class);

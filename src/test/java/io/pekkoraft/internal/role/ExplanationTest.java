@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** The diagnostics that a peer reports. */
 class ExplanationTest {
-  private static List<Diagnostic> findings(PeerUnderTest peer) {
+  private static List<Diagnostic> diagnosticsOf(PeerUnderTest peer) {
     var inbox = TestInbox.<Explanation>create();
     peer.receives(new Explain(inbox.getRef()));
     return inbox.receiveMessage().findings();
@@ -35,63 +35,63 @@ class ExplanationTest {
   @DisplayName(
       "a peer reports for how long it has known no leader, and a candidate also reports the missing"
           + " votes")
-  void noLeader() {
+  void reportsAMissingLeader() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(0, 0)));
-    assertThat(findings(follower)).isEmpty();
+    assertThat(diagnosticsOf(follower)).isEmpty();
     follower.receivesEndOf(P2);
     follower.advanceTime(Duration.ofMillis(10));
-    assertThat(findings(follower)).containsExactly(new Diagnostic.NoLeader(Duration.ofMillis(10)));
-    assertThat(findings(given().candidate()))
+    assertThat(diagnosticsOf(follower)).containsExactly(new Diagnostic.NoLeader(Duration.ofMillis(10)));
+    assertThat(diagnosticsOf(given().candidate()))
         .contains(new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
   }
 
   @Test
   @DisplayName("a leader names a silent follower, and the peer to which it transfers leadership")
-  void leader() {
+  void reportsSilentFollowersAndTransfers() {
     var leader = given().replicatingLeader();
-    assertThat(findings(leader)).isEmpty();
+    assertThat(diagnosticsOf(leader)).isEmpty();
     leader.heartbeatsFor(Duration.ofMillis(350), accepted(P2, 1));
-    assertThat(findings(leader))
+    assertThat(diagnosticsOf(leader))
         .containsExactly(new Diagnostic.FollowerSilent(P3, Duration.ofMillis(350)));
     leader.receivesTransferTo(P2);
-    assertThat(findings(leader)).contains(new Diagnostic.TransferringLeadership(P2));
+    assertThat(diagnosticsOf(leader)).contains(new Diagnostic.TransferringLeadership(P2));
   }
 
   @Test
   @DisplayName("a peer reports for how long it has been waiting for its disk")
-  void stalledDisk() {
+  void reportsAStalledDisk() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
     follower.receives(append(1, P2, at(0, 0), entry(1, "x")));
     follower.advanceTime(Duration.ofMillis(999));
-    assertThat(findings(follower)).isEmpty();
+    assertThat(diagnosticsOf(follower)).isEmpty();
     follower.advanceTime(Duration.ofMillis(1));
-    assertThat(findings(follower))
+    assertThat(diagnosticsOf(follower))
         .containsExactly(new Diagnostic.DiskStalled(Duration.ofSeconds(1)));
     follower.diskRecovers();
-    assertThat(findings(follower)).isEmpty();
+    assertThat(diagnosticsOf(follower)).isEmpty();
   }
 
   @Test
   @DisplayName("a follower names the snapshot that it is receiving")
-  void receivingSnapshot() {
+  void reportsAnIncomingSnapshot() {
     var follower = given().inTerm(2).follower();
     follower.receives(probe(snapshot(at(2, 5), "a")));
-    assertThat(findings(follower)).containsExactly(new Diagnostic.ReceivingSnapshot(at(2, 5)));
+    assertThat(diagnosticsOf(follower)).containsExactly(new Diagnostic.ReceivingSnapshot(at(2, 5)));
   }
 
   @Test
   @DisplayName("a peer reports why it could not take a snapshot, until the next one succeeds")
-  void failedSnapshot() {
+  void reportsAFailedSnapshot() {
     var follower =
         given().inTerm(1).with("snapshots { min-entries = 1, max-entries = 1 }").follower();
     follower.receives(append(1, P2, at(0, 0), 1, entry(1, "a")));
     follower.receives(new NotTaken(at(1, 1), "No space left on device"));
-    assertThat(findings(follower))
+    assertThat(diagnosticsOf(follower))
         .containsExactly(new Diagnostic.SnapshotFailed("No space left on device"));
     follower.receives(append(1, P2, at(1, 1), 2, entry(1, "b")));
     follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
-    assertThat(findings(follower)).isEmpty();
+    assertThat(diagnosticsOf(follower)).isEmpty();
   }
 }
