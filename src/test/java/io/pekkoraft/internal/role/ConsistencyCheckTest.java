@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ConsistencyCheckTest {
   private final PeerUnderTest leader =
-      given().with("monitoring.state-check.interval = 20ms").replicatingLeader();
+      given().withSettings("monitoring.state-check.interval = 20ms").replicatingLeader();
 
   @Test
   @DisplayName("a leader without a quorum appends at most one no-op to compare states")

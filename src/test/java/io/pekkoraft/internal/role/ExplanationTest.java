@@ -85,7 +85,7 @@ class ExplanationTest {
   @DisplayName("a peer reports why it could not take a snapshot, until the next one succeeds")
   void reportsAFailedSnapshot() {
     var follower =
-        given().inTerm(1).with("snapshots { min-entries = 1, max-entries = 1 }").follower();
+        given().inTerm(1).withSettings("snapshots { min-entries = 1, max-entries = 1 }").follower();
     follower.receives(append(1, P2, at(0, 0), 1, entry(1, "a")));
     follower.receives(new NotTaken(at(1, 1), "No space left on device"));
     assertThat(diagnosticsOf(follower))

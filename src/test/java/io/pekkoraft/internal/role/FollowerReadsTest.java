@@ -20,33 +20,34 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** How a follower answers reads (thesis §6.4). */
 class FollowerReadsTest {
-  private static final ReadConsistency FOLLOWER = ReadConsistency.follower();
+  private static final ReadConsistency FOLLOWER_READ = ReadConsistency.follower();
 
   /** A follower of P2 in term 1 that has applied one entry. */
   private static PeerUnderTest follower(String settings) {
-    var follower = given().inTerm(1).with(settings).follower();
+    var follower = given().inTerm(1).withSettings(settings).follower();
     follower.receives(append(1, P2, at(0, 0), 1, entry(1, "x")));
     follower.clearOutput();
     return follower;
   }
 
-  /** The number of the last request to the leader. */
-  private static long lastRequest(PeerUnderTest follower) {
+  /** The number of the last {@link ReadIndexRequest} that the follower has sent. */
+  private static long lastRequestNumber(PeerUnderTest follower) {
     var requests = follower.sentTo(P2, ReadIndexRequest.class);
     return requests.get(requests.size() - 1).number();
   }
 
   /** The leader's reply to the last request. */
   private static ReadIndexReply reply(PeerUnderTest follower, long index) {
-    return new ReadIndexReply(P2, Term.of(1), lastRequest(follower), LogIndex.of(index));
+    return new ReadIndexReply(P2, Term.of(1), lastRequestNumber(follower), LogIndex.of(index));
   }
 
   @Test
-  @DisplayName("a follower answers a read when it has applied the read index of its leader")
-  void asks() {
+  @DisplayName("a follower answers a read when it has applied the log through the read index that its leader returned")
+  void waitsForTheReadIndex() {
     var follower = follower("");
-    var read = follower.receivesRead("?", FOLLOWER);
+    var read = follower.receivesRead("?", FOLLOWER_READ);
     assertThat(follower.sentTo(P2, ReadIndexRequest.class)).hasSize(1);
     follower.receives(reply(follower, 2));
     assertThat(read.hasMessages()).isFalse();
@@ -55,14 +56,14 @@ class FollowerReadsTest {
   }
 
   @Test
-  @DisplayName("a reply to an older request is ignored")
+  @DisplayName("a reply to an older ReadIndexRequest is ignored")
   void lateReply() {
     var follower = follower("");
-    var first = follower.receivesRead("?", FOLLOWER);
+    var first = follower.receivesRead("?", FOLLOWER_READ);
     var old = reply(follower, 1);
     follower.receives(old);
     assertThat(first.hasMessages()).isTrue();
-    var second = follower.receivesRead("?", FOLLOWER);
+    var second = follower.receivesRead("?", FOLLOWER_READ);
     follower.receives(old);
     assertThat(second.hasMessages()).isFalse();
     follower.receives(reply(follower, 1));
@@ -70,14 +71,14 @@ class FollowerReadsTest {
   }
 
   @Test
-  @DisplayName("a reply to a request from before the follower lost its leader is ignored")
+  @DisplayName("a reply is ignored if the follower has lost its leader since it sent the request")
   void replyAfterLostLeader() {
     var follower = follower("");
-    follower.receivesRead("?", FOLLOWER);
+    follower.receivesRead("?", FOLLOWER_READ);
     var old = reply(follower, 1);
     follower.electionTimerExpires();
     follower.receives(append(1, P2, at(1, 1), 1));
-    var read = follower.receivesRead("?", FOLLOWER);
+    var read = follower.receivesRead("?", FOLLOWER_READ);
     follower.receives(old);
     assertThat(read.hasMessages()).isFalse();
     follower.receives(reply(follower, 1));
@@ -85,10 +86,10 @@ class FollowerReadsTest {
   }
 
   @Test
-  @DisplayName("a lost request is repeated when the leader sends a message")
-  void asksAgain() {
+  @DisplayName("a follower repeats an unanswered ReadIndexRequest when it next hears from the leader")
+  void repeatsTheRequest() {
     var follower = follower("");
-    follower.receivesRead("?", FOLLOWER);
+    follower.receivesRead("?", FOLLOWER_READ);
     follower.advanceTime(Duration.ofMillis(51));
     follower.receives(append(1, P2, at(1, 1), 1));
     assertThat(follower.sentTo(P2, ReadIndexRequest.class)).hasSize(2);
@@ -96,32 +97,32 @@ class FollowerReadsTest {
 
   @Test
   @DisplayName("a follower refuses linearizable reads")
-  void linearizable() {
+  void refusesLinearizableReads() {
     assertThat(follower("").receivesRead("?").receiveMessage().getError())
         .isInstanceOf(NotLeader.class);
   }
 
   @Test
-  @DisplayName("a follower refuses reads above the limit")
+  @DisplayName("a follower refuses a read while reads.max-pending reads are waiting")
   void overloaded() {
     var follower = follower("reads.max-pending = 1");
-    follower.receivesRead("?", FOLLOWER);
-    assertThat(follower.receivesRead("?", FOLLOWER).receiveMessage().getError())
+    follower.receivesRead("?", FOLLOWER_READ);
+    assertThat(follower.receivesRead("?", FOLLOWER_READ).receiveMessage().getError())
         .isInstanceOf(Overloaded.class);
   }
 
   @Test
   @DisplayName("a follower without a leader refuses reads")
   void noLeader() {
-    assertThat(given().follower().receivesRead("?", FOLLOWER).receiveMessage().getError())
+    assertThat(given().follower().receivesRead("?", FOLLOWER_READ).receiveMessage().getError())
         .isInstanceOf(NotLeader.class);
   }
 
   @Test
   @DisplayName("when a follower loses its leader, waiting reads are refused")
-  void abandons() {
+  void refusesWaitingReads() {
     var follower = follower("");
-    var read = follower.receivesRead("?", FOLLOWER);
+    var read = follower.receivesRead("?", FOLLOWER_READ);
     follower.electionTimerExpires();
     assertThat(read.receiveMessage().getError()).isInstanceOf(NotLeader.class);
   }
@@ -130,9 +131,9 @@ class FollowerReadsTest {
   @DisplayName("a follower that can't apply an entry refers its reads to the leader")
   void cannotApply() {
     var follower = follower("");
-    var waiting = follower.receivesRead("?", FOLLOWER);
+    var waiting = follower.receivesRead("?", FOLLOWER_READ);
     follower.receives(append(1, P2, at(1, 1), 2, entry(1, "unreadable")));
-    var later = follower.receivesRead("?", FOLLOWER);
+    var later = follower.receivesRead("?", FOLLOWER_READ);
     for (var read : List.of(waiting, later)) {
       assertThat(read.receiveMessage().getError())
           .isInstanceOfSatisfying(
@@ -142,7 +143,7 @@ class FollowerReadsTest {
 
   @Test
   @DisplayName("a read at an index waits until the follower has applied that index")
-  void atLeast() {
+  void waitsForTheGivenIndex() {
     var follower = follower("");
     assertThat(follower.receivesRead("?", ReadConsistency.atLeast(LogIndex.of(1))).hasMessages())
         .isTrue();
@@ -155,17 +156,17 @@ class FollowerReadsTest {
   @DisplayName("a read at an index that the group has never committed is refused")
   void noSuchIndex() {
     var follower = follower("");
-    var foreign = follower.receivesRead("?", ReadConsistency.atLeast(LogIndex.of(9)));
+    var read = follower.receivesRead("?", ReadConsistency.atLeast(LogIndex.of(9)));
     follower.receives(reply(follower, 1));
-    assertThat(foreign.receiveMessage().getError())
+    assertThat(read.receiveMessage().getError())
         .isInstanceOfSatisfying(
             CommandRefused.class,
             refused -> assertThat(refused.reason()).isEqualTo(CommandRefused.Reason.NO_SUCH_INDEX));
   }
 
   @Test
-  @DisplayName("the age of a stale read counts from the request to the leader, not from the reply")
-  void stale() {
+  @DisplayName("a follower measures staleness from the time of its ReadIndexRequest, not of the leader's reply")
+  void measuresStalenessFromTheRequest() {
     var follower = follower("");
     var stale = ReadConsistency.stale(Duration.ofMillis(100));
     var first = follower.receivesRead("?", stale);

@@ -34,12 +34,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
+/** The rules for a follower. The numbers in the test names are those of the paper's Figure 2. */
 class FollowerTest {
   @Nested
   @DisplayName("AppendEntries RPC, receiver (Figure 2)")
   class Appends {
     @Test
-    @DisplayName("1. an older term is rejected with the newer one")
+    @DisplayName("1. a request of an older term is rejected, and the reply contains the newer term")
     void rejectsAnOlderTerm() {
       var follower = given().inTerm(3).withEntriesOfTerms(1).follower();
       follower.receives(append(2, P2, at(1, 1), entry(2, "x")));
@@ -49,7 +50,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("2. a message after the end of the log is rejected with the log's last position")
+    @DisplayName("2. a request that would leave a gap is rejected, and the reply contains the log's last position")
     void rejectsAGap() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
       follower.receives(append(1, P2, at(1, 5), entry(1, "x")));
@@ -58,7 +59,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("2. the rejection of another term at the previous index skips that whole term")
+    @DisplayName("2. if the entry at the previous index has another term, the rejection's hint skips all entries of that term")
     void rejectsAnotherTerm() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 1, 3, 3, 3).follower();
       follower.receives(append(4, P2, at(2, 5), entry(4, "x")));
@@ -80,7 +81,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("3. an old message with fewer entries removes nothing")
+    @DisplayName("3. a delayed request with entries that the log already has does not truncate the log")
     void keepsMatchingEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1, 1).follower();
       follower.receives(append(1, P2, at(0, 0), entry(1, "c1")));
@@ -90,7 +91,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("4. only new entries are appended, a batch in one event")
+    @DisplayName("4. only the new entries of a request are appended, in one store event")
     void appendsOnlyNewEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
       follower.receives(append(1, P2, at(1, 1), entry(1, "c2"), entry(1, "c3"), entry(1, "c4")));
@@ -120,7 +121,7 @@ class FollowerTest {
 
     @Test
     @DisplayName("a reply contains the round of its request")
-    void rounds() {
+    void echoesTheRound() {
       var follower = given().inTerm(1).follower();
       follower.receives(
           inRound(7, append(1, P2, at(0, 0), entry(1, "x"))), inRound(8, append(1, P2, at(1, 5))));
@@ -146,7 +147,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("a conflict at or below the commit index stops the peer")
+    @DisplayName("a conflict at or below the commit index stops the peer with a SafetyViolation")
     void neverRemovesCommittedEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
       follower.receives(append(1, P2, at(1, 2), 2));
@@ -156,7 +157,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("two leaders in one term stop the peer")
+    @DisplayName("a follower stops with a SafetyViolation if it sees two leaders in one term")
     void twoLeaders() {
       var follower = given().inTerm(1).follower();
       follower.receives(append(1, P2, at(0, 0)));
@@ -171,20 +172,20 @@ class FollowerTest {
   class Applying {
     @Test
     @DisplayName("committed entries are applied in order")
-    void applies() {
+    void appliesInOrder() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1, 1).follower();
       follower.receives(append(1, P2, at(1, 3), 2));
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(2));
     }
 
     @Test
-    @DisplayName("a long log is applied in several steps")
-    void appliesInTurns() {
+    @DisplayName("committed entries are applied in batches of at most max-apply-batch")
+    void appliesInBatches() {
       var follower =
           given()
               .inTerm(1)
               .withEntriesOfTerms(1, 1, 1, 1, 1)
-              .with("max-apply-batch = 2")
+              .withSettings("max-apply-batch = 2")
               .follower();
       follower.kit().run(new Envelope(GROUP, append(1, P2, at(1, 5), 5)));
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(2));
@@ -215,7 +216,7 @@ class FollowerTest {
   @DisplayName("Rules for servers (Figure 2)")
   class Rules {
     @Test
-    @DisplayName("all servers: adopt a newer term in a message, without a vote")
+    @DisplayName("a peer that sees a newer term adopts it and clears its vote")
     void adoptsANewerTerm() {
       var follower = given().inTerm(1).havingVotedFor(P3).follower();
       follower.receives(append(5, P2, at(0, 0)));
@@ -227,7 +228,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("followers: refer clients to the leader")
+    @DisplayName("a follower refers clients to the leader")
     void refersToTheLeader() {
       var follower = given().inTerm(1).follower();
       var early = follower.receivesProposal("x").receiveMessage();
@@ -243,10 +244,10 @@ class FollowerTest {
     @Test
     @DisplayName("replies of peers outside of the group are ignored")
     void ignoresOtherPeers() {
-      var stranger = PeerId.of("stranger");
+      var outsider = PeerId.of("outsider");
       var follower = given().inTerm(1).follower();
       follower.receives(
-          refusal(stranger, 9), preVoteReply(stranger, Term.of(9), Term.of(1), false));
+          refusal(outsider, 9), preVoteReply(outsider, Term.of(9), Term.of(1), false));
       assertThat(follower.term()).isEqualTo(Term.of(1));
       follower.sendsNothing();
     }

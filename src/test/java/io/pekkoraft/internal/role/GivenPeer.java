@@ -43,8 +43,8 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The journal, the group and the settings with which p1 starts. By default it belongs to a group of
- * three peers, in term 0 and with an empty log.
+ * Builds a {@link PeerUnderTest}: sets the journal, the group and the settings with which the peer
+ * p1 starts. By default, p1 belongs to a group of three peers, is in term 0 and has an empty log.
  */
 final class GivenPeer {
   private Term term = Term.ZERO;
@@ -93,7 +93,7 @@ final class GivenPeer {
     return this;
   }
 
-  /** The given entries come after {@code base}. */
+  /** @param base the last discarded position; the entries of {@link #withEntries} follow it */
   GivenPeer withSnapshot(SnapshotMeta meta, State state, LogPosition base) {
     this.snapshot = Optional.of(new Loaded(meta, state));
     this.base = base;
@@ -105,12 +105,13 @@ final class GivenPeer {
     return in(founders);
   }
 
-  /** The configuration in the journal. */
+  /** Sets the configuration that the peer finds in its journal. */
   GivenPeer in(Configuration configuration) {
     this.configuration = configuration;
     return this;
   }
 
+  /** The configuration in the journal records no incarnations of its peers. */
   GivenPeer withoutIncarnations() {
     knowsIncarnations = false;
     return this;
@@ -124,7 +125,8 @@ final class GivenPeer {
     return this;
   }
 
-  GivenPeer with(String config) {
+  /** @param config settings in HOCON, relative to {@code pekko-raft} */
+  GivenPeer withSettings(String config) {
     settings = config;
     return this;
   }
@@ -152,7 +154,7 @@ final class GivenPeer {
     return peer;
   }
 
-  /** A candidate in the term after the given one. */
+  /** A candidate whose term is one higher than that of {@link #inTerm}. */
   PeerUnderTest candidate() {
     var peer = follower();
     peer.electionTimerExpires();
@@ -161,7 +163,7 @@ final class GivenPeer {
     return peer;
   }
 
-  /** A leader of the term after the given one, whose no-op comes after the given entries. */
+  /** A {@link #candidate()} that has won its election and has appended its no-op to the log. */
   PeerUnderTest leader() {
     var peer = candidate();
     peer.winsElection();
@@ -234,6 +236,6 @@ final class GivenPeer {
   }
 
   private static SnapshotStore noSnapshotStore() {
-    throw new UnsupportedOperationException("the snapshot actors do not run");
+    throw new UnsupportedOperationException("PeerUnderTest does not run the snapshot actors, so it has no snapshot store");
   }
 }

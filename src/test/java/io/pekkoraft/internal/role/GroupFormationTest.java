@@ -41,22 +41,23 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** How a peer with an empty disk founds a group or joins one, and how the peers of an existing group answer it. */
 class GroupFormationTest {
-  private static final Configuration THREE = Configuration.of(List.of(P1, P2, P3));
-  private static final Incarnation OWN = incarnationOf(P1);
-  private static final Incarnation EARLIER = Incarnation.of(99);
+  private static final Configuration THREE_FOUNDERS = Configuration.of(List.of(P1, P2, P3));
+  private static final Incarnation P1_INCARNATION = incarnationOf(P1);
+  private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);
 
   /** The peer p1 after a restart, with only its incarnation in the journal. */
   private static PeerUnderTest newPeer(Configuration founders) {
-    return given().withoutGroup(founders, Optional.of(PeerIdentity.of(OWN))).follower();
+    return given().withoutGroup(founders, Optional.of(PeerIdentity.of(P1_INCARNATION))).follower();
   }
 
   /**
-   * A report of an empty disk by a founder that knows the incarnations of all others.
+   * The message with which the founder {@code from} reports that its disk is empty. The sender knows the incarnations of all founders.
    *
-   * @param heard the incarnation of p1 that the founder knows
+   * @param heard the incarnation of p1 that the sender knows
    */
-  private static Envelope reportsEmptyDisk(PeerId from, Configuration founders, Incarnation heard) {
+  private static Envelope emptyDiskReport(PeerId from, Configuration founders, Incarnation heard) {
     var incarnations = new TreeMap<PeerId, Incarnation>();
     founders.peers().forEach(id -> incarnations.put(id, id.equals(P1) ? heard : incarnationOf(id)));
     return new Envelope(
@@ -74,9 +75,9 @@ class GroupFormationTest {
 
   @Test
   @DisplayName("no message is sent before the incarnation is durable")
-  void durableFirst() {
-    var peer = given().withoutGroup(THREE, Optional.empty()).onStalledDisk().follower();
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN), append(1, P3, at(0, 0)), new RetryDiscovery());
+  void incarnationIsDurableFirst() {
+    var peer = given().withoutGroup(THREE_FOUNDERS, Optional.empty()).onStalledDisk().follower();
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), append(1, P3, at(0, 0)), new RetryDiscovery());
     peer.sendsNothing();
     peer.diskRecovers();
     assertThat(peer.written()).hasSize(1).first().isInstanceOf(PeerCreated.class);
@@ -94,60 +95,59 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("the first founder founds the group when all others have reported an empty disk")
+  @DisplayName("the founder with the lowest id founds the group when all others have reported an empty disk")
   void allAreEmpty() {
-    var peer = newPeer(THREE);
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN));
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.status().groupProblem().orElseThrow()).contains("p3").doesNotContain("p2");
-    peer.receives(reportsEmptyDisk(P3, THREE, OWN));
+    peer.receives(emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
     var founded = peer.status().configuration().configuration();
     assertThat(founded.incarnations())
-        .isEqualTo(Map.of(P1, OWN, P2, incarnationOf(P2), P3, incarnationOf(P3)));
+        .isEqualTo(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, incarnationOf(P3)));
     assertThat(peer.sentTo(P3, GroupDiscovered.class))
         .containsExactly(new GroupDiscovered(P1, incarnationOf(P3), founded));
   }
 
   @Test
   @DisplayName(
-      "a silent founder that is being replaced need not report an empty disk, but a majority of the"
-          + " founders must")
-  void lostFounder() {
+      "a group is founded without a silent founder that is being replaced, if a majority of the founders has reported an empty disk")
+  void foundsWithoutAReplacedFounder() {
     var p0 = PeerId.of("p0");
     var founders = Configuration.of(List.of(p0, P1, P2));
-    var without = founders.withIncarnations(Map.of(P1, OWN, P2, incarnationOf(P2)));
+    var without = founders.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2)));
     var report =
         new Envelope(
-            GroupId.NONE, new DiscoverGroup(P2, incarnationOf(P2), without, Optional.of(OWN)));
+            GroupId.NONE, new DiscoverGroup(P2, incarnationOf(P2), without, Optional.of(P1_INCARNATION)));
     var peer = newPeer(founders);
-    peer.receives(reportsEmptyDisk(p0, founders, OWN), report);
+    peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), report);
     retriesFor(Duration.ofSeconds(10), peer);
     peer.receives(report);
     assertThat(peer.role()).isEqualTo(Role.JOINING);
 
-    peer.moves(p0);
-    peer.moves(P2);
+    peer.markAsMoving(p0);
+    peer.markAsMoving(P2);
     peer.receives(report);
     assertThat(peer.role()).as("both others are being replaced").isEqualTo(Role.JOINING);
 
-    var next = newPeer(founders);
-    next.moves(p0);
-    next.receives(report);
-    assertThat(next.role()).as("the silent founder may still answer").isEqualTo(Role.JOINING);
-    retriesFor(Duration.ofSeconds(10), next);
-    next.receives(report);
-    assertThat(next.role()).isEqualTo(Role.FOLLOWER);
-    assertThat(next.status().configuration().configuration()).isEqualTo(without);
-    assertThat(next.sentTo(P2, GroupDiscovered.class)).hasSize(1);
+    var secondPeer = newPeer(founders);
+    secondPeer.markAsMoving(p0);
+    secondPeer.receives(report);
+    assertThat(secondPeer.role()).as("the silent founder may still answer").isEqualTo(Role.JOINING);
+    retriesFor(Duration.ofSeconds(10), secondPeer);
+    secondPeer.receives(report);
+    assertThat(secondPeer.role()).isEqualTo(Role.FOLLOWER);
+    assertThat(secondPeer.status().configuration().configuration()).isEqualTo(without);
+    assertThat(secondPeer.sentTo(P2, GroupDiscovered.class)).hasSize(1);
   }
 
   @Test
   @DisplayName(
       "a founder's report that is addressed to an earlier incarnation of this peer does not count")
   void reportToEarlierIncarnation() {
-    var peer = newPeer(THREE);
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN), reportsEmptyDisk(P3, THREE, EARLIER));
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, THREE_FOUNDERS, OTHER_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.sentTo(P3, DiscoverGroup.class))
         .last()
@@ -158,11 +158,11 @@ class GroupFormationTest {
   @Test
   @DisplayName(
       "founders with different lists of founders do not form a group, and report both lists")
-  void differentLists() {
-    var peer = newPeer(THREE);
+  void differentFounderLists() {
+    var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
-        reportsEmptyDisk(P2, THREE, OWN),
-        reportsEmptyDisk(P3, Configuration.of(List.of(P1, P3)), OWN));
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        emptyDiskReport(P3, Configuration.of(List.of(P1, P3)), P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.status().groupProblem().orElseThrow())
         .contains("[p1, p2, p3]")
@@ -172,11 +172,11 @@ class GroupFormationTest {
   @Test
   @DisplayName("a founder that belongs to a group keeps the others from founding another one")
   void groupExists() {
-    var peer = newPeer(THREE);
+    var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
-        reportsEmptyDisk(P2, THREE, OWN),
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
         envelope(GROUP, new OtherGroup(P3)),
-        reportsEmptyDisk(P2, THREE, OWN));
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.status().groupProblem().orElseThrow()).contains("p3", GROUP.toString());
     for (var i = 0; i < 20; i++) {
@@ -185,6 +185,7 @@ class GroupFormationTest {
     assertThat(peer.events(RaftEvent.GroupNotJoined.class)).hasSize(1);
   }
 
+  /** Delivers the ticks of the discovery timer, one for each 300 ms of {@code duration}. */
   private static void retriesFor(Duration duration, PeerUnderTest peer) {
     for (var i = 0; i < duration.dividedBy(Duration.ofMillis(300)); i++) {
       peer.receives(new RetryDiscovery());
@@ -196,13 +197,13 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a peer warns of missing founders only if none has started for a minute")
+  @DisplayName("a peer warns of missing founders only after a minute in which no further founder has started")
   void foundersStartLater() {
-    var peer = newPeer(THREE);
+    var peer = newPeer(THREE_FOUNDERS);
     retriesFor(Duration.ofSeconds(50), peer);
     assertThat(peer.events()).hasSize(1);
     assertThat(peer.events().get(0).description()).contains("waits for [p2, p3]");
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN));
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     retriesFor(Duration.ofSeconds(50), peer);
     assertThat(warnings(peer)).isEmpty();
     retriesFor(Duration.ofSeconds(20), peer);
@@ -210,7 +211,7 @@ class GroupFormationTest {
     assertThat(warnings(peer).get(0).description()).contains("waits for [p3]");
 
     // The last founder has started, but does not know this peer yet.
-    peer.receives(reportsEmptyDisk(P3, THREE, EARLIER));
+    peer.receives(emptyDiskReport(P3, THREE_FOUNDERS, OTHER_INCARNATION));
     retriesFor(Duration.ofSeconds(1), peer);
     assertThat(warnings(peer)).hasSize(1);
   }
@@ -218,10 +219,10 @@ class GroupFormationTest {
   @Test
   @DisplayName("a peer that has lost its disk reports it and acknowledges no entries")
   void lostDisk() {
-    var peer = newPeer(THREE);
+    var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
         envelope(GROUP, append(1, P2, at(0, 0))),
-        envelope(GROUP, new IncarnationMismatch(P2, Term.of(1), LogIndex.ZERO, OWN)));
+        envelope(GROUP, new IncarnationMismatch(P2, Term.of(1), LogIndex.ZERO, P1_INCARNATION)));
     assertThat(peer.status().incarnationMismatch()).isTrue();
     assertThat(peer.sentTo(P2, AppendAccepted.class)).isEmpty();
     assertThat(peer.events()).anyMatch(RaftEvent.IncarnationMismatch.class::isInstance);
@@ -230,9 +231,9 @@ class GroupFormationTest {
   @Test
   @DisplayName("founders that have all lost their disks do not form a second group")
   void allFoundersLostTheirDisks() {
-    var peer = newPeer(THREE);
-    peer.receives(envelope(GROUP, new IncarnationMismatch(P4, Term.of(1), LogIndex.ZERO, OWN)));
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN), reportsEmptyDisk(P3, THREE, OWN));
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(envelope(GROUP, new IncarnationMismatch(P4, Term.of(1), LogIndex.ZERO, P1_INCARNATION)));
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.written()).containsExactly(new StoreEvent.IncarnationMismatch(GROUP));
     assertThat(peer.sentTo(P2, DiscoverGroup.class))
@@ -242,13 +243,13 @@ class GroupFormationTest {
 
     var restarted =
         given()
-            .withoutGroup(THREE, Optional.of(PeerIdentity.of(OWN).mismatchReportedBy(GROUP)))
+            .withoutGroup(THREE_FOUNDERS, Optional.of(PeerIdentity.of(P1_INCARNATION).mismatchReportedBy(GROUP)))
             .follower();
-    restarted.receives(reportsEmptyDisk(P2, THREE, OWN), reportsEmptyDisk(P3, THREE, OWN));
+    restarted.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(restarted.role()).isEqualTo(Role.JOINING);
     assertThat(restarted.status().incarnationMismatch()).isTrue();
 
-    restarted.receives(envelope(GROUP, new GroupDiscovered(P2, OWN, Configuration.NONE)));
+    restarted.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, Configuration.NONE)));
     assertThat(restarted.status().groupId()).isEqualTo(GROUP);
   }
 
@@ -256,8 +257,8 @@ class GroupFormationTest {
   @DisplayName(
       "a founder that knows that the group exists keeps the others from founding another one")
   void founderKnowsTheGroup() {
-    var peer = newPeer(THREE);
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN), reportsEmptyDisk(P3, Configuration.NONE, OWN));
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, Configuration.NONE, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.status().groupProblem().orElseThrow())
         .contains("p3 waits to join an existing one");
@@ -266,27 +267,27 @@ class GroupFormationTest {
   @Test
   @DisplayName("a founder's report from before another founder lost its disk does not count")
   void reportBeforeTheLoss() {
-    var peer = newPeer(THREE);
-    var before = THREE.withIncarnations(Map.of(P1, OWN, P2, incarnationOf(P2), P3, EARLIER));
+    var peer = newPeer(THREE_FOUNDERS);
+    var before = THREE_FOUNDERS.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, OTHER_INCARNATION));
     peer.receives(
         new Envelope(
-            GroupId.NONE, new DiscoverGroup(P2, incarnationOf(P2), before, Optional.of(OWN))),
-        reportsEmptyDisk(P3, THREE, OWN));
+            GroupId.NONE, new DiscoverGroup(P2, incarnationOf(P2), before, Optional.of(P1_INCARNATION))),
+        emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN));
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
   }
 
   @Test
-  @DisplayName("another founder answers the leader only when its membership is durable")
-  void admitted() {
-    var founded = withIncarnations(THREE);
-    var peer = newPeer(THREE);
+  @DisplayName("a founder that joins the new group answers the leader only when GroupJoined is durable")
+  void joinsDurablyBeforeAnswering() {
+    var founded = withIncarnations(THREE_FOUNDERS);
+    var peer = newPeer(THREE_FOUNDERS);
     peer.diskStalls();
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, EARLIER, founded)));
+    peer.receives(envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, founded)));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
 
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, OWN, founded)));
+    peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
     peer.clearOutput();
     peer.receives(append(1, P2, at(0, 0)));
     peer.sendsNothing();
@@ -300,23 +301,23 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a peer is not admitted by a message from a founder that has lost its disk since sending it")
+      "a peer ignores GroupDiscovered from a founder that has lost its disk since it sent the message")
   void founderLostItsDiskMeanwhile() {
-    var founded = THREE.withIncarnations(Map.of(P1, OWN, P2, EARLIER, P3, incarnationOf(P3)));
-    var peer = newPeer(THREE);
+    var founded = THREE_FOUNDERS.withIncarnations(Map.of(P1, P1_INCARNATION, P2, OTHER_INCARNATION, P3, incarnationOf(P3)));
+    var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
-        reportsEmptyDisk(P2, THREE, OWN), envelope(GROUP, new GroupDiscovered(P2, OWN, founded)));
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
   }
 
   @Test
   @DisplayName("a peer that waits to be added joins the group whose leader replicates to it")
-  void joins() {
+  void joinsTheGroupOfALeader() {
     var peer = newPeer(Configuration.NONE);
     peer.sendsNothing();
     peer.receives(append(1, P2, at(0, 0)));
-    peer.sends(P2, new DiscoverGroup(P1, OWN, Configuration.NONE, Optional.empty()));
-    peer.receives(new GroupDiscovered(P2, OWN, Configuration.NONE));
+    peer.sends(P2, new DiscoverGroup(P1, P1_INCARNATION, Configuration.NONE, Optional.empty()));
+    peer.receives(new GroupDiscovered(P2, P1_INCARNATION, Configuration.NONE));
     assertThat(peer.status().groupId()).isEqualTo(GROUP);
     assertThat(peer.status().isMember()).isFalse();
   }
@@ -324,10 +325,10 @@ class GroupFormationTest {
   // Peers of an existing group.
 
   @Test
-  @DisplayName("a founder that does not know the group yet is admitted by a follower")
+  @DisplayName("a follower sends GroupDiscovered to a founder that does not know the group yet")
   void lateFounder() {
     var peer = given().follower();
-    peer.receives(reportsEmptyDisk(P3, THREE, OWN));
+    peer.receives(emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     peer.sends(
         P3,
         new GroupDiscovered(P1, incarnationOf(P3), peer.status().configuration().configuration()));
@@ -337,8 +338,8 @@ class GroupFormationTest {
   @DisplayName("a founder that returns with an empty disk is told that it has lost its disk")
   void founderLostItsDisk() {
     var peer = given().follower();
-    peer.receives(envelope(GroupId.NONE, new DiscoverGroup(P3, EARLIER, THREE, Optional.empty())));
-    peer.sends(P3, new IncarnationMismatch(P1, Term.ZERO, LogIndex.ZERO, EARLIER));
+    peer.receives(envelope(GroupId.NONE, new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
+    peer.sends(P3, new IncarnationMismatch(P1, Term.ZERO, LogIndex.ZERO, OTHER_INCARNATION));
   }
 
   @Test
@@ -346,8 +347,8 @@ class GroupFormationTest {
       "a removed founder that returns with an empty disk is told that it has lost its disk")
   void removedFounderLostItsDisk() {
     var peer = peerAfterRemovalOfP3();
-    peer.receives(envelope(GroupId.NONE, new DiscoverGroup(P3, EARLIER, THREE, Optional.empty())));
-    peer.sends(P3, new IncarnationMismatch(P1, Term.of(1), LogIndex.ZERO, EARLIER));
+    peer.receives(envelope(GroupId.NONE, new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
+    peer.sends(P3, new IncarnationMismatch(P1, Term.of(1), LogIndex.ZERO, OTHER_INCARNATION));
   }
 
   @Test
@@ -356,17 +357,17 @@ class GroupFormationTest {
     var peer = peerAfterRemovalOfP3();
     peer.receives(
         envelope(
-            GroupId.NONE, new DiscoverGroup(P3, EARLIER, Configuration.NONE, Optional.empty())));
+            GroupId.NONE, new DiscoverGroup(P3, OTHER_INCARNATION, Configuration.NONE, Optional.empty())));
     peer.sends(P3, new OtherGroup(P1));
   }
 
   private static PeerUnderTest peerAfterRemovalOfP3() {
-    var founded = withIncarnations(THREE);
+    var founded = withIncarnations(THREE_FOUNDERS);
     var without =
         new Configuration(
             PeerId.setOf("p1", "p2"), founded.voters(), PeerId.setOf(), founded.incarnations());
-    var peer = newPeer(THREE);
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, OWN, founded)));
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
     peer.receives(append(1, P2, at(0, 0), entry(1, without), entry(1, without.leaveJoint())));
     peer.clearOutput();
     return peer;
@@ -376,7 +377,7 @@ class GroupFormationTest {
   @DisplayName("a peer outside of the group is told that the group exists")
   void notAMember() {
     var peer = given().follower();
-    peer.receives(reportsEmptyDisk(P4, Configuration.of(List.of(P1, P4)), OWN));
+    peer.receives(emptyDiskReport(P4, Configuration.of(List.of(P1, P4)), P1_INCARNATION));
     peer.sends(P4, new OtherGroup(P1));
     assertThat(peer.status().groupProblem()).isEmpty();
   }
@@ -388,13 +389,13 @@ class GroupFormationTest {
   void startedAlone() {
     var alone = Configuration.of(List.of(P1));
     var peer = given().in(alone).follower();
-    peer.receives(reportsEmptyDisk(P2, THREE, OWN));
+    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     peer.sends(P2, new OtherGroup(P1));
     assertThat(peer.status().groupProblem().orElseThrow()).contains("[p1]", "[p1, p2, p3]", "p2");
   }
 
   @Test
-  @DisplayName("messages of another group are ignored, and answered and reported only once")
+  @DisplayName("messages of another group have no effect, and their sender is answered and reported only once")
   void otherGroup() {
     var other = GroupId.of(7);
     var peer = given().inTerm(3).follower();

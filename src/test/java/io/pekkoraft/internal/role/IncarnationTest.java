@@ -31,12 +31,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * A peer that has lost its disk is another incarnation, whose votes and acknowledgements do not
- * count.
+ * A peer that has lost its disk comes back as another incarnation. The votes and acknowledgements of
+ * that incarnation do not count.
  */
 class IncarnationTest {
-  private static final Incarnation ANOTHER = Incarnation.of(99);
+  private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);
 
+  /** A report by p2 that the configuration of this version has another incarnation of p1. */
   private static IncarnationMismatch mismatch(long version) {
     return new IncarnationMismatch(P2, Term.of(1), LogIndex.of(version), incarnationOf(P1));
   }
@@ -46,34 +47,33 @@ class IncarnationTest {
       "a reply of another incarnation does not count, and its sender learns of the mismatch")
   void otherIncarnation() {
     var leader = given().leader();
-    leader.receives(accepted(P2, 1, ANOTHER));
+    leader.receives(accepted(P2, 1, OTHER_INCARNATION));
     assertThat(leader.commitIndex()).isZero();
-    leader.sends(P2, new IncarnationMismatch(P1, Term.of(1), LogIndex.ZERO, ANOTHER));
+    leader.sends(P2, new IncarnationMismatch(P1, Term.of(1), LogIndex.ZERO, OTHER_INCARNATION));
     leader.receives(accepted(P2, 1));
     assertThat(leader.commitIndex()).isEqualTo(1);
   }
 
   @Test
-  @DisplayName("a vote of another incarnation and its newer term do not count")
-  void vote() {
+  @DisplayName("a candidate ignores both the vote and the newer term in a reply of another incarnation")
+  void ignoresVotesOfAnotherIncarnation() {
     var candidate = given().candidate();
-    candidate.receives(new VoteReply(P2, Term.of(1), true, ANOTHER));
+    candidate.receives(new VoteReply(P2, Term.of(1), true, OTHER_INCARNATION));
     assertThat(candidate.role()).isEqualTo(Role.CANDIDATE);
-    candidate.receives(new VoteReply(P2, Term.of(9), false, ANOTHER));
+    candidate.receives(new VoteReply(P2, Term.of(9), false, OTHER_INCARNATION));
     assertThat(candidate.term()).isEqualTo(Term.of(1));
     var preCandidate = given().inTerm(1).preCandidate();
-    preCandidate.receives(new PreVoteReply(P2, Term.of(1), Term.of(1), true, ANOTHER));
+    preCandidate.receives(new PreVoteReply(P2, Term.of(1), Term.of(1), true, OTHER_INCARNATION));
     assertThat(preCandidate.role()).isEqualTo(Role.PRE_CANDIDATE);
   }
 
   @Test
   @DisplayName(
-      "a leader accepts only the first incarnation of a peer that answers, even before that"
-          + " incarnation is in the log")
+      "a leader counts only the incarnation with which a peer first replied, even before the log records it")
   void firstIncarnationCounts() {
     var leader = given().withoutIncarnations().leader();
     leader.receives(accepted(P2, 0));
-    leader.receives(accepted(P2, 1, ANOTHER));
+    leader.receives(accepted(P2, 1, OTHER_INCARNATION));
     assertThat(leader.commitIndex()).isZero();
   }
 
@@ -109,10 +109,10 @@ class IncarnationTest {
   @DisplayName(
       "a mismatch report is ignored if it concerns another incarnation or is not based on a newer"
           + " configuration")
-  void otherReports() {
+  void ignoresIrrelevantReports() {
     var follower = given().inTerm(1).follower();
     follower.receives(
-        new IncarnationMismatch(P2, Term.of(1), LogIndex.of(2), ANOTHER), mismatch(0));
+        new IncarnationMismatch(P2, Term.of(1), LogIndex.of(2), OTHER_INCARNATION), mismatch(0));
     assertThat(follower.status().incarnationMismatch()).isFalse();
   }
 
@@ -120,46 +120,46 @@ class IncarnationTest {
   @DisplayName("a peer learns from its log that it has lost its disk, and that it was added again")
   void addedAgain() {
     var voters = Configuration.of(List.of(P1, P2, P3));
-    var asAnother = voters.withIncarnations(Map.of(P1, ANOTHER));
+    var withOtherIncarnation = voters.withIncarnations(Map.of(P1, OTHER_INCARNATION));
     var joint =
         Configuration.of(PeerId.setOf("p2", "p3"))
             .withOutgoing(voters.voters())
-            .withIncarnations(asAnother.incarnations());
-    var without = joint.leaveJoint();
-    var asLearner = without.withLearners(PeerId.setOf("p1"));
+            .withIncarnations(withOtherIncarnation.incarnations());
+    var withoutP1 = joint.leaveJoint();
+    var asLearner = withoutP1.withLearners(PeerId.setOf("p1"));
     var follower = given().inTerm(1).withoutIncarnations().follower();
-    follower.receives(append(1, P2, at(0, 0), entry(1, asAnother)));
+    follower.receives(append(1, P2, at(0, 0), entry(1, withOtherIncarnation)));
     assertThat(follower.status().incarnationMismatch()).isTrue();
 
     follower.receives(
-        append(1, P2, at(1, 1), entry(1, joint), entry(1, without), entry(1, asLearner)));
+        append(1, P2, at(1, 1), entry(1, joint), entry(1, withoutP1), entry(1, asLearner)));
     assertThat(follower.status().incarnationMismatch()).isFalse();
   }
 
   @Test
   @DisplayName(
       "a configuration of a deposed leader does not override the current leader's mismatch report")
-  void deposed() {
+  void configurationOfADeposedLeader() {
     var voters = Configuration.of(List.of(P1, P2, P3));
     var follower = given().inTerm(1).withoutIncarnations().follower();
     follower.receives(append(1, P2, at(0, 0), entry(1, voters), entry(1, voters)));
-    var byLeader = new IncarnationMismatch(P3, Term.of(2), LogIndex.of(1), incarnationOf(P1));
-    follower.receives(byLeader);
+    var leadersReport = new IncarnationMismatch(P3, Term.of(2), LogIndex.of(1), incarnationOf(P1));
+    follower.receives(leadersReport);
     assertThat(follower.status().incarnationMismatch()).isFalse();
 
-    follower.receives(append(2, P3, at(1, 1)), byLeader);
+    follower.receives(append(2, P3, at(1, 1)), leadersReport);
     assertThat(follower.status().incarnationMismatch()).isTrue();
 
     follower.receives(append(2, P3, at(1, 1), entry(2, voters)));
     assertThat(follower.status().incarnationMismatch()).isFalse();
 
-    follower.receives(byLeader);
+    follower.receives(leadersReport);
     assertThat(follower.status().incarnationMismatch()).isFalse();
   }
 
   @Test
   @DisplayName("a peer that is told that it has lost its disk refuses waiting and new reads")
-  void reads() {
+  void refusesReads() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(0, 0)));
     var waiting = follower.receivesRead("?", ReadConsistency.follower());

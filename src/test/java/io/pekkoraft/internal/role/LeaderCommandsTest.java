@@ -15,11 +15,12 @@ import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** The limits within which a leader accepts commands and reads. */
 class LeaderCommandsTest {
   @Test
   @DisplayName("requests beyond the limit of pending requests are refused at once, without effect")
-  void tooMany() {
-    var leader = given().with("proposals.max-pending = 2, reads.max-pending = 1").leader();
+  void tooManyRequests() {
+    var leader = given().withSettings("proposals.max-pending = 2, reads.max-pending = 1").leader();
     leader.receivesProposal("a");
     leader.receivesProposal("b");
     leader.receivesRead("?");
@@ -35,7 +36,7 @@ class LeaderCommandsTest {
   @DisplayName("requests beyond the limit of pending bytes are refused at once")
   void tooManyBytes() {
     var leader =
-        given().with("proposals { max-pending-size = 10, max-command-size = 10 }").leader();
+        given().withSettings("proposals { max-pending-size = 10, max-command-size = 10 }").leader();
     leader.receivesProposal("123456");
     assertThat(leader.receivesProposal("12345").receiveMessage().getError())
         .isInstanceOf(Overloaded.class);
@@ -43,11 +44,11 @@ class LeaderCommandsTest {
   }
 
   @Test
-  @DisplayName("an answered request frees its share of the limits")
-  void freesItsShare() {
+  @DisplayName("an answered request no longer counts towards the limits")
+  void answeredRequestsDoNotCount() {
     var leader =
         given()
-            .with("proposals { max-pending = 2, max-pending-size = 10, max-command-size = 10 }")
+            .withSettings("proposals { max-pending = 2, max-pending-size = 10, max-command-size = 10 }")
             .leader();
     for (var index = 2; index < 20; index++) {
       var reply = leader.receivesProposal("12345678");
@@ -58,11 +59,10 @@ class LeaderCommandsTest {
 
   @Test
   @DisplayName(
-      "the size of the entries that wait for the leader's slow disk is limited, even if the"
-          + " followers' acknowledgements commit them")
+      "entries that wait for the leader's disk count towards max-pending-size, even if they are committed")
   void slowDisk() {
     var leader =
-        given().with("proposals { max-pending-size = 100, max-command-size = 100 }").leader();
+        given().withSettings("proposals { max-pending-size = 100, max-command-size = 100 }").leader();
     leader.diskStalls();
     var refused = 0;
     for (var i = 0; i < 50; i++) {
@@ -82,8 +82,8 @@ class LeaderCommandsTest {
 
   @Test
   @DisplayName("a command that is too large or can't be serialized is refused")
-  void illegalCommands() {
-    var leader = given().with("proposals.max-command-size = 10").leader();
+  void refusesInvalidCommands() {
+    var leader = given().withSettings("proposals.max-command-size = 10").leader();
     assertThat(leader.receivesProposal("12345678901").receiveMessage().getError())
         .isInstanceOf(CommandRefused.class)
         .hasMessageContaining("11 bytes")
@@ -95,8 +95,8 @@ class LeaderCommandsTest {
   }
 
   @Test
-  @DisplayName("a command that can't be deserialized is refused before it is in the log")
-  void unreadable() {
+  @DisplayName("a command that can't be deserialized is refused and not appended to the log")
+  void refusesAnUnreadableCommand() {
     var leader = given().leader();
     var reply = leader.receivesProposal("unreadable");
     assertThat(reply.receiveMessage().getError())

@@ -33,13 +33,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
+/** When a leader discards log entries and snapshot files (§7). */
 class LeaderCompactionTest {
   @Nested
   @DisplayName("Sending a snapshot")
   class SendingSnapshot {
     @Test
-    @DisplayName("entries after a snapshot that is being sent stay in the log")
-    void keepsTheTail() {
+    @DisplayName("while a snapshot is being sent, the leader keeps the entries that follow it")
+    void keepsEntriesDuringTheTransfer() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(2, 9), "more")));
@@ -54,8 +55,8 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("entries after an installed snapshot stay until the follower has received them")
-    void keepsTheTailAfterwards() {
+    @DisplayName("after a follower has installed a snapshot, the leader keeps the later entries until the follower has them")
+    void keepsEntriesAfterTheTransfer() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(2, 9), "more")));
@@ -75,8 +76,8 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("entries after an installed snapshot do not stay for a silent follower")
-    void notForASilentFollower() {
+    @DisplayName("the leader keeps no entries for a follower that falls silent after installing a snapshot")
+    void followerSilentAfterTheTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(LENGTH, Decision.INSTALLED));
       leader.heartbeatsFor(Duration.ofSeconds(1), accepted(P3, 6));
@@ -86,8 +87,8 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("entries after a snapshot that is being sent do not stay for a silent follower")
-    void notForALongSilence() {
+    @DisplayName("the leader keeps no entries for a follower that falls silent while receiving a snapshot")
+    void followerSilentDuringTheTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
       leader.heartbeats();
@@ -97,7 +98,7 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("a snapshot file that is being sent is kept, although a newer one is in effect")
+    @DisplayName("a snapshot file that is being sent is kept, even if the leader has taken a newer snapshot")
     void keepsTheFile() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
@@ -130,7 +131,7 @@ class LeaderCompactionTest {
   @Nested
   @DisplayName("A full log")
   class FullLog {
-    private PeerUnderTest withFullLog() {
+    private PeerUnderTest leaderWithFullLog() {
       var leader =
           leader(
               "snapshots { min-entries = 1000, max-entries = 1000, keep-entries = 1000,"
@@ -143,7 +144,7 @@ class LeaderCompactionTest {
     @Test
     @DisplayName("a full log is compacted as soon as possible, however few entries it has")
     void fewLargeEntries() {
-      var leader = withFullLog();
+      var leader = leaderWithFullLog();
       assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
       leader.receives(new Taken(snapshot(at(2, 7), "all")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(8));
@@ -152,7 +153,7 @@ class LeaderCompactionTest {
 
     @Test
     @DisplayName("commands are refused while the log is full")
-    void overloaded() {
+    void refusesCommands() {
       var leader =
           leader(
               "snapshots { min-entries = 2, max-entries = 99, max-size = 60, max-log-size = 60,"
@@ -177,8 +178,8 @@ class LeaderCompactionTest {
 
     @Test
     @DisplayName("a snapshot that could not be written is tried again after retry-after")
-    void triesAgain() {
-      var leader = withFullLog();
+    void retriesAFailedSnapshot() {
+      var leader = leaderWithFullLog();
       leader.snapshotWrites();
       leader.receives(new NotTaken(at(2, 7), "on purpose"));
       leader.receivesProposal("refused");

@@ -24,9 +24,10 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** How a leader answers reads with ReadIndex (thesis §6.4) and with a lease (thesis §6.4.1). */
 class LeaderReadsTest {
   private static PeerUnderTest leader(String settings) {
-    return given().with(settings).replicatingLeader();
+    return given().withSettings(settings).replicatingLeader();
   }
 
   @Test
@@ -42,8 +43,8 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("a read is answered after a round that began after the read had arrived")
-  void ownRound() {
+  @DisplayName("a read is answered only when a quorum has confirmed a heartbeat round that began after the read arrived")
+  void waitsForANewRound() {
     var leader = leader("");
     leader.receivesProposal("x");
     var read = leader.receivesRead("?");
@@ -54,8 +55,8 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("reads that arrive during a round share the next one")
-  void batches() {
+  @DisplayName("reads that arrive during a heartbeat round share the next round")
+  void readsShareARound() {
     var leader = leader("");
     var first = leader.receivesRead("?");
     var second = leader.receivesRead("?");
@@ -71,8 +72,7 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "with many reads, a round goes only to the fastest majority; if that does not reply, the next"
-          + " heartbeat goes to all followers")
+      "with many reads, a round is sent only to the fastest quorum, and the next heartbeat reaches the other followers")
   void asksTheFastestMajority() {
     var leader = leader("");
     leader.receivesRead("?");
@@ -87,7 +87,7 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("the next heartbeat replaces a lost round")
+  @DisplayName("if the messages of a round are lost, the next heartbeat confirms the read")
   void lostRound() {
     var leader = leader("");
     var read = leader.receivesRead("?");
@@ -110,8 +110,8 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "lease reads are answered at once during a lease, which begins when its round is sent")
-  void lease() {
+      "lease reads are answered at once until the lease ends, counted from the sending of the heartbeat")
+  void answersDuringTheLease() {
     var leader = leader("reads { lease = on, max-clock-drift = 0 }");
     leader.heartbeats();
     leader.advanceTime(Duration.ofMillis(100));
@@ -126,15 +126,15 @@ class LeaderReadsTest {
   @Test
   @DisplayName("the maximum clock drift shortens the lease")
   void clockDrift() {
-    var drifting = leader("reads { lease = on, max-clock-drift = 0.2 }");
-    drifting.advanceTime(Duration.ofMillis(99));
-    assertThat(drifting.receivesRead("?", ReadConsistency.lease()).hasMessages()).isTrue();
-    drifting.advanceTime(Duration.ofMillis(1));
-    assertThat(drifting.receivesRead("?", ReadConsistency.lease()).hasMessages()).isFalse();
+    var leader = leader("reads { lease = on, max-clock-drift = 0.2 }");
+    leader.advanceTime(Duration.ofMillis(99));
+    assertThat(leader.receivesRead("?", ReadConsistency.lease()).hasMessages()).isTrue();
+    leader.advanceTime(Duration.ofMillis(1));
+    assertThat(leader.receivesRead("?", ReadConsistency.lease()).hasMessages()).isFalse();
   }
 
   @Test
-  @DisplayName("if leases are off, a lease read waits for a round")
+  @DisplayName("if leases are off, a lease read waits for a heartbeat round")
   void leaseIsOff() {
     assertThat(leader("").receivesRead("?", ReadConsistency.lease()).hasMessages()).isFalse();
   }
@@ -161,8 +161,8 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("a stale read is answered at once if a majority has answered recently enough")
-  void stale() {
+  @DisplayName("a stale read is answered at once if a quorum has confirmed the leader within the allowed staleness")
+  void answersStaleReads() {
     var leader = leader("");
     leader.heartbeats();
     leader.receives(inRound(1, accepted(P2, 1)));
@@ -176,7 +176,7 @@ class LeaderReadsTest {
   @Test
   @DisplayName(
       "a follower's request for a read index is answered after a new heartbeat round is confirmed")
-  void followersRead() {
+  void answersAReadIndexRequest() {
     var leader = leader("");
     leader.receives(new ReadIndexRequest(P3, Term.of(1), 7));
     assertThat(leader.sentTo(P3, ReadIndexReply.class)).isEmpty();

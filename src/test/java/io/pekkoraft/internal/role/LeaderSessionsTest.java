@@ -37,13 +37,13 @@ import org.junit.jupiter.api.Test;
 class LeaderSessionsTest {
   private SessionId session;
 
-  private static TestInbox<StatusReply<SessionId>> opens(PeerUnderTest leader) {
+  private static TestInbox<StatusReply<SessionId>> receivesOpenSession(PeerUnderTest leader) {
     var inbox = TestInbox.<StatusReply<SessionId>>create();
     leader.receives(new OpenSession(inbox.getRef()));
     return inbox;
   }
 
-  private static TestInbox<StatusReply<IndexedResult<String>>> proposes(
+  private static TestInbox<StatusReply<IndexedResult<String>>> receivesCommand(
       PeerUnderTest leader, SessionId session, long sequence, String command) {
     var inbox = TestInbox.<StatusReply<IndexedResult<String>>>create();
     leader.receives(
@@ -52,7 +52,7 @@ class LeaderSessionsTest {
     return inbox;
   }
 
-  private static TestInbox<StatusReply<SessionId>> keepsAlive(
+  private static TestInbox<StatusReply<SessionId>> receivesKeepAlive(
       PeerUnderTest leader, SessionId session) {
     var inbox = TestInbox.<StatusReply<SessionId>>create();
     leader.receives(new KeepAlive(session, 1, inbox.getRef()));
@@ -61,8 +61,8 @@ class LeaderSessionsTest {
 
   /** A leader whose no-op at index 1 is committed, with a session opened at index 2. */
   private PeerUnderTest leaderWithSession(String settings) {
-    var leader = given().with(settings).leader();
-    var opened = opens(leader);
+    var leader = given().withSettings(settings).leader();
+    var opened = receivesOpenSession(leader);
     leader.receives(accepted(P2, 2));
     session = opened.receiveMessage().getValue();
     return leader;
@@ -70,10 +70,10 @@ class LeaderSessionsTest {
 
   @Test
   @DisplayName("each session has an id of its own, which is not its log index")
-  void open() {
+  void uniqueSessionIds() {
     var leader = given().leader();
-    var first = opens(leader);
-    var second = opens(leader);
+    var first = receivesOpenSession(leader);
+    var second = receivesOpenSession(leader);
     assertThat(first.hasMessages()).isFalse();
     leader.receives(accepted(P2, 3));
     assertThat(List.of(first.receiveMessage().getValue(), second.receiveMessage().getValue()))
@@ -82,11 +82,11 @@ class LeaderSessionsTest {
   }
 
   @Test
-  @DisplayName("a repeated command has one effect, and each copy gets the result and its index")
-  void once() {
+  @DisplayName("a repeated command takes effect once, and each copy is answered with the first result and its own log index")
+  void repeatedCommandTakesEffectOnce() {
     var leader = leaderWithSession("");
-    var first = proposes(leader, session, 1, "a");
-    var copy = proposes(leader, session, 1, "a");
+    var first = receivesCommand(leader, session, 1, "a");
+    var copy = receivesCommand(leader, session, 1, "a");
     leader.receives(accepted(P2, 4));
     assertThat(first.receiveMessage().getValue())
         .isEqualTo(new IndexedResult<>("a", LogIndex.of(3)));
@@ -96,43 +96,43 @@ class LeaderSessionsTest {
 
   @Test
   @DisplayName("a command of a session that is not open is refused as expired")
-  void expired() {
+  void unknownSession() {
     var leader = leaderWithSession("");
-    var reply = proposes(leader, SessionId.of(1), 1, "a");
+    var reply = receivesCommand(leader, SessionId.of(1), 1, "a");
     leader.receives(accepted(P2, 3));
     assertThat(reply.receiveMessage().getError()).isInstanceOf(SessionExpired.class);
   }
 
   @Test
-  @DisplayName("a session of a silent client expires by the leader's clock")
-  void time() {
+  @DisplayName("a session expires when the leader's clock shows no activity of its client for expire-after")
+  void expiresByTheLeadersClock() {
     var leader = leaderWithSession("sessions.expire-after = 1000ms");
     leader.advanceTime(Duration.ofMillis(999));
-    var alive = keepsAlive(leader, session);
+    var alive = receivesKeepAlive(leader, session);
     leader.receives(accepted(P2, 3));
     assertThat(alive.receiveMessage().isSuccess()).isTrue();
     leader.advanceTime(Duration.ofMillis(1000));
-    var late = keepsAlive(leader, session);
+    var late = receivesKeepAlive(leader, session);
     leader.receives(accepted(P2, 4));
     assertThat(late.receiveMessage().getError()).isInstanceOf(SessionExpired.class);
   }
 
   @Test
   @DisplayName("a new leader's clock continues from the latest applied timestamp")
-  void logTime() {
+  void clockContinuesAfterAnElection() {
     var old = new SessionEntry.Close(SessionId.of(1), 5_000).in(Term.of(1));
     var leader = given().inTerm(1).withEntries(old).leader();
     leader.advanceTime(Duration.ofMillis(10));
-    opens(leader);
-    assertThat(stamps(leader)).as("before the last timestamp is applied").endsWith(0L);
+    receivesOpenSession(leader);
+    assertThat(openSessionTimestamps(leader)).as("before the last timestamp is applied").endsWith(0L);
     leader.receives(accepted(P2, Term.of(2), 3));
     leader.advanceTime(Duration.ofMillis(10));
     leader.clearOutput();
-    opens(leader);
-    assertThat(stamps(leader)).endsWith(5_010L);
+    receivesOpenSession(leader);
+    assertThat(openSessionTimestamps(leader)).endsWith(5_010L);
   }
 
-  private static List<Long> stamps(PeerUnderTest leader) {
+  private static List<Long> openSessionTimestamps(PeerUnderTest leader) {
     return leader.written(EntriesAppended.class).stream()
         .flatMap(event -> event.entries().entries().stream())
         .filter(entry -> entry.kind() == LogEntry.Kind.OPEN_SESSION)
@@ -142,33 +142,33 @@ class LeaderSessionsTest {
 
   @Test
   @DisplayName("the limits of proposals also apply to opening a session and to its commands")
-  void bounds() {
+  void proposalLimitsApply() {
     var leader = leaderWithSession("proposals { max-pending = 1, max-command-size = 10 }");
-    assertThat(proposes(leader, session, 1, "12345678901").receiveMessage().getError())
+    assertThat(receivesCommand(leader, session, 1, "12345678901").receiveMessage().getError())
         .isInstanceOf(CommandRefused.class);
-    opens(leader);
-    assertThat(opens(leader).receiveMessage().getError()).isInstanceOf(Overloaded.class);
+    receivesOpenSession(leader);
+    assertThat(receivesOpenSession(leader).receiveMessage().getError()).isInstanceOf(Overloaded.class);
   }
 
   @Test
   @DisplayName("a follower refuses to open a session")
-  void follower() {
+  void followerRefuses() {
     var follower = given().follower();
-    assertThat(opens(follower).receiveMessage().getError()).isInstanceOf(NotLeader.class);
+    assertThat(receivesOpenSession(follower).receiveMessage().getError()).isInstanceOf(NotLeader.class);
   }
 
   @Test
-  @DisplayName("a deposed leader reports an unknown outcome")
-  void deposed() {
+  @DisplayName("a deposed leader answers a pending command with OutcomeUnknown")
+  void deposedLeader() {
     var leader = leaderWithSession("");
-    var pending = proposes(leader, session, 1, "a");
+    var pending = receivesCommand(leader, session, 1, "a");
     leader.receives(append(2, P2, at(0, 0)));
     assertThat(pending.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }
 
   @Test
   @DisplayName("a read returns the log index of its result")
-  void readAnswered() {
+  void readReturnsItsIndex() {
     var leader = leaderWithSession("");
     var reply = TestInbox.<StatusReply<IndexedResult<String>>>create();
     leader.receives(

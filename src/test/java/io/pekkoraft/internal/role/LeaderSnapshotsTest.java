@@ -54,11 +54,11 @@ import org.junit.jupiter.api.Test;
 
 /** How a leader sends its snapshot to a follower (§7). */
 class LeaderSnapshotsTest {
-  private static FollowerStatus progress(PeerUnderTest leader) {
+  private static FollowerStatus progressOfP2(PeerUnderTest leader) {
     return leader.status().followers().get(P2);
   }
 
-  private static List<SnapshotChunk> chunks(PeerUnderTest leader) {
+  private static List<SnapshotChunk> chunksSentToP2(PeerUnderTest leader) {
     return leader.sentTo(P2, InstallSnapshot.class).stream().map(InstallSnapshot::chunk).toList();
   }
 
@@ -67,10 +67,10 @@ class LeaderSnapshotsTest {
   class Sending {
     @Test
     @DisplayName(
-        "a follower whose next entry is discarded is asked how much of the snapshot it has")
-    void begins() {
+        "if a follower's next entry is discarded, the leader probes with an empty chunk how much of the snapshot the follower has")
+    void beginsWithAProbe() {
       var leader = leaderWithEmptyFollower();
-      assertThat(chunks(leader))
+      assertThat(chunksSentToP2(leader))
           .singleElement()
           .satisfies(
               chunk -> {
@@ -78,21 +78,21 @@ class LeaderSnapshotsTest {
                 assertThat(chunk.content().size()).isZero();
                 assertThat(chunk.transfer()).isEqualTo(transfer(1));
               });
-      assertThat(progress(leader).state()).isEqualTo(State.SNAPSHOT);
+      assertThat(progressOfP2(leader).state()).isEqualTo(State.SNAPSHOT);
     }
 
     @Test
     @DisplayName("a follower whose next entry is in the log is sent entries")
-    void notNeeded() {
+    void sendsEntriesIfPossible() {
       var leader = leader(SETTINGS);
       leader.receives(accepted(P2, 5));
-      assertThat(chunks(leader)).isEmpty();
+      assertThat(chunksSentToP2(leader)).isEmpty();
       assertThat(leader.sentTo(P2, AppendEntries.class)).isNotEmpty();
     }
 
     @Test
     @DisplayName("the snapshot is read and sent in chunks, a window at a time")
-    void window() {
+    void sendsAWindowAtATime() {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
       leader.receives(reply(0, Decision.TAKEN));
@@ -100,7 +100,7 @@ class LeaderSnapshotsTest {
       assertThat(slices).extracting(slice -> slice.offset()).containsExactly(0L, 4L);
 
       leader.receives(new SliceRead(slices.get(0), bytes("a,b,")));
-      assertThat(chunks(leader))
+      assertThat(chunksSentToP2(leader))
           .singleElement()
           .satisfies(chunk -> assertThat(chunk.content()).isEqualTo(bytes("a,b,")));
 
@@ -129,8 +129,8 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("rejections do not start the transfer again")
-    void once() {
+    @DisplayName("rejected AppendEntries do not restart the transfer")
+    void rejectionsDoNotRestart() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));
       leader.snapshotReads();
@@ -138,12 +138,12 @@ class LeaderSnapshotsTest {
       leader.receives(rejected(P2, 5, at(0, 0)));
       leader.heartbeats();
       leader.receives(rejected(P2, 6, at(0, 0)));
-      assertThat(chunks(leader)).isEmpty();
+      assertThat(chunksSentToP2(leader)).isEmpty();
       assertThat(leader.snapshotReads(Read.class)).isEmpty();
     }
 
     @Test
-    @DisplayName("a follower is not asked again while the leader's own disk is slow")
+    @DisplayName("the leader does not probe the follower again while it waits for its own disk to read a chunk")
     void slowReading() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));
@@ -156,36 +156,36 @@ class LeaderSnapshotsTest {
       leader.heartbeats();
       leader.heartbeats();
       leader.receives(new SliceRead(slices.get(1), bytes("c,d,")));
-      assertThat(chunks(leader))
+      assertThat(chunksSentToP2(leader))
           .extracting(SnapshotChunk::content)
           .containsExactly(bytes("a,b,"), bytes("c,d,"));
 
       leader.clearOutput();
       leader.heartbeats();
       leader.heartbeats();
-      assertThat(chunks(leader)).singleElement().matches(chunk -> chunk.content().size() == 0);
+      assertThat(chunksSentToP2(leader)).singleElement().matches(chunk -> chunk.content().size() == 0);
     }
 
     @Test
     @DisplayName("a chunk that was read for an ended transfer is not sent")
-    void lateSlice() {
+    void chunkOfAnEndedTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));
       var slice = leader.snapshotReads(Read.class).get(0).slice();
       leader.receives(reply(LENGTH, Decision.INSTALLED));
       leader.clearOutput();
       leader.receives(new SliceRead(slice, bytes("a,b,")));
-      assertThat(chunks(leader)).isEmpty();
+      assertThat(chunksSentToP2(leader)).isEmpty();
     }
 
     @Test
-    @DisplayName("when the snapshot is installed, the entries after it follow")
-    void installed() {
+    @DisplayName("when the follower has installed the snapshot, the leader sends the entries after it")
+    void sendsEntriesAfterInstallation() {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
       leader.receives(reply(LENGTH, Decision.INSTALLED));
-      assertThat(progress(leader).matchIndex()).isEqualTo(index(5));
-      assertThat(progress(leader).state()).isEqualTo(State.PROBE);
+      assertThat(progressOfP2(leader).matchIndex()).isEqualTo(index(5));
+      assertThat(progressOfP2(leader).state()).isEqualTo(State.PROBE);
       assertThat(leader.sentTo(P2, AppendEntries.class))
           .singleElement()
           .satisfies(
@@ -197,16 +197,15 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a reply changes nothing if it belongs to another transfer or comes from a follower without"
-            + " a transfer")
+        "a reply changes nothing if it belongs to another transfer or comes from a follower that is not being sent a snapshot")
     void otherTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(
           reply(transfer(7), LENGTH, Decision.INSTALLED),
           new InstallSnapshotReply(
               P3, Term.of(2), ack(transfer(1), LENGTH, Decision.INSTALLED), incarnationOf(P3)));
-      assertThat(progress(leader).state()).isEqualTo(State.SNAPSHOT);
-      assertThat(progress(leader).matchIndex()).isEqualTo(index(0));
+      assertThat(progressOfP2(leader).state()).isEqualTo(State.SNAPSHOT);
+      assertThat(progressOfP2(leader).matchIndex()).isEqualTo(index(0));
     }
 
     @Test
@@ -214,11 +213,11 @@ class LeaderSnapshotsTest {
     void logIsEnough() {
       var leader = leaderWithEmptyFollower();
       leader.receives(accepted(P2, 6));
-      assertThat(progress(leader).state()).isNotEqualTo(State.SNAPSHOT);
+      assertThat(progressOfP2(leader).state()).isNotEqualTo(State.SNAPSHOT);
       leader.clearOutput();
       leader.heartbeats();
       leader.heartbeats();
-      assertThat(chunks(leader)).isEmpty();
+      assertThat(chunksSentToP2(leader)).isEmpty();
     }
   }
 
@@ -226,19 +225,19 @@ class LeaderSnapshotsTest {
   @DisplayName("A silent follower")
   class SilentFollower {
     @Test
-    @DisplayName("a silent follower is asked again after the configured number of heartbeats")
+    @DisplayName("a silent follower is probed again after resend-after-heartbeats heartbeats")
     void silentFollower() {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
       leader.heartbeats();
-      assertThat(chunks(leader)).isEmpty();
+      assertThat(chunksSentToP2(leader)).isEmpty();
       leader.heartbeats();
-      assertThat(chunks(leader)).singleElement().matches(chunk -> chunk.content().size() == 0);
+      assertThat(chunksSentToP2(leader)).singleElement().matches(chunk -> chunk.content().size() == 0);
     }
 
     @Test
     @DisplayName(
-        "a follower that returns keeps receiving the old snapshot if the log still has the entries"
+        "a follower that answers again keeps receiving the old snapshot if the log still has the entries"
             + " after it")
     void continuesAfterASilence() {
       var leader = leaderWithEmptyFollower();
@@ -250,7 +249,7 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a follower that returns is sent the newest snapshot if the log no longer has the entries"
+        "a follower that answers again is sent the newest snapshot if the log no longer has the entries"
             + " after the old one")
     void newestAfterASilence() {
       var leader = leaderWithEmptyFollower();
@@ -262,7 +261,7 @@ class LeaderSnapshotsTest {
       leader.clearOutput();
       leader.receives(reply(0, Decision.TAKEN));
       assertThat(leader.snapshotReads(Read.class)).isEmpty();
-      assertThat(chunks(leader))
+      assertThat(chunksSentToP2(leader))
           .singleElement()
           .satisfies(
               chunk -> {
@@ -279,7 +278,7 @@ class LeaderSnapshotsTest {
       var known = VersionedConfiguration.bootstrap(configuration);
       var first = snapshot(at(1, 5), "a,b,c,d,e", known);
       var leader =
-          given().inTerm(1).with(SETTINGS).withSnapshot(first, state("a"), at(1, 5)).leader();
+          given().inTerm(1).withSettings(SETTINGS).withSnapshot(first, state("a"), at(1, 5)).leader();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(2, 9), "more", known)));
       leader.heartbeats();
@@ -301,7 +300,7 @@ class LeaderSnapshotsTest {
   class Unreadable {
     @Test
     @DisplayName("a snapshot that can't be read is replaced by a new one, which is sent instead")
-    void unreadable() {
+    void replacesAnUnreadableSnapshot() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));
       var slice = leader.snapshotReads(Read.class).get(0).slice();
@@ -314,7 +313,7 @@ class LeaderSnapshotsTest {
       leader.receives(new Taken(another));
       leader.heartbeats();
       leader.receives(rejected(P2, 6, at(0, 0)));
-      assertThat(chunks(leader))
+      assertThat(chunksSentToP2(leader))
           .isNotEmpty()
           .allSatisfy(chunk -> assertThat(chunk.meta()).isEqualTo(another));
     }
@@ -338,7 +337,7 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a failed transfer starts again with the next heartbeat, not with each batch")
+    @DisplayName("a failed transfer starts again with the next heartbeat, not with the next batch of entries")
     void failedTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));
@@ -347,9 +346,9 @@ class LeaderSnapshotsTest {
       leader.receives(new NotTaken(at(2, 6), "on purpose"));
       leader.clearOutput();
       leader.receivesProposal("x");
-      assertThat(chunks(leader)).isEmpty();
+      assertThat(chunksSentToP2(leader)).isEmpty();
       leader.heartbeats();
-      assertThat(chunks(leader)).hasSize(1);
+      assertThat(chunksSentToP2(leader)).hasSize(1);
     }
   }
 
@@ -363,7 +362,7 @@ class LeaderSnapshotsTest {
       leader.receives(
           new InstallSnapshotReply(
               P2, Term.of(1), ack(transfer(1), LENGTH, Decision.INSTALLED), incarnationOf(P2)));
-      assertThat(progress(leader).state()).isEqualTo(State.SNAPSHOT);
+      assertThat(progressOfP2(leader).state()).isEqualTo(State.SNAPSHOT);
     }
 
     @Test

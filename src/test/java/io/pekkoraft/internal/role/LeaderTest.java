@@ -44,13 +44,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
+/** The rules for a leader, from its election until it steps down or stops. */
 class LeaderTest {
   @Nested
   @DisplayName("Becoming leader")
   class BecomingLeader {
     @Test
     @DisplayName("§8 a no-op of the new term is sent to all followers right after the election")
-    void noOp() {
+    void sendsANoOp() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).candidate();
       peer.winsElection();
       var first = append(4, P1, at(2, 1), LogEntry.noOp(Term.of(4)));
@@ -88,7 +89,7 @@ class LeaderTest {
   class Committing {
     @Test
     @DisplayName("an entry that a majority has stored is committed, and the client gets the result")
-    void commits() {
+    void commitsWithAMajority() {
       var leader = given().leader();
       var reply = leader.receivesProposal("x");
       assertThat(reply.hasMessages()).isFalse();
@@ -98,7 +99,7 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("the leader's own copy counts when it is durable")
+    @DisplayName("the leader's own copy of an entry counts towards the quorum only when it is durable")
     void ownCopyWaitsForTheDisk() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));
@@ -156,9 +157,9 @@ class LeaderTest {
 
   @Nested
   @DisplayName("While leading")
-  class WhileItLeads {
+  class WhileLeading {
     @Test
-    @DisplayName("a leader of an older term is told the newer term")
+    @DisplayName("a leader rejects AppendEntries of an older term, and the reply contains the newer term")
     void refusesAnOldLeader() {
       var leader = given().inTerm(4).leader();
       leader.receives(append(3, P2, at(0, 0)));
@@ -176,7 +177,7 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("two leaders in one term stop the peer")
+    @DisplayName("a leader stops with a SafetyViolation if it sees another leader in its term")
     void twoLeaders() {
       var leader = given().leader();
       assertThatThrownBy(() -> leader.receives(append(1, P2, at(0, 0))))
@@ -235,21 +236,20 @@ class LeaderTest {
 
     @Test
     @DisplayName(
-        "a leader does not step down if the only follower that answers does so after more than an"
-            + " election timeout")
+        "a leader does not step down while a follower keeps replying, even if each reply takes longer than an election timeout")
     void staysWithASlowFollower() {
       // Given: p3 answers each round 8 rounds (400 ms) later. Until p3's first reply, p2 answers at
       // once.
-      var delay = 8;
+      var delayInRounds = 8;
       var leader = given().leader();
-      for (var round = 1; round <= delay; round++) {
+      for (var round = 1; round <= delayInRounds; round++) {
         beginsRound(leader);
         leader.receives(inRound(round, accepted(P2, 1)));
       }
       // When p2 no longer answers, the leader continues to lead.
-      for (var round = delay + 1; round <= 40; round++) {
+      for (var round = delayInRounds + 1; round <= 40; round++) {
         beginsRound(leader);
-        leader.receives(inRound(round - delay, accepted(P3, 1)));
+        leader.receives(inRound(round - delayInRounds, accepted(P3, 1)));
         assertThat(leader.role()).as("in round %s", round).isEqualTo(Role.LEADER);
       }
     }
@@ -261,8 +261,7 @@ class LeaderTest {
 
     @Test
     @DisplayName(
-        "after a process pause, a leader does not step down, because the replies are in its"
-            + " mailbox")
+        "after a process pause, a leader does not step down, because its followers' replies may be in its mailbox")
     void staysAfterAPause() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));
@@ -275,7 +274,7 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("a busy leader does not step down because of late ticks")
+    @DisplayName("a busy leader does not step down because its heartbeat timer fires late")
     void staysWithLateTicks() {
       var leader = given().replicatingLeader();
       leader.advanceTime(Duration.ofMillis(400));
@@ -337,7 +336,7 @@ class LeaderTest {
   class Stopping {
     @Test
     @DisplayName("a peer that stops answers all waiting clients")
-    void stops() {
+    void answersWaitingClients() {
       var leader = given().leader();
       var reply = leader.receivesProposal("x");
       leader.kit().signal(PostStop.instance());

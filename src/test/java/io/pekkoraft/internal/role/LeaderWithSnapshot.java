@@ -21,8 +21,8 @@ import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 
 /**
- * A leader of term 2. Its snapshot includes the first five entries, which it has discarded, and its
- * no-op is entry 6. The follower p3 has the whole log.
+ * Creates a leader of term 2 that has replaced entries 1 to 5 with a snapshot. The leader's no-op is
+ * entry 6. The follower p3 has the whole log.
  */
 final class LeaderWithSnapshot {
   static final SnapshotMeta SNAPSHOT = snapshot(at(1, 5), "a,b,c,d,e");
@@ -40,7 +40,7 @@ final class LeaderWithSnapshot {
     var leader =
         given()
             .inTerm(1)
-            .with(settings)
+            .withSettings(settings)
             .withSnapshot(SNAPSHOT, state("a,b,c,d,e"), at(1, 5))
             .leader();
     leader.receives(accepted(P3, 6));
@@ -74,7 +74,7 @@ final class LeaderWithSnapshot {
     return SampleGroup.rejected(from, Term.of(2), previous, hint);
   }
 
-  /** The reply of p2 in the first transfer. */
+  /** The reply of p2 in transfer number 1, after it has written {@code written} bytes. */
   static InstallSnapshotReply reply(long written, Decision decision) {
     return reply(transfer(1), written, decision);
   }

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 /** Leadership transfer (thesis §3.10). */
 class LeadershipTransferTest {
   @Test
-  @DisplayName("a follower that has the whole log is asked to take over at once")
-  void askedAtOnce() {
+  @DisplayName("a successor that has the whole log is asked at once to take over (TimeoutNow)")
+  void upToDateSuccessor() {
     var leader = given().leader();
     leader.receives(accepted(P2, 1));
     var reply = leader.receivesTransferTo(P2);
@@ -39,7 +39,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a transfer fails if another peer than the successor wins the election")
+  @DisplayName("a transfer fails if a peer other than the successor wins the election")
   void anotherPeerWins() {
     var leader = given().replicatingLeader();
     var reply = leader.receivesTransferTo(P2);
@@ -52,7 +52,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a former leader that hears of no new leader in time reports an unknown outcome")
+  @DisplayName("a former leader that hears of no new leader within an election timeout reports an unknown outcome")
   void noPeerWins() {
     var leader = given().replicatingLeader();
     var reply = leader.receivesTransferTo(P2);
@@ -73,7 +73,7 @@ class LeadershipTransferTest {
 
   @Test
   @DisplayName("a successor that lags behind is asked to take over when it has caught up")
-  void catchesUp() {
+  void laggingSuccessor() {
     var leader = given().leader();
     leader.receives(accepted(P3, 1));
     leader.receivesTransferTo(P2);
@@ -93,8 +93,8 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a transfer that takes too long is cancelled, and the leader continues")
-  void takesTooLong() {
+  @DisplayName("a transfer is cancelled after an election timeout, and the leader accepts commands again")
+  void timesOut() {
     var leader = given().leader();
     leader.receives(accepted(P3, 1));
     var reply = leader.receivesTransferTo(P2);
@@ -110,7 +110,7 @@ class LeadershipTransferTest {
   @DisplayName(
       "a leader that is deposed before it asks its successor to take over reports an unknown"
           + " outcome")
-  void deposed() {
+  void deposedBeforeTimeoutNow() {
     var leader = given().leader();
     leader.receives(accepted(P3, 1));
     var reply = leader.receivesTransferTo(P2);
@@ -132,7 +132,7 @@ class LeadershipTransferTest {
 
   @Test
   @DisplayName("if no successor is given, the peer with the highest match index is chosen")
-  void mostOfTheLog() {
+  void choosesTheHighestMatchIndex() {
     var leader = given().leader();
     leader.receives(accepted(P3, 1), accepted(P2, 0));
     leader.receivesTransferTo(Optional.empty());
@@ -154,9 +154,9 @@ class LeadershipTransferTest {
   @DisplayName("a transfer to a peer outside of the group is refused")
   void outsideOfTheGroup() {
     assertThat(
-            given().leader().receivesTransferTo(PeerId.of("stranger")).receiveMessage().getError())
+            given().leader().receivesTransferTo(PeerId.of("outsider")).receiveMessage().getError())
         .isInstanceOf(ChangeRefused.class)
-        .hasMessageContaining("stranger is not a voter")
+        .hasMessageContaining("outsider is not a voter")
         .hasMessageContaining("[p1, p2, p3]");
   }
 
@@ -179,7 +179,7 @@ class LeadershipTransferTest {
 
   @Test
   @DisplayName("a follower refuses to transfer leadership")
-  void follower() {
+  void followerRefuses() {
     assertThat(given().follower().receivesTransferTo(P2).receiveMessage().getError())
         .isInstanceOf(NotLeader.class);
   }
@@ -198,7 +198,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a request to take over from an older term is ignored")
+  @DisplayName("a TimeoutNow of an older term is ignored")
   void olderTerm() {
     var follower = given().inTerm(3).follower();
     follower.receives(new TimeoutNow(P2, Term.of(2)));

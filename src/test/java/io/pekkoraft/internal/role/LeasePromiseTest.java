@@ -41,7 +41,7 @@ class LeasePromiseTest {
   }
 
   @Test
-  @DisplayName("a promise is durable before the leader receives the reply")
+  @DisplayName("a follower replies to the leader only when its promise is durable")
   void promiseIsDurable() {
     var voter = given().inTerm(3).follower();
     voter.diskStalls();
@@ -53,19 +53,19 @@ class LeasePromiseTest {
   }
 
   @Test
-  @DisplayName("a single voter does not lead before the end of its promise")
+  @DisplayName("the only voter of a group does not become leader before its promise has expired")
   void singleVoterKeepsItsPromise() {
-    var free = given().ofPeers(1).inTerm(3).follower();
-    free.receivesNothingFor(Duration.ofMillis(21));
-    assertThat(free.status().role()).isEqualTo(RaftStatus.Role.LEADER);
-    var bound = given().ofPeers(1).inTerm(3).havingPromised(Duration.ofMillis(50)).follower();
-    bound.receivesNothingFor(Duration.ofMillis(21));
-    assertThat(bound.status().role()).isEqualTo(RaftStatus.Role.FOLLOWER);
+    var withoutPromise = given().ofPeers(1).inTerm(3).follower();
+    withoutPromise.receivesNothingFor(Duration.ofMillis(21));
+    assertThat(withoutPromise.status().role()).isEqualTo(RaftStatus.Role.LEADER);
+    var withPromise = given().ofPeers(1).inTerm(3).havingPromised(Duration.ofMillis(50)).follower();
+    withPromise.receivesNothingFor(Duration.ofMillis(21));
+    assertThat(withPromise.status().role()).isEqualTo(RaftStatus.Role.FOLLOWER);
   }
 
   @Test
-  @DisplayName("after a start, a peer keeps the longest promise that may be valid")
-  void promiseSurvivesAStart() {
+  @DisplayName("after a restart, a peer grants no vote for the whole lease duration that its journal records")
+  void promiseSurvivesARestart() {
     var voter = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
     voter.receivesNothingFor(Duration.ofMillis(990));
     voter.receives(requestVote(P2, 4, at(9, 9)));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 class OutboxTest {
   @Test
-  @DisplayName("a vote is sent when it is durable")
+  @DisplayName("a vote is sent only when it is durable")
   void voteWaitsForTheDisk() {
     var voter = given().inTerm(3).follower();
     voter.diskStalls();
@@ -34,7 +34,7 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("an acknowledgement is sent when the entries are durable")
+  @DisplayName("an acknowledgement is sent only when the entries are durable")
   void acknowledgementWaitsForTheDisk() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
@@ -57,7 +57,7 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("if the term is durable, each round is answered at once, even if the disk is slow")
+  @DisplayName("a follower with a stalled disk answers each heartbeat round at once, and acknowledges only its durable entries")
   void answersRoundsAtOnce() {
     var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
     follower.diskStalls();
@@ -84,7 +84,7 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("no round is answered in a term that is not durable yet")
+  @DisplayName("no heartbeat round is answered in a term that is not durable yet")
   void newTermIsNotDurable() {
     var follower = given().inTerm(1).withEntriesOfTerms(1).follower();
     follower.diskStalls();
@@ -93,7 +93,7 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("a reply to an older round does not replace the reply to a newer round")
+  @DisplayName("a reply that waits for the disk is not replaced by a reply to an older heartbeat round")
   void roundsOutOfOrder() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
@@ -104,7 +104,7 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("of the rejections in a term that is not durable yet, only the latest is sent")
+  @DisplayName("if several rejections wait until the term is durable, only the latest is sent")
   void rejectionsDuringAStall() {
     var follower = given().inTerm(0).follower();
     follower.diskStalls();

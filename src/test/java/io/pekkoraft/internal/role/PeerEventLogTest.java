@@ -31,21 +31,21 @@ import org.junit.jupiter.api.Test;
 /** The events that a peer publishes. */
 class PeerEventLogTest {
   @Test
-  @DisplayName("a role is published when it begins, and not repeated while no peer answers")
-  void rolesOnce() {
-    var alone = given().follower();
+  @DisplayName("RoleChanged is published once for each role, however many pre-votes remain unanswered")
+  void publishesEachRoleOnce() {
+    var isolated = given().follower();
     for (var i = 0; i < 3; i++) {
-      alone.electionTimerExpires();
+      isolated.electionTimerExpires();
     }
-    assertThat(alone.role()).isEqualTo(Role.PRE_CANDIDATE);
-    assertThat(alone.events(RoleChanged.class))
+    assertThat(isolated.role()).isEqualTo(Role.PRE_CANDIDATE);
+    assertThat(isolated.events(RoleChanged.class))
         .extracting(RoleChanged::role)
         .containsExactly(Role.FOLLOWER, Role.PRE_CANDIDATE);
   }
 
   @Test
   @DisplayName("a leadership transfer is published when it begins and when it ends")
-  void transfer() {
+  void publishesATransfer() {
     var leader = given().leader();
     leader.receives(accepted(P2, 1));
     leader.receivesTransferTo(P2);
@@ -60,7 +60,7 @@ class PeerEventLogTest {
 
   @Test
   @DisplayName("QuorumLost names the silent peers, and QuorumRegained names the new leader")
-  void quorum() {
+  void publishesQuorumLostAndRegained() {
     var leader = given().replicatingLeader();
     leader.heartbeatsFor(Duration.ofMillis(350));
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
@@ -78,7 +78,7 @@ class PeerEventLogTest {
   }
 
   @Test
-  @DisplayName("the event of a lost quorum also names the silent peer that answered last")
+  @DisplayName("QuorumLost names all silent peers, including the one that fell silent last")
   void allSilentPeers() {
     var leader = given().ofPeers(5).leader();
     for (var follower : List.of(P2, P3, P4, P5)) {
@@ -94,8 +94,8 @@ class PeerEventLogTest {
   @Test
   @DisplayName(
       "under overload, the first refusal is published at once and later ones are summarized")
-  void refusals() {
-    var leader = given().with("proposals.max-pending = 1").leader();
+  void summarizesRefusals() {
+    var leader = given().withSettings("proposals.max-pending = 1").leader();
     for (var i = 0; i < 6; i++) {
       leader.receivesProposal("x");
     }

@@ -40,10 +40,10 @@ class PeerSnapshotsTest {
       "snapshots { min-entries = 3, max-entries = 3, keep-entries = 0 }";
 
   private static PeerUnderTest follower(String settings) {
-    return given().inTerm(1).with(settings).follower();
+    return given().inTerm(1).withSettings(settings).follower();
   }
 
-  /** Receives the missing entries through {@code last}, which are all committed. */
+  /** Sends the peer the entries that it lacks through index {@code last}, and commits them. */
   private static void commitsThrough(PeerUnderTest peer, long last) {
     var first = peer.lastIndex() + 1;
     var entries =
@@ -53,7 +53,7 @@ class PeerSnapshotsTest {
     peer.receives(append(1, P2, at(first == 1 ? 0 : 1, first - 1), last, entries));
   }
 
-  private static TestInbox<StatusReply<LogPosition>> requestsSnapshot(PeerUnderTest peer) {
+  private static TestInbox<StatusReply<LogPosition>> receivesTakeSnapshot(PeerUnderTest peer) {
     var inbox = TestInbox.<StatusReply<LogPosition>>create();
     peer.receives(new TakeSnapshot(inbox.getRef()));
     return inbox;
@@ -63,7 +63,7 @@ class PeerSnapshotsTest {
   @DisplayName("Taking a snapshot")
   class Taking {
     @Test
-    @DisplayName("a snapshot that is due contains state, sessions and configuration of one index")
+    @DisplayName("a snapshot is taken when it is due, with the state, the sessions and the configuration at the same index")
     void whenDue() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 2);
@@ -102,7 +102,7 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("log and journal are unchanged while a snapshot is being written")
-    void nothingChangesBefore() {
+    void noCompactionWhileWriting() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       assertThat(peer.written(Compacted.class)).isEmpty();
@@ -111,9 +111,9 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName(
-        "when a snapshot is durable, the log is compacted and the journal names the snapshot")
-    void onDisk() {
-      var peer = given().inTerm(1).havingVotedFor(P2).with(FREQUENT_SNAPSHOTS).follower();
+        "when a snapshot is durable, the log is compacted and the journal records the snapshot")
+    void compactsWhenDurable() {
+      var peer = given().inTerm(1).havingVotedFor(P2).withSettings(FREQUENT_SNAPSHOTS).follower();
       commitsThrough(peer, 3);
       commitsThrough(peer, 4);
       var meta = snapshot(at(1, 3), "c1,c2,c3");
@@ -131,7 +131,7 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("the configured number of entries before the snapshot is kept for followers")
-    void keepsSome() {
+    void keepsEntriesForFollowers() {
       var peer = follower("snapshots { min-entries = 3, max-entries = 3, keep-entries = 2 }");
       commitsThrough(peer, 3);
       peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
@@ -143,7 +143,7 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("a snapshot is due earlier if the entries are large")
-    void bytes() {
+    void dueBySize() {
       var peer =
           follower(
               "snapshots { min-entries = 2, max-entries = 999, max-size = 1, keep-entries = 0 }");
@@ -155,7 +155,7 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("a failed snapshot is reported, and tried again after another min-entries entries")
-    void failed() {
+    void retriesAfterAFailure() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.receives(new NotTaken(at(1, 3), "on purpose"));
@@ -172,8 +172,8 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a failed snapshot of large entries is tried again after min-entries or retry-after")
-    void failedForBytes() {
+        "a failed snapshot that was due because of max-size is tried again after min-entries entries or after retry-after")
+    void retriesWhenDueBySize() {
       var peer =
           follower(
               "snapshots { min-entries = 2, max-entries = 999, max-size = 100, retry-after = 5 s"
@@ -194,14 +194,14 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a state that can't be captured is reported like a failed snapshot")
-    void notCaptured() {
+    @DisplayName("a state that the snapshot format can't freeze is reported like a failed snapshot")
+    void stateCannotBeFrozen() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       peer.receives(
           append(1, P2, at(0, 0), 3, entry(1, "a"), entry(1, "b"), entry(1, "unfreezable")));
       assertThat(peer.snapshotWrites()).isEmpty();
       assertThat(peer.events()).hasAtLeastOneElementOfType(RaftEvent.SnapshotFailed.class);
-      assertThat(requestsSnapshot(peer).receiveMessage().getError())
+      assertThat(receivesTakeSnapshot(peer).receiveMessage().getError())
           .isInstanceOfSatisfying(
               ChangeRefused.class,
               refusal -> assertThat(refusal.reason()).isEqualTo(ChangeRefused.Reason.FAILED));
@@ -213,8 +213,8 @@ class PeerSnapshotsTest {
   @DisplayName("Deleting old snapshots")
   class Deleting {
     @Test
-    @DisplayName("the previous snapshot is deleted only when the journal names the new one")
-    void notBeforeTheJournalNamesIt() {
+    @DisplayName("the previous snapshot is deleted only when the journal has recorded the new one")
+    void waitsForTheJournal() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.snapshotWrites();
@@ -230,7 +230,7 @@ class PeerSnapshotsTest {
     @DisplayName(
         "the confirmation of an earlier journal write does not make the new snapshot count as"
             + " durable")
-    void anEarlierWrite() {
+    void ignoresAnEarlierWrite() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.snapshotWrites();
@@ -250,10 +250,10 @@ class PeerSnapshotsTest {
     @Test
     @DisplayName(
         "a snapshot is taken although none is due, and the reply is sent when it is durable")
-    void taken() {
+    void repliesWhenDurable() {
       var peer = follower("");
       commitsThrough(peer, 2);
-      var reply = requestsSnapshot(peer);
+      var reply = receivesTakeSnapshot(peer);
       assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
       assertThat(reply.hasMessages()).isFalse();
       peer.receives(new Taken(snapshot(at(1, 2), "c1,c2")));
@@ -267,16 +267,16 @@ class PeerSnapshotsTest {
       commitsThrough(peer, 3);
       peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
       peer.snapshotWrites();
-      assertThat(requestsSnapshot(peer).receiveMessage().getValue()).isEqualTo(at(1, 3));
+      assertThat(receivesTakeSnapshot(peer).receiveMessage().getValue()).isEqualTo(at(1, 3));
       assertThat(peer.snapshotWrites()).isEmpty();
     }
 
     @Test
     @DisplayName("the request is refused while a snapshot is being taken")
-    void refused() {
+    void refusedWhileTaking() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
-      assertThat(requestsSnapshot(peer).receiveMessage().getError())
+      assertThat(receivesTakeSnapshot(peer).receiveMessage().getError())
           .isInstanceOfSatisfying(
               ChangeRefused.class,
               refusal -> assertThat(refusal.reason()).isEqualTo(ChangeRefused.Reason.IN_PROGRESS));
@@ -284,10 +284,10 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("the reply contains the reason if the snapshot fails")
-    void failed() {
+    void repliesWithTheFailure() {
       var peer = follower("");
       commitsThrough(peer, 2);
-      var reply = requestsSnapshot(peer);
+      var reply = receivesTakeSnapshot(peer);
       peer.receives(new NotTaken(at(1, 2), "on purpose"));
       assertThat(reply.receiveMessage().getError())
           .isInstanceOfSatisfying(
@@ -304,8 +304,8 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName(
-        "the state is that of the snapshot, and later entries are applied when they are committed")
-    void goesOn() {
+        "a peer recovers the snapshot's state, and applies later entries when they are committed")
+    void continuesAfterTheSnapshot() {
       var peer =
           given()
               .inTerm(1)
@@ -321,11 +321,11 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("entries that the snapshot includes are not applied again")
-    void notAgain() {
+    void doesNotReapplyEntries() {
       var peer =
           given()
               .inTerm(1)
-              .with(FREQUENT_SNAPSHOTS)
+              .withSettings(FREQUENT_SNAPSHOTS)
               .withSnapshot(meta, state("c1,c2,c3"), at(1, 1))
               .withEntries(entry(1, "c2"), entry(1, "c3"), entry(1, "c4"))
               .follower();

@@ -49,14 +49,14 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** The peer p1. Its writes finish at once unless the disk is stalled. */
+/** Runs the peer p1 synchronously in a {@link BehaviorTestKit}, with a simulated network, clock and disk, and records the peer's output. Journal writes finish at once unless the test stalls the disk. */
 final class PeerUnderTest {
-  /** The uid of all other peers. */
+  /** The uid that the failure detector reports for every running peer. */
   static final long UID = 1;
 
-  private final Set<PeerId> ended = new TreeSet<>();
+  private final Set<PeerId> stoppedPeers = new TreeSet<>();
 
-  /** The peers that the placement is replacing. */
+  /** The peers that a replica move is adding to the group or removing from it. */
   private final Set<PeerId> moving = new TreeSet<>();
 
   private final List<Sent> sent = new ArrayList<>();
@@ -64,10 +64,10 @@ final class PeerUnderTest {
   private final List<StoreEvent> written = new ArrayList<>();
   private final List<RaftEvent> events = new ArrayList<>();
   private final BehaviorTestKit<RaftMessage> kit;
-  private final List<RaftStore.Write> unfinished = new ArrayList<>();
+  private final List<RaftStore.Write> pendingWrites = new ArrayList<>();
   private Runnable onUnregister = () -> {};
   private boolean diskStalled;
-  private long now = 1_000_000_000L;
+  private long nowNanos = 1_000_000_000L;
 
   record Sent(PeerId to, PeerMessage message) {}
 
@@ -75,7 +75,7 @@ final class PeerUnderTest {
     kit =
         BehaviorTestKit.create(
             Recovering.create(
-                given.setup(new Network(), () -> now, events::add, new FailureDetector())));
+                given.setup(new Network(), () -> nowNanos, events::add, new FailureDetector())));
     diskStalled = given.isOnStalledDisk();
     given.recovery().forEach(this::receives);
     snapshotWrites();
@@ -116,7 +116,7 @@ final class PeerUnderTest {
   private final class FailureDetector implements PeerFailureDetector {
     @Override
     public OptionalLong uid(PeerId peer) {
-      return ended.contains(peer) ? OptionalLong.empty() : OptionalLong.of(UID);
+      return stoppedPeers.contains(peer) ? OptionalLong.empty() : OptionalLong.of(UID);
     }
 
     @Override
@@ -135,10 +135,11 @@ final class PeerUnderTest {
     settle();
   }
 
+  /** Finishes the pending writes, unless the disk is stalled, and delivers the peer's messages to itself, until neither is left. */
   private void settle() {
     while (true) {
-      unfinished.addAll(store().getAllReceived());
-      if (!diskStalled && !unfinished.isEmpty()) {
+      pendingWrites.addAll(store().getAllReceived());
+      if (!diskStalled && !pendingWrites.isEmpty()) {
         finishOneWrite();
       } else if (kit.selfInbox().hasMessages()) {
         kit.run(kit.selfInbox().receiveMessage());
@@ -149,7 +150,7 @@ final class PeerUnderTest {
   }
 
   private void finishOneWrite() {
-    var write = unfinished.remove(0);
+    var write = pendingWrites.remove(0);
     written.addAll(write.events());
     kit.run(new Stored(write.staged()));
   }
@@ -158,7 +159,7 @@ final class PeerUnderTest {
     return kit.childInbox("store");
   }
 
-  /** The commands to the snapshot writer since the last call. */
+  /** Removes and returns the commands that the peer has sent to its snapshot writer. */
   List<SnapshotWriter.Command> snapshotWrites() {
     return kit.<SnapshotWriter.Command>childInbox("snapshot-writer").getAllReceived();
   }
@@ -167,7 +168,7 @@ final class PeerUnderTest {
     return snapshotWrites().stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  /** The commands to the snapshot reader since the last call. */
+  /** Removes and returns the commands that the peer has sent to its snapshot reader. */
   List<SnapshotReader.Command> snapshotReads() {
     return kit.<SnapshotReader.Command>childInbox("snapshot-reader").getAllReceived();
   }
@@ -182,12 +183,12 @@ final class PeerUnderTest {
 
   /** The process of another peer has ended, and the failure detector reports it. */
   void receivesEndOf(PeerId other) {
-    ended.add(other);
+    stoppedPeers.add(other);
     receives(new PeerDown(other, UID, true));
   }
 
   /**
-   * Lets time pass in whole steps of 7 ms, without any message except those of the election timer.
+   * Advances the clock in steps of 7 ms, and delivers only a tick of the election timer after each step. The duration is rounded down to whole steps.
    */
   void receivesNothingFor(Duration duration) {
     var step = Duration.ofMillis(7);
@@ -198,9 +199,10 @@ final class PeerUnderTest {
   }
 
   void advanceTime(Duration duration) {
-    now += duration.toNanos();
+    nowNanos += duration.toNanos();
   }
 
+  /** Delivers one tick of the heartbeat timer, without advancing the clock. */
   void heartbeats() {
     receives(new HeartbeatTick());
   }
@@ -238,7 +240,7 @@ final class PeerUnderTest {
     onUnregister = action;
   }
 
-  void moves(PeerId other) {
+  void markAsMoving(PeerId other) {
     moving.add(other);
   }
 
@@ -301,12 +303,12 @@ final class PeerUnderTest {
     return sent;
   }
 
-  /** The receivers of messages that may be coalesced. */
+  /** The receivers of the messages that the peer has sent with {@code sendCoalesced}. */
   List<PeerId> coalescedTo() {
     return coalesced.stream().map(Sent::to).toList();
   }
 
-  /** Checks and removes the messages to a peer; the heartbeat round does not matter. */
+  /** Asserts that exactly these messages were sent to {@code to}, and then forgets them. Heartbeat round numbers are not compared. */
   void sends(PeerId to, PeerMessage... messages) {
     assertThat(
             sent.stream()

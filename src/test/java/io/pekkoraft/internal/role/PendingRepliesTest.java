@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class PendingRepliesTest {
   @Test
-  @DisplayName("a client never gets the outcome of another entry")
-  void skippedEntry() {
+  @DisplayName("a client receives only the outcome of its own entry, and applying a later entry first is a SafetyViolation")
+  void repliesOnlyWithTheMatchingOutcome() {
     var client = TestInbox.<StatusReply<Object>>create();
     var pending = new PendingReplies(new Proposals(1, 1, 1));
     pending.add(LogIndex.of(5), 0, client.getRef(), LeaderCommands::reply);

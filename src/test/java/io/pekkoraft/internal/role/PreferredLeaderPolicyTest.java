@@ -16,18 +16,23 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** When a leader transfers leadership to a peer with a higher leader priority. */
 class PreferredLeaderPolicyTest {
-  private static final Duration FIRST_WAIT = Duration.ofSeconds(10);
+  private static final Duration RETURN_LEADERSHIP_AFTER = Duration.ofSeconds(10);
 
   private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
 
+  /** Reports a heartbeat to the policy, and returns the peer to which leadership should be transferred now.
+   *
+   * @param upToDateSuccessor the preferred peer if it is up to date; otherwise omitted
+   */
   private Optional<PeerId> heartbeatAt(long second, PeerId... upToDateSuccessor) {
     return policy.onHeartbeat(
-        Stream.of(upToDateSuccessor).findFirst(), FIRST_WAIT, Duration.ofSeconds(second).toNanos());
+        Stream.of(upToDateSuccessor).findFirst(), RETURN_LEADERSHIP_AFTER, Duration.ofSeconds(second).toNanos());
   }
 
   @Test
-  @DisplayName("leadership is transferred when the preferred peer has kept up for the waiting time")
+  @DisplayName("leadership is transferred when the preferred peer has been up to date for the waiting time (return-leadership-after)")
   void keepsUp() {
     assertThat(heartbeatAt(5, P2)).isEmpty();
     assertThat(heartbeatAt(14, P2)).isEmpty();
@@ -54,7 +59,7 @@ class PreferredLeaderPolicyTest {
   }
 
   @Test
-  @DisplayName("the waiting time doubles after each failed transfer, up to 64 times the first one")
+  @DisplayName("the waiting time doubles after each failed transfer, up to 64 times its initial length")
   void failedTransfers() {
     var waits = new ArrayList<Long>();
     var last = 0L;
@@ -70,7 +75,7 @@ class PreferredLeaderPolicyTest {
   // Tests of a leader that uses this policy.
 
   @Test
-  @DisplayName("a leader transfers leadership to a preferred peer that has kept up for a while")
+  @DisplayName("a leader transfers leadership to a preferred peer that has been up to date for return-leadership-after")
   void returnsLeadership() {
     var leader = leaderThatPrefersP3();
     for (var i = 0; i <= 10; i++) {
@@ -92,7 +97,7 @@ class PreferredLeaderPolicyTest {
 
   @Test
   @DisplayName("the time between failed transfers to a preferred peer doubles")
-  void failedReturns() {
+  void backsOffAfterFailedTransfers() {
     var leader = leaderThatPrefersP3();
     for (var i = 0; i < 200; i++) {
       tick(leader, P2, P3);
@@ -101,9 +106,9 @@ class PreferredLeaderPolicyTest {
   }
 
   @Test
-  @DisplayName("leadership is not returned to the preferred peer unless that is configured")
+  @DisplayName("leadership is not returned to the preferred peer unless return-leadership-after is set")
   void returnIsOff() {
-    var leader = given().with("leadership.priorities.p3 = 1").replicatingLeader();
+    var leader = given().withSettings("leadership.priorities.p3 = 1").replicatingLeader();
     for (var i = 0; i < 100; i++) {
       tick(leader, P2, P3);
     }
@@ -112,7 +117,7 @@ class PreferredLeaderPolicyTest {
 
   private static PeerUnderTest leaderThatPrefersP3() {
     return given()
-        .with(
+        .withSettings(
             """
             leadership { priorities { p3 = 2, p2 = 1 }, return-leadership-after = 1s }
             election-timeout { min = 150ms, max = 151ms }
@@ -120,7 +125,7 @@ class PreferredLeaderPolicyTest {
         .replicatingLeader();
   }
 
-  /** Lets 100 ms pass, and then some followers answer. */
+  /** Lets 100 ms pass, and then delivers an acknowledgement from each of {@code answering}. */
   private static void tick(PeerUnderTest leader, PeerId... answering) {
     leader.heartbeatsFor(Duration.ofMillis(100));
     for (var follower : answering) {

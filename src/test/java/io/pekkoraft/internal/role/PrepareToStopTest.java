@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** A peer that is about to be stopped transfers leadership and does not become leader. */
 class PrepareToStopTest {
+  /** @param leaving the ids of all peers that will be stopped at the same time */
   private static TestInbox<Done> preparesToStop(PeerUnderTest peer, String... leaving) {
     var inbox = TestInbox.<Done>create();
     peer.receives(new PrepareToStop(PeerId.setOf(leaving), inbox.getRef()));
@@ -42,7 +43,7 @@ class PrepareToStopTest {
   }
 
   @Test
-  @DisplayName("a follower that is about to be stopped is ready at once and does not become leader")
+  @DisplayName("a follower that is about to be stopped replies at once and does not become leader")
   void stoppingFollower() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(0, 0)));
@@ -64,7 +65,7 @@ class PrepareToStopTest {
 
   @Test
   @DisplayName(
-      "a leader that is about to be stopped transfers leadership and replies when that has ended")
+      "a leader that is about to be stopped transfers leadership and replies when the transfer has ended")
   void stoppingLeader() {
     var leader = given().replicatingLeader();
     var ready = preparesToStop(leader, "p1", "p3");
@@ -75,7 +76,7 @@ class PrepareToStopTest {
   }
 
   @Test
-  @DisplayName("the successor is asked to take over when all proposals are answered")
+  @DisplayName("the successor is asked to take over only when all pending proposals are answered")
   void answersProposalsFirst() {
     var leader = given().ofPeers(5).replicatingLeader();
     var reply = leader.receivesProposal("x");
@@ -89,7 +90,7 @@ class PrepareToStopTest {
 
   @Test
   @DisplayName("a transfer ends after an election timeout if the successor does not take over")
-  void noSuccessor() {
+  void successorDoesNotTakeOver() {
     var leader = given().leader();
     leader.receives(accepted(P2, 1));
     var ready = preparesToStop(leader, "p1");

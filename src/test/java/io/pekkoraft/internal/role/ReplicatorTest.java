@@ -49,7 +49,7 @@ class ReplicatorTest {
   class Entries {
     @Test
     @DisplayName("a leader does not wait for its disk before it sends a proposal")
-    void parallel() {
+    void sendsWhileWriting() {
       var leader = given().replicatingLeader();
       leader.diskStalls();
       leader.receivesProposal("x");
@@ -59,7 +59,7 @@ class ReplicatorTest {
 
     @Test
     @DisplayName("proposals that are in the mailbox together share one batch")
-    void batches() {
+    void batchesProposals() {
       var leader = given().replicatingLeader();
       leader.receives(proposal("a"), proposal("b"), proposal("c"));
       var sent = leader.sent(AppendEntries.class);
@@ -74,7 +74,7 @@ class ReplicatorTest {
     @Test
     @DisplayName("a full batch is sent before the mailbox is empty")
     void fullBatch() {
-      var leader = given().with("replication.max-batch-size = 100").replicatingLeader();
+      var leader = given().withSettings("replication.max-batch-size = 100").replicatingLeader();
       var request = proposal("x".repeat(60));
       leader.kit().run(request);
       assertThat(leader.sentTo(P2, AppendEntries.class)).isEmpty();
@@ -83,7 +83,7 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("a flush without new entries sends nothing")
+    @DisplayName("a Flush message sends nothing if no entry was appended since the last batch")
     void emptyFlush() {
       var leader = given().replicatingLeader();
       leader.receives(new Flush());
@@ -107,9 +107,9 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("the window limits the number of messages in flight")
-    void window() {
-      var leader = given().with("replication.max-in-flight-messages = 2").replicatingLeader();
+    @DisplayName("the in-flight window limits the number of messages in flight")
+    void limitsMessagesInFlight() {
+      var leader = given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       for (var i = 0; i < 5; i++) {
         leader.receivesProposal("c" + i);
       }
@@ -119,18 +119,18 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("a batch has at most the maximum size, or a single entry")
-    void batchBytes() {
-      var leader = given().with("replication.max-batch-size = 30").replicatingLeader();
+    @DisplayName("a batch exceeds max-batch-size only if it consists of a single entry")
+    void limitsTheBatchSize() {
+      var leader = given().withSettings("replication.max-batch-size = 30").replicatingLeader();
       leader.receives(proposal("a"), proposal("b"), proposal("x".repeat(100)));
       assertThat(leader.sentTo(P2, AppendEntries.class).stream().map(m -> m.entries().size()))
           .containsExactly(2, 1);
     }
 
     @Test
-    @DisplayName("after a probe, replication begins with an empty window")
+    @DisplayName("after a probe, replication begins with an empty in-flight window")
     void windowAfterRejection() {
-      var leader = given().with("replication.max-in-flight-messages = 2").replicatingLeader();
+      var leader = given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       leader.receivesProposal("a");
       leader.receivesProposal("b");
       leader.receives(rejected(P2, 3, at(1, 1)), accepted(P2, 2));
@@ -145,8 +145,8 @@ class ReplicatorTest {
   class Heartbeats {
     @Test
     @DisplayName(
-        "a heartbeat to a follower with the whole log has the last position and the commit index")
-    void heartbeat() {
+        "a heartbeat to a follower with the whole log contains the leader's last position and the commit index")
+    void heartbeatContents() {
       var leader = given().replicatingLeader();
       leader.heartbeats();
       leader.sends(P2, append(1, P1, at(1, 1), 1));
@@ -154,8 +154,8 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("many commands do not delay the heartbeats")
-    void manyCommands() {
+    @DisplayName("a heartbeat that is due is sent with the next command, without waiting for the timer")
+    void heartbeatDueAtACommand() {
       var leader = given().replicatingLeader();
       var request = proposal("x");
       leader.kit().run(request);
@@ -167,8 +167,8 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("many reads do not delay the heartbeats")
-    void manyReads() {
+    @DisplayName("a heartbeat that is due is sent with the next read, without waiting for the timer")
+    void heartbeatDueAtARead() {
       var leader = given().replicatingLeader();
       leader.advanceTime(Duration.ofMillis(51));
       leader.kit().run(new Read<>(new Text("?"), TestInbox.<StatusReply<String>>create().getRef()));
@@ -199,7 +199,7 @@ class ReplicatorTest {
       leader.receivesRead("?");
       leader.advanceTime(Duration.ofMillis(50));
       leader.receivesProposal("a");
-      assertThat(leader.sent(AppendEntries.class)).as("a round of reads").hasSizeGreaterThan(4);
+      assertThat(leader.sent(AppendEntries.class)).as("the read has started a round").hasSizeGreaterThan(4);
       assertThat(leader.coalescedTo()).isEmpty();
     }
   }
@@ -211,12 +211,12 @@ class ReplicatorTest {
     @DisplayName(
         "after lost messages the leader probes again, and the follower receives all entries")
     void lostMessages() {
-      var leader = given().with("replication.max-in-flight-messages = 2").replicatingLeader();
+      var leader = given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       leader.receivesProposal("a");
       leader.receivesProposal("b");
       leader.receivesProposal("c");
       leader.clearOutput();
-      // All messages were lost. The heartbeat names the position of the last one, and is rejected.
+      // All messages were lost. The heartbeat refers to the last entry sent, so p2 rejects it.
       leader.heartbeats();
       leader.sends(P2, append(1, P1, at(1, 3), 1));
       leader.receives(rejected(P2, 3, at(1, 1)));
@@ -235,7 +235,7 @@ class ReplicatorTest {
     @Test
     @DisplayName(
         "a rejection moves the next index back past the terms that the follower can't have")
-    void movesBack() {
+    void skipsConflictingTerms() {
       var leader = given().inTerm(6).withEntriesOfTerms(1, 1, 1, 4, 4, 5, 5, 6, 6).leader();
       leader.receives(rejected(P2, Term.of(7), 9, at(3, 8)));
       assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(4));
@@ -243,14 +243,14 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("late replies to abandoned messages neither end nor start a probe")
+    @DisplayName("late replies to messages from before a probe neither end the probe nor start another one")
     void lateReplies() {
-      var leader = given().with("replication.max-batch-size = 1").leader();
+      var leader = given().withSettings("replication.max-batch-size = 1").leader();
       leader.receives(accepted(P2, 1));
       for (var command : List.of("a", "b", "c", "d")) {
         leader.receivesProposal(command);
       }
-      // The replies arrive out of order, and all but the first are rejections.
+      // p2 accepts the first message and rejects later ones. Its replies arrive out of order.
       var late = inRound(0, rejected(P2, 4, at(1, 1)));
       leader.receives(inRound(0, rejected(P2, 3, at(1, 1))));
       leader.clearOutput();
@@ -288,7 +288,7 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("rejections by a follower that has lost acknowledged entries are not answered")
+    @DisplayName("repeated rejections by a follower that has lost acknowledged entries trigger no new messages")
     void followerThatLostItsDisk() {
       var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
       leader.receives(accepted(P2, Term.of(2), 4));

@@ -37,8 +37,8 @@ final class SampleGroup {
   static final PeerId P4 = PeerId.of("p4");
   static final PeerId P5 = PeerId.of("p5");
 
-  /** Higher than any round number; a leader treats it as its latest round. */
-  private static final long LATEST = Long.MAX_VALUE;
+  /** The default heartbeat round of a reply. It is higher than any real round number, so a leader treats the reply as one to its latest round. */
+  private static final long LATEST_ROUND = Long.MAX_VALUE;
 
   private SampleGroup() {}
 
@@ -67,7 +67,7 @@ final class SampleGroup {
     return LogEntry.configuration(Term.of(term), ConfigurationFormat.encode(configuration));
   }
 
-  /** The commands c1, c2 and so on. */
+  /** One entry for each of {@code terms}, with the commands c1, c2 and so on. */
   static List<LogEntry> entries(long... terms) {
     var entries = new ArrayList<LogEntry>();
     for (var term : terms) {
@@ -76,7 +76,7 @@ final class SampleGroup {
     return entries;
   }
 
-  /** A command whose result the test does not need. */
+  /** A proposal whose reply the test ignores. */
   static Propose<String> proposal(String command) {
     return new Propose<>(new Text(command), TestInbox.<StatusReply<String>>create().getRef());
   }
@@ -110,7 +110,7 @@ final class SampleGroup {
         request.lease());
   }
 
-  /** The request of a leader that relies on a lease (thesis §6.4.1). */
+  /** A copy of {@code request} that asks the follower to promise a lease (thesis §6.4.1). */
   static AppendEntries withLease(Duration lease, AppendEntries request) {
     return new AppendEntries(
         request.from(),
@@ -128,12 +128,12 @@ final class SampleGroup {
   }
 
   static AppendAccepted accepted(PeerId from, Term term, long matched) {
-    return new AppendAccepted(from, term, LogIndex.of(matched), LATEST, incarnationOf(from));
+    return new AppendAccepted(from, term, LogIndex.of(matched), LATEST_ROUND, incarnationOf(from));
   }
 
   /** A reply in term 1. */
   static AppendAccepted accepted(PeerId from, long matched, Incarnation incarnation) {
-    return new AppendAccepted(from, Term.of(1), LogIndex.of(matched), LATEST, incarnation);
+    return new AppendAccepted(from, Term.of(1), LogIndex.of(matched), LATEST_ROUND, incarnation);
   }
 
   static AppendAccepted inRound(long round, AppendAccepted reply) {
@@ -147,7 +147,7 @@ final class SampleGroup {
   }
 
   static AppendRejected rejected(PeerId from, Term term, long previous, LogPosition hint) {
-    return new AppendRejected(from, term, LogIndex.of(previous), hint, LATEST, incarnationOf(from));
+    return new AppendRejected(from, term, LogIndex.of(previous), hint, LATEST_ROUND, incarnationOf(from));
   }
 
   static AppendRejected inRound(long round, AppendRejected reply) {
@@ -177,10 +177,10 @@ final class SampleGroup {
   /**
    * The reply to a pre-vote request.
    *
-   * @param term the voter's term
-   * @param requested the term of the request
+   * @param voterTerm the voter's current term
+   * @param requestTerm the term of the request
    */
-  static PreVoteReply preVoteReply(PeerId voter, Term term, Term requested, boolean granted) {
-    return new PreVoteReply(voter, term, requested, granted, incarnationOf(voter));
+  static PreVoteReply preVoteReply(PeerId voter, Term voterTerm, Term requestTerm, boolean granted) {
+    return new PreVoteReply(voter, voterTerm, requestTerm, granted, incarnationOf(voter));
   }
 }

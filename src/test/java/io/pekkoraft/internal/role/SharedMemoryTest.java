@@ -26,20 +26,20 @@ import org.junit.jupiter.api.Test;
 /** A peer that shares a memory budget with the other peers of its node. */
 class SharedMemoryTest {
   private static final int KIB = 1024;
-  private static final String LARGE = "x".repeat(100 * KIB);
+  private static final String LARGE_COMMAND = "x".repeat(100 * KIB);
 
   private final MemoryBudget budget = new MemoryBudget(2000 * KIB);
-  private final MemoryBudget.Account others = budget.open(() -> {});
+  private final MemoryBudget.Account otherPeers = budget.open(() -> {});
 
-  /** Receives one large committed entry. */
+  /** Sends the peer one large entry, and commits it. */
   private static void receivesLargeEntry(PeerUnderTest peer, long index) {
-    peer.receives(append(1, P2, at(index == 1 ? 0 : 1, index - 1), index, entry(1, LARGE)));
+    peer.receives(append(1, P2, at(index == 1 ? 0 : 1, index - 1), index, entry(1, LARGE_COMMAND)));
   }
 
-  /** Sends entries until the peer rejects them, while its snapshot is still being written. */
+  /** Sends large entries until the peer rejects one. The peer's snapshot never finishes meanwhile. */
   private void fillsMemory(PeerUnderTest peer) {
-    others.holds(1200 * KIB);
-    others.answered();
+    otherPeers.holds(1200 * KIB);
+    otherPeers.answered();
     var last = 0L;
     while (last < 40 && peer.lastIndex() == last) {
       receivesLargeEntry(peer, ++last);
@@ -48,15 +48,15 @@ class SharedMemoryTest {
 
   @Test
   @DisplayName(
-      "the peer with the largest log takes a snapshot and discards all entries that it includes")
+      "when memory is scarce, the peer with the largest log takes a snapshot and discards all entries that the snapshot includes")
   void largestLog() {
     var peer = given().inTerm(1).sharing(budget).follower();
     receivesLargeEntry(peer, 1);
     receivesLargeEntry(peer, 2);
     assertThat(peer.snapshotWrites(Take.class)).isEmpty();
 
-    others.holds(900 * KIB);
-    others.answered();
+    otherPeers.holds(900 * KIB);
+    otherPeers.answered();
     receivesLargeEntry(peer, 3);
     assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
     peer.receives(new Taken(snapshot(at(1, 3), "state")));
@@ -68,21 +68,21 @@ class SharedMemoryTest {
   @DisplayName("a leader refuses commands while the shared memory is used up")
   void leaderRefuses() {
     var peer = given().inTerm(1).sharing(budget).leader();
-    others.holds(2000 * KIB);
+    otherPeers.holds(2000 * KIB);
     var refused = peer.receivesProposal("a").receiveMessage();
     assertThat(refused.getError())
         .isInstanceOf(Overloaded.class)
         .hasMessageContaining("pekko-raft.memory-budget");
 
-    others.holds(0);
+    otherPeers.holds(0);
     assertThat(peer.receivesProposal("b").hasMessages()).isFalse();
     assertThat(peer.lastIndex()).isEqualTo(2);
   }
 
   @Test
   @DisplayName(
-      "a follower whose snapshot is slow accepts entries above the budget, up to a higher limit")
-  void followerStops() {
+      "a follower whose snapshot is slow may exceed the budget, but rejects entries at a second, higher limit")
+  void followerRejectsEntries() {
     var peer = given().inTerm(1).sharing(budget).follower();
     fillsMemory(peer);
     assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
@@ -99,7 +99,7 @@ class SharedMemoryTest {
         .containsExactly(LogIndex.ZERO);
 
     peer.receives(new Taken(snapshot(at(1, 1), "state")));
-    others.holds(0);
+    otherPeers.holds(0);
     receivesLargeEntry(peer, last + 1);
     assertThat(peer.lastIndex()).isEqualTo(last + 1);
   }
@@ -120,13 +120,13 @@ class SharedMemoryTest {
   @DisplayName("a peer that can't use its snapshot holds no memory after it has failed")
   void failsToStart() {
     var unusable = new State("state", Bytes.EMPTY);
-    var journal =
+    var givenPeer =
         given()
             .inTerm(1)
             .withSnapshot(snapshot(at(1, 1), "state"), unusable, at(1, 1))
-            .withEntries(entry(1, LARGE))
+            .withEntries(entry(1, LARGE_COMMAND))
             .sharing(budget);
-    assertThatThrownBy(journal::follower).hasMessageContaining("session table");
+    assertThatThrownBy(givenPeer::follower).hasMessageContaining("session table");
     assertThat(budget.used()).isZero();
   }
 
@@ -134,7 +134,7 @@ class SharedMemoryTest {
   @DisplayName(
       "a follower that rejects entries for lack of memory replies only when its lease promise is"
           + " durable")
-  void promisesFirst() {
+  void rejectionWaitsForThePromise() {
     var peer = given().inTerm(1).sharing(budget).follower();
     fillsMemory(peer);
     var last = peer.lastIndex();

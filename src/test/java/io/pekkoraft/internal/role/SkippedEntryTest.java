@@ -20,31 +20,32 @@ import org.apache.pekko.actor.testkit.typed.Effect;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** A skip entry makes all peers skip an earlier command, for example one that no peer can apply. */
 class SkippedEntryTest {
-  private static final LogEntry SKIP = LogEntry.skip(Term.of(1), LogIndex.of(2));
+  private static final LogEntry SKIP_INDEX_2 = LogEntry.skip(Term.of(1), LogIndex.of(2));
 
   private final PeerUnderTest follower =
       given()
           .inTerm(1)
-          .with("snapshots { min-entries = 2, max-entries = 2, keep-entries = 0 }")
+          .withSettings("snapshots { min-entries = 2, max-entries = 2, keep-entries = 0 }")
           .follower();
 
   @Test
   @DisplayName("a command is not applied while an uncommitted entry skips it")
-  void waits() {
-    follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b"), SKIP));
+  void waitsUntilTheSkipIsCommitted() {
+    follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b"), SKIP_INDEX_2));
     assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(1));
     follower.receives(append(1, P2, at(1, 3), 3));
     assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(3));
   }
 
   @Test
-  @DisplayName("a follower that can't apply entries accepts no more of them than its log may hold")
+  @DisplayName("a follower that can't apply entries rejects further entries when its log reaches its size limit")
   void boundedLog() {
     var stuck =
         given()
             .inTerm(1)
-            .with("snapshots { max-size = 60, max-log-size = 60, retry-after = 1h }")
+            .withSettings("snapshots { max-size = 60, max-log-size = 60, retry-after = 1h }")
             .follower();
     stuck.receives(append(1, P2, at(0, 0), 1, entry(1, "unreadable")));
     assertThat(stuck.status().lastApplied()).isEqualTo(LogIndex.ZERO);
@@ -64,7 +65,7 @@ class SkippedEntryTest {
   void skipNotCommitted() {
     var stuck = given().inTerm(1).follower();
     stuck.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "unreadable")));
-    stuck.receives(append(1, P2, at(1, 2), 2, SKIP));
+    stuck.receives(append(1, P2, at(1, 2), 2, SKIP_INDEX_2));
     stuck.kit().getAllEffects();
     stuck.receives(new RetryApply());
     assertThat(stuck.kit().getAllEffects())
@@ -74,10 +75,10 @@ class SkippedEntryTest {
   }
 
   @Test
-  @DisplayName("a peer that has applied a skipped command stops, to restore its state without it")
-  void appliedBefore() {
+  @DisplayName("a peer that has already applied a skipped command fails, so that its restart restores the state without the command")
+  void alreadyApplied() {
     follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
-    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP)))
+    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP_INDEX_2)))
         .isInstanceOf(IllegalStateException.class)
         .isNotInstanceOf(SafetyViolation.class)
         .hasMessageContaining("index 2")
@@ -89,7 +90,7 @@ class SkippedEntryTest {
       "a snapshot that includes a command is rejected while an uncommitted entry skips the command")
   void snapshotUnderWay() {
     follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
-    follower.receives(append(1, P2, at(1, 2), 2, SKIP));
+    follower.receives(append(1, P2, at(1, 2), 2, SKIP_INDEX_2));
     follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
     assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 3), 3)))
         .isInstanceOf(IllegalStateException.class)
@@ -103,7 +104,7 @@ class SkippedEntryTest {
   void includedInSnapshot() {
     follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
     follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
-    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP)))
+    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP_INDEX_2)))
         .isInstanceOf(SafetyViolation.class)
         .hasMessageContaining("Replace the peer");
   }

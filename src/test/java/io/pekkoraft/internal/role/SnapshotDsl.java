@@ -27,8 +27,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Snapshots whose content is a text, and the messages that transfer them in term 2. The chunks are
- * from p2.
+ * Creates snapshots whose content is a text, and the messages with which p2, the leader of term 2,
+ * transfers them.
  */
 final class SnapshotDsl {
   private static final Term TERM = Term.of(2);
@@ -54,8 +54,8 @@ final class SnapshotDsl {
         Checksum.of(bytes));
   }
 
-  static State state(String machine) {
-    return new State(machine, new SessionTable().encode());
+  static State state(String machineState) {
+    return new State(machineState, new SessionTable().encode());
   }
 
   static Bytes bytes(String text) {
@@ -71,7 +71,7 @@ final class SnapshotDsl {
     return chunk(meta, 0, "");
   }
 
-  /** A chunk of the first transfer. */
+  /** A chunk of transfer number 1. */
   static InstallSnapshot chunk(SnapshotMeta meta, long offset, String content) {
     return chunk(transfer(1), meta, offset, content);
   }
@@ -82,7 +82,7 @@ final class SnapshotDsl {
     return new InstallSnapshot(P2, transfer.term(), SnapshotChunk.of(meta, slice, bytes(content)));
   }
 
-  /** Acknowledges that the first {@code written} bytes of the snapshot are in the file. */
+  /** Acknowledges that the first {@code written} bytes of the snapshot are on the follower's disk. */
   static SnapshotAck ack(SnapshotTransfer transfer, long written, Decision decision) {
     return new SnapshotAck(transfer, 0, written, written, decision);
   }

@@ -61,15 +61,16 @@ class SnapshotInstallerTest {
     return new InstallSnapshotReply(P1, Term.of(2), ack, incarnationOf(P1));
   }
 
-  private static InstallSnapshotReply taken(long written) {
+  private static InstallSnapshotReply chunkTakenReply(long written) {
     return reply(ack(transfer(1), written, Decision.TAKEN));
   }
 
-  private static InstallSnapshotReply installed() {
+  private static InstallSnapshotReply installedReply() {
     return reply(ack(transfer(1), CONTENT.length(), Decision.INSTALLED));
   }
 
-  private static Attempt receivesAll(PeerUnderTest follower) {
+  /** Delivers all chunks and confirms their writes. The follower has not read the snapshot back yet. */
+  private static Attempt receivesAllChunks(PeerUnderTest follower) {
     follower.receives(probe(META));
     var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
     follower.receives(new Opened(attempt, 0), chunk(META, 0, CONTENT));
@@ -78,12 +79,13 @@ class SnapshotInstallerTest {
     return attempt;
   }
 
-  private static Received received(Attempt attempt) {
+  /** The snapshot writer's report that it has read the complete snapshot. */
+  private static Received snapshotReceived(Attempt attempt) {
     return new Received(attempt, META, state(CONTENT));
   }
 
-  private static PeerUnderTest installs(PeerUnderTest follower) {
-    follower.receives(received(receivesAll(follower)));
+  private static PeerUnderTest installsSnapshot(PeerUnderTest follower) {
+    follower.receives(snapshotReceived(receivesAllChunks(follower)));
     return follower;
   }
 
@@ -92,7 +94,7 @@ class SnapshotInstallerTest {
   class Receiving {
     @Test
     @DisplayName("the progress is published after each tenth of the snapshot")
-    void progress() {
+    void publishesProgress() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
@@ -112,12 +114,12 @@ class SnapshotInstallerTest {
       var open = follower.snapshotWrites(Open.class).get(0);
       assertThat(open.meta()).isEqualTo(META);
       follower.receives(new Opened(open.attempt(), 3));
-      follower.sends(P2, taken(3));
+      follower.sends(P2, chunkTakenReply(3));
     }
 
     @Test
     @DisplayName("each chunk is written at its offset and then acknowledged")
-    void chunks() {
+    void writesAndAcknowledgesChunks() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
@@ -137,25 +139,25 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName("a chunk that is damaged, repeated or not the next one is not written")
-    void notWritten() {
+    void ignoresInvalidChunks() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
       follower.receives(new Opened(attempt, 0), chunk(META, 0, "a,b"));
       follower.snapshotWrites();
       follower.receives(chunk(META, 0, "a,b"), chunk(META, 5, ",d"));
-      var sound = chunk(META, 3, ",c").chunk();
+      var intact = chunk(META, 3, ",c").chunk();
       follower.receives(
           new InstallSnapshot(
               P2,
               follower.term(),
-              new SnapshotChunk(sound.transfer(), META, 0, 3, bytes(",x"), sound.checksum())));
+              new SnapshotChunk(intact.transfer(), META, 0, 3, bytes(",x"), intact.checksum())));
       assertThat(follower.snapshotWrites()).isEmpty();
     }
 
     @Test
     @DisplayName("a chunk of an older transfer changes nothing")
-    void late() {
+    void chunkOfAnOlderTransfer() {
       var follower = given().inTerm(2).follower();
       follower.receives(chunk(transfer(2), META, 0, ""));
       follower.snapshotWrites();
@@ -164,14 +166,14 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("results of a cancelled attempt change nothing")
+    @DisplayName("a completely received snapshot is not installed if a newer transfer has begun")
     void cancelledAttempt() {
       var follower = given().inTerm(2).follower();
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       var newer = snapshot(at(2, 9), "newer");
       follower.receives(chunk(transfer(2), newer, 0, ""));
       follower.snapshotWrites();
-      follower.receives(received(attempt));
+      follower.receives(snapshotReceived(attempt));
       follower.sendsNothing();
       assertThat(follower.status().lastApplied()).isEqualTo(index(0));
       assertThat(follower.written()).isEmpty();
@@ -179,7 +181,7 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName("a disk error is reported, and the next chunk starts a new attempt")
-    void failed() {
+    void diskError() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       var first = follower.snapshotWrites(Open.class).get(0).attempt();
@@ -193,7 +195,7 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName("a late disk error of an earlier attempt does not affect the current one")
-    void failedEarlier() {
+    void diskErrorOfAnEarlierAttempt() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       var first = follower.snapshotWrites(Open.class).get(0).attempt();
@@ -207,7 +209,7 @@ class SnapshotInstallerTest {
         "a follower can quiesce during a snapshot transfer if the snapshot's entries have arrived"
             + " through the log")
     void entriesArriveThroughTheLog() {
-      var follower = given().inTerm(2).with("quiescence.after = 1s").follower();
+      var follower = given().inTerm(2).withSettings("quiescence.after = 1s").follower();
       var all = entries(2, 2, 2, 2, 2).toArray(LogEntry[]::new);
       follower.receives(probe(META), append(2, P2, at(0, 0), 5, all));
       follower.receives(new Quiesce(P2, Term.of(2), at(2, 5), 1, 0));
@@ -232,10 +234,10 @@ class SnapshotInstallerTest {
     @Test
     @DisplayName(
         "until the whole snapshot has been read, the follower's state and log are unchanged")
-    void nothingBefore() {
+    void unchangedUntilComplete() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1).follower();
       follower.receives(append(2, P2, at(1, 2), 2));
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       assertThat(follower.snapshotWrites(Finish.class)).containsExactly(new Finish(attempt));
       assertThat(follower.status().lastApplied()).isEqualTo(index(2));
       assertThat(follower.lastIndex()).isEqualTo(2);
@@ -244,7 +246,7 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName("state, log, commit index and configuration change in one step")
-    void allAtOnce() {
+    void installsAtomically() {
       var configuration = new VersionedConfiguration(index(4), Configuration.of(List.of(P1, P2)));
       var meta = snapshot(at(2, 5), CONTENT, configuration);
       var follower = given().inTerm(2).follower();
@@ -271,37 +273,37 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("the snapshot is acknowledged when the journal durably names it")
-    void whenDurable() {
+    @DisplayName("the snapshot is acknowledged when the journal's record of it is durable")
+    void acknowledgesWhenDurable() {
       var follower = given().inTerm(2).follower();
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       follower.diskStalls();
-      follower.receives(received(attempt));
+      follower.receives(snapshotReceived(attempt));
       follower.sendsNothing();
       assertThat(follower.snapshotWrites(Retain.class)).isEmpty();
       follower.diskRecovers();
-      follower.sends(P2, installed());
+      follower.sends(P2, installedReply());
       assertThat(follower.snapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(META.id())));
     }
 
     @Test
-    @DisplayName("no heartbeat round is answered until the journal durably names the snapshot")
+    @DisplayName("no heartbeat round is answered until the journal's record of the snapshot is durable")
     void roundsWait() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 1, 1).follower();
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       follower.diskStalls();
-      follower.receives(received(attempt), append(2, P2, at(2, 5), 5, entry(2, "e")));
+      follower.receives(snapshotReceived(attempt), append(2, P2, at(2, 5), 5, entry(2, "e")));
       follower.sendsNothing();
       follower.diskRecovers();
       assertThat(follower.sent()).hasSize(2);
     }
 
     @Test
-    @DisplayName("entries after the snapshot are removed if they conflict with it")
+    @DisplayName("entries after the snapshot are removed if the log has another term at the snapshot's last index")
     void conflictingTail() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 1, 1, 1).follower();
-      installs(follower);
+      installsSnapshot(follower);
       assertThat(follower.lastIndex()).isEqualTo(5);
       assertThat(follower.status().firstIndex()).isEqualTo(index(6));
       assertThat(follower.written().get(0)).isEqualTo(new LogTruncated(index(6)));
@@ -309,19 +311,19 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("entries that follow the snapshot's last entry are kept")
-    void agreeingTail() {
+    @DisplayName("entries after the snapshot are kept if the log contains the snapshot's last entry")
+    void matchingTail() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 2, 2, 2).follower();
-      installs(follower);
+      installsSnapshot(follower);
       assertThat(follower.lastIndex()).isEqualTo(7);
       assertThat(follower.commitIndex()).isEqualTo(5);
       assertThat(follower.written()).doesNotHaveAnyElementsOfTypes(LogTruncated.class);
     }
 
     @Test
-    @DisplayName("the log continues after the snapshot")
-    void goesOn() {
-      var follower = installs(given().inTerm(2).follower());
+    @DisplayName("entries that arrive after the installation are applied to the snapshot's state")
+    void appliesLaterEntries() {
+      var follower = installsSnapshot(given().inTerm(2).follower());
       follower.clearOutput();
       follower.receives(append(2, P2, at(2, 5), 6, entry(2, "e")));
       assertThat(follower.status().lastApplied()).isEqualTo(index(6));
@@ -338,23 +340,23 @@ class SnapshotInstallerTest {
       var request = follower.sent(ReadIndexRequest.class).get(0);
       follower.receives(new ReadIndexReply(P2, Term.of(2), request.number(), index(5)));
       assertThat(read.hasMessages()).isFalse();
-      installs(follower);
+      installsSnapshot(follower);
       assertThat(read.receiveMessage().getValue()).isEqualTo(CONTENT);
     }
 
     @Test
     @DisplayName("a repeated last chunk is acknowledged without installing the snapshot again")
-    void once() {
+    void installsOnlyOnce() {
       var follower = given().inTerm(2).follower();
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       follower.diskStalls();
-      follower.receives(received(attempt));
+      follower.receives(snapshotReceived(attempt));
       follower.snapshotWrites();
       follower.receives(chunk(META, 0, CONTENT));
       follower.sendsNothing();
       assertThat(follower.snapshotWrites()).isEmpty();
       follower.diskRecovers();
-      follower.sends(P2, installed(), installed());
+      follower.sends(P2, installedReply(), installedReply());
       assertThat(follower.written(Compacted.class)).hasSize(1);
     }
 
@@ -365,24 +367,24 @@ class SnapshotInstallerTest {
       follower.receives(append(2, P2, at(2, 5), 5));
       follower.clearOutput();
       follower.receives(probe(META));
-      follower.sends(P2, installed());
+      follower.sends(P2, installedReply());
       assertThat(follower.snapshotWrites()).isEmpty();
       assertThat(follower.status().firstIndex()).isEqualTo(index(1));
     }
 
     @Test
     @DisplayName("a snapshot is not installed if the follower has applied its entries meanwhile")
-    void overtaken() {
+    void entriesAppliedMeanwhile() {
       var follower = given().inTerm(2).follower();
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       follower.receives(
           append(2, P2, at(0, 0), 6, entries(1, 1, 1, 1, 2, 2).toArray(LogEntry[]::new)));
       follower.clearOutput();
-      follower.receives(received(attempt));
+      follower.receives(snapshotReceived(attempt));
       assertThat(follower.status().lastApplied()).isEqualTo(index(6));
       assertThat(follower.status().firstIndex()).isEqualTo(index(1));
       assertThat(follower.written()).isEmpty();
-      follower.sends(P2, installed());
+      follower.sends(P2, installedReply());
     }
   }
 
@@ -401,7 +403,7 @@ class SnapshotInstallerTest {
     @Test
     @DisplayName(
         "§5.2 a candidate follows the sender of a chunk of its own term and handles the chunk")
-    void candidate() {
+    void candidateFollows() {
       var candidate = given().inTerm(1).candidate();
       candidate.receives(probe(META));
       assertThat(candidate.role()).isEqualTo(Role.FOLLOWER);
@@ -411,7 +413,7 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName("§5.2 a pre-candidate follows the sender of a chunk of its own term")
-    void preCandidate() {
+    void preCandidateFollows() {
       var peer = given().inTerm(2).preCandidate();
       peer.receives(probe(META));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
@@ -421,7 +423,7 @@ class SnapshotInstallerTest {
     @Test
     @DisplayName(
         "§5.1 a leader follows the sender of a chunk of a newer term and handles the chunk")
-    void leader() {
+    void leaderFollows() {
       var leader = given().leader();
       leader.receives(probe(META));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
@@ -431,12 +433,12 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName("a snapshot is not installed if the follower has become a pre-candidate meanwhile")
-    void newRole() {
+    void roleChangedMeanwhile() {
       var follower = given().inTerm(2).follower();
-      var attempt = receivesAll(follower);
+      var attempt = receivesAllChunks(follower);
       follower.electionTimerExpires();
       follower.clearOutput();
-      follower.receives(received(attempt));
+      follower.receives(snapshotReceived(attempt));
       assertThat(follower.status().lastApplied()).isEqualTo(index(0));
       assertThat(follower.written()).isEmpty();
     }

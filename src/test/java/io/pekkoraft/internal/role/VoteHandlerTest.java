@@ -22,7 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** How a peer answers vote requests. */
+/** How a peer answers vote and pre-vote requests. The numbers 1 and 2 in the test names are those of the paper's Figure 2. */
 class VoteHandlerTest {
   @Nested
   @DisplayName("RequestVote RPC, receiver (Figure 2)")
@@ -47,7 +47,7 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.2 a peer votes once per term and repeats the same reply")
+    @DisplayName("§5.2 a peer votes for one candidate per term, and grants that candidate's repeated request")
     void votesOnce() {
       var voter = given().inTerm(3).follower();
       voter.receives(requestVote(P2, 3, at(0, 0)), requestVote(P3, 3, at(0, 0)));
@@ -66,7 +66,7 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.4.1 a voter refuses a log that ends in an older term, however long it is")
+    @DisplayName("§5.4.1 a voter refuses a candidate whose log ends in an older term, however long that log is")
     void refusesAnOlderLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
       voter.receives(requestVote(P2, 4, at(1, 9)));
@@ -75,7 +75,7 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.4.1 between equal last terms a voter refuses the shorter log")
+    @DisplayName("§5.4.1 a voter refuses a candidate whose log ends in the same term but is shorter")
     void refusesAShorterLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
       voter.receives(requestVote(P2, 4, at(2, 2)));
@@ -83,7 +83,7 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.4.1 a later last term wins over a longer log")
+    @DisplayName("§5.4.1 a voter votes for a candidate whose log ends in a later term, even if that log is shorter")
     void grantsALaterLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
       voter.receives(requestVote(P2, 4, at(3, 1)));
@@ -102,7 +102,7 @@ class VoteHandlerTest {
     @Test
     @DisplayName(
         "a voter grants a pre-vote if it would vote for the sender, and does not change its state")
-    void grants() {
+    void grantsWithoutChangingState() {
       var voter = given().inTerm(3).havingVotedFor(P3).withEntriesOfTerms(1).follower();
       voter.receives(preVote(3, at(1, 1)));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), true));
@@ -114,8 +114,8 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("a voter refuses a pre-vote for a log or a term behind its own")
-    void refuses() {
+    @DisplayName("a voter refuses a pre-vote if the sender's log or term is behind its own")
+    void refusesAnOutdatedSender() {
       var voter = given().inTerm(3).withEntriesOfTerms(2).follower();
       voter.receives(preVote(3, at(1, 5)));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
@@ -138,8 +138,7 @@ class VoteHandlerTest {
 
     @Test
     @DisplayName(
-        "a voter refuses pre-votes after its vote, until the winner's first heartbeat may have"
-            + " arrived")
+        "a voter refuses pre-votes for the minimum election timeout after its vote, so that the winner has time to send a heartbeat")
     void refusesAfterAVote() {
       var voter = given().inTerm(3).follower();
       voter.receives(requestVote(P3, 4, at(0, 0)));
