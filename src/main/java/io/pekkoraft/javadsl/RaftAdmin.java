@@ -184,7 +184,7 @@ public final class RaftAdmin {
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
     return new ExplanationCollector(
             peers.system(), peers.group(), guardian, settings.client().timeout())
-        .of(peers());
+        .collect(peers());
   }
 
   /**

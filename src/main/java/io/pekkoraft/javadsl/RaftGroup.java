@@ -243,7 +243,7 @@ public final class RaftGroup {
     var name = peers.group();
     PeerFactory.requireReady(system, name, machine.get(), settings);
     for (var id : own) {
-      PeerRegistry.get(system).requireFree(name, id);
+      PeerRegistry.get(system).requireNotRunning(name, id);
     }
     var guardian =
         system.systemActorOf(
@@ -319,7 +319,7 @@ public final class RaftGroup {
       return leader.ask(retry, request);
     }
     var result = new CompletableFuture<R>();
-    leader.askDirectly(retry, request, Ask.completing(result));
+    leader.askWithCallback(retry, request, Ask.completing(result));
     return result;
   }
 

@@ -331,9 +331,9 @@ class RaftGroupTest {
   @DisplayName("a peer on another dispatcher logs a warning, because the application may block it")
   void otherDispatcher() {
     var peer = Raft.create("elsewhere", PeerId.of("p1"), PeerId.setOf("p1"), SumMachine::new);
-    LoggingTestKit.warn("elsewhere/p1 runs on another dispatcher than pekko-raft.dispatcher")
+    LoggingTestKit.warn("elsewhere/p1 does not run on the dispatcher pekko-raft.dispatcher")
         .expect(kit.system(), () -> kit.spawn(peer));
-    LoggingTestKit.warn("runs on another dispatcher")
+    LoggingTestKit.warn("does not run on the dispatcher")
         .withOccurrences(0)
         .expect(
             kit.system(),

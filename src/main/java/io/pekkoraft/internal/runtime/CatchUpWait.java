@@ -16,13 +16,13 @@ import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Waits until a peer that was just started has caught up with its group. */
+/** Waits until a peer that was just started has caught up with its group: the peer knows a leader, and has applied the log through the first commit index that a leader reported during the wait. */
 public final class CatchUpWait {
   private final ActorSystem<?> system;
   private final Supplier<CompletionStage<SortedMap<PeerId, RaftStatus>>> statuses;
   private final PeerId peer;
   private final RaftSettings.Client settings;
-  private final long deadline;
+  private final long deadlineNanos;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
 
   public CatchUpWait(
@@ -34,30 +34,31 @@ public final class CatchUpWait {
     this.statuses = statuses;
     this.peer = peer;
     this.settings = settings;
-    this.deadline = System.nanoTime() + settings.timeout().toNanos();
+    this.deadlineNanos = System.nanoTime() + settings.timeout().toNanos();
   }
 
+  /** Starts polling the peers' statuses. The result fails with {@link OutcomeUnknown} after {@code pekko-raft.client.timeout}, or when the actor system terminates. */
   public CompletionStage<Done> whenCaughtUp() {
     var atTermination = PeerRegistry.get(system).atTermination();
     // Timers no longer fire once the actor system has terminated, so the wait must be failed then.
-    Runnable end =
+    Runnable failAtTermination =
         () -> fail("The actor system terminated before peer " + peer + " had caught up.");
-    atTermination.add(end);
-    caughtUp.whenComplete((done, failure) -> atTermination.remove(end));
+    atTermination.add(failAtTermination);
+    caughtUp.whenComplete((done, failure) -> atTermination.remove(failAtTermination));
     poll(Optional.empty());
     return caughtUp;
   }
 
   /**
-   * @param known the index that the peer has to apply: the first commit index that a leader has
-   *     reported; empty until then
+   * @param knownTarget the index that the peer has to apply; empty until a leader has reported its
+   *     commit index
    */
-  private void poll(Optional<LogIndex> known) {
+  private void poll(Optional<LogIndex> knownTarget) {
     statuses
         .get()
         .thenAccept(
             all -> {
-              var target = known.or(() -> committedBy(all.values()));
+              var target = knownTarget.or(() -> leaderCommitIndex(all.values()));
               if (target.isPresent() && hasReached(target.get(), all.get(peer))) {
                 caughtUp.complete(Done.done());
               } else {
@@ -71,7 +72,7 @@ public final class CatchUpWait {
             });
   }
 
-  private static Optional<LogIndex> committedBy(Collection<RaftStatus> peers) {
+  private static Optional<LogIndex> leaderCommitIndex(Collection<RaftStatus> peers) {
     return peers.stream()
         .filter(RaftStatus::isLeader)
         .map(RaftStatus::commitIndex)
@@ -83,13 +84,13 @@ public final class CatchUpWait {
   }
 
   private void pollAgain(Optional<LogIndex> target) {
-    if (System.nanoTime() - deadline > 0) {
+    if (System.nanoTime() - deadlineNanos > 0) {
       fail(
           "Peer "
               + peer
               + " was started, but has not caught up within "
               + SettingsReader.text(settings.timeout())
-              + " (pekko-raft.client.timeout).");
+              + " (pekko-raft.client.timeout). It may still catch up. Check that its group has a leader.");
       return;
     }
     system

@@ -22,10 +22,10 @@ final class ExpectedPeers implements Extension {
   /**
    * The reason for a peer's failure.
    *
-   * @param until the time until which the failure is reported if the peer is running again, by
-   *     {@link System#nanoTime}
+   * @param reportUntilNanos the {@link System#nanoTime} until which the failure is reported even if
+   *     the peer is running again
    */
-  private record Failure(String reason, long until) {}
+  private record Failure(String reason, long reportUntilNanos) {}
 
   private ExpectedPeers() {}
 
@@ -49,18 +49,18 @@ final class ExpectedPeers implements Extension {
   /**
    * Records the failure of a peer.
    *
-   * @param remembered how long from now the failure is reported even if the peer runs again
+   * @param retention how long from now the failure is reported even if the peer runs again
    */
-  void recordFailure(PeerKey peer, String reason, Duration remembered) {
-    var failure = new Failure(reason, System.nanoTime() + remembered.toNanos());
+  void recordFailure(PeerKey peer, String reason, Duration retention) {
+    var failure = new Failure(reason, System.nanoTime() + retention.toNanos());
     peers.replace(peer, Optional.of(failure));
   }
 
-  /** Why a peer has failed; empty if it has recovered. */
+  /** The reason for the peer's last failure; empty if the peer has not failed, or if it is running again and the failure's retention has passed. */
   Optional<String> failureOf(PeerKey peer, boolean isRunning) {
     return peers
         .getOrDefault(peer, Optional.empty())
-        .filter(failure -> !isRunning || System.nanoTime() - failure.until() < 0)
+        .filter(failure -> !isRunning || System.nanoTime() - failure.reportUntilNanos() < 0)
         .map(Failure::reason);
   }
 }

@@ -19,8 +19,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Collects the explanations of a group's peers. For a peer that does not answer, the explanation
- * says so.
+ * Asks each peer of a group for its {@link Explanation} of why it makes progress or not. A peer
+ * that does not answer gets an explanation with the diagnostic {@code Down} or {@code
+ * Unresponsive}.
  */
 public final class ExplanationCollector {
   private final ActorSystem<?> system;
@@ -44,22 +45,22 @@ public final class ExplanationCollector {
     this.timeout = timeout;
   }
 
-  public CompletionStage<SortedMap<PeerId, Explanation>> of(SortedSet<PeerId> peers) {
+  public CompletionStage<SortedMap<PeerId, Explanation>> collect(SortedSet<PeerId> peers) {
     return failures()
         .thenCompose(
             failures -> {
               CompletionStage<SortedMap<PeerId, Explanation>> all =
                   CompletableFuture.completedStage(new TreeMap<>());
               for (var peer : peers) {
-                all = all.thenCombine(of(peer, failures), ExplanationCollector::with);
+                all = all.thenCombine(explain(peer, failures), ExplanationCollector::add);
               }
               return all;
             });
   }
 
-  private static SortedMap<PeerId, Explanation> with(
-      SortedMap<PeerId, Explanation> all, Explanation one) {
-    all.put(one.peer(), one);
+  private static SortedMap<PeerId, Explanation> add(
+      SortedMap<PeerId, Explanation> all, Explanation explanation) {
+    all.put(explanation.peer(), explanation);
     return all;
   }
 
@@ -74,7 +75,7 @@ public final class ExplanationCollector {
         .orElse(CompletableFuture.completedStage(Map.of()));
   }
 
-  private CompletionStage<Explanation> of(PeerId peer, Map<PeerId, String> failures) {
+  private CompletionStage<Explanation> explain(PeerId peer, Map<PeerId, String> failures) {
     var asked = PeerRegistry.get(system).<Explanation>ask(group, peer, Explain::new, timeout);
     if (asked.isEmpty()) {
       var reason = Optional.ofNullable(failures.get(peer));

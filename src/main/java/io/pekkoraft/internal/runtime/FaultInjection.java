@@ -12,9 +12,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Isolates peers from the others of their group: messages to and from an isolated peer are dropped.
+ * Isolates peers from the rest of their group: messages to and from an isolated peer are dropped.
  * All peers of the group must run in this actor system. Clients can still reach an isolated peer.
- * For demos and tests.
+ * Intended for demos and tests. Thread-safe.
  */
 public final class FaultInjection implements Extension {
   private static final ExtensionKey<FaultInjection> ID =
@@ -29,15 +29,15 @@ public final class FaultInjection implements Extension {
   }
 
   public synchronized void isolate(String group, PeerId peer) {
-    var more = new HashSet<>(isolated);
-    more.add(new PeerKey(group, peer));
-    isolated = Set.copyOf(more);
+    var updated = new HashSet<>(isolated);
+    updated.add(new PeerKey(group, peer));
+    isolated = Set.copyOf(updated);
   }
 
   public synchronized void heal(String group, PeerId peer) {
-    var fewer = new HashSet<>(isolated);
-    fewer.remove(new PeerKey(group, peer));
-    isolated = Set.copyOf(fewer);
+    var updated = new HashSet<>(isolated);
+    updated.remove(new PeerKey(group, peer));
+    isolated = Set.copyOf(updated);
   }
 
   public SortedSet<PeerId> isolated(String group) {
@@ -48,13 +48,13 @@ public final class FaultInjection implements Extension {
     return peers;
   }
 
-  /** A network that drops the messages to and from isolated peers. */
+  /** Wraps the network of {@code self}, so that it drops the messages to and from isolated peers. */
   PeerNetwork around(String group, PeerId self, PeerNetwork network) {
     var peerKey = new PeerKey(group, self);
     return network.filtered(
         (to, message) -> {
-          var cut = isolated;
-          return cut.isEmpty() || !(cut.contains(peerKey) || cut.contains(new PeerKey(group, to)));
+          var current = isolated;
+          return current.isEmpty() || !(current.contains(peerKey) || current.contains(new PeerKey(group, to)));
         });
   }
 }

@@ -41,7 +41,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private final TimerScheduler<Message> timers;
   private final String group;
   private final Configuration founders;
-  private final Supplier<? extends StateMachine<?>> machine;
+  private final Supplier<? extends StateMachine<?>> machineFactory;
   private final RaftSettings settings;
   private final ExpectedPeers expectedPeers;
   private final Map<ActorRef<?>, PeerId> running = new HashMap<>();
@@ -51,7 +51,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   private final Map<PeerId, Restarts> restarts = new HashMap<>();
   private final Map<PeerId, String> failures = new HashMap<>();
-  private int spawned;
+  private int spawnCount;
 
   public sealed interface Message {}
 
@@ -69,43 +69,42 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   private record RestartPeer(PeerId peer) implements Message {}
 
-  /** The number of consecutive failures of a peer, and the time of its last start. */
-  private record Restarts(int failures, long since) {}
+  /** The number of consecutive failures of a peer, and the {@link System#nanoTime} of its last start. */
+  private record Restarts(int failures, long startedNanos) {}
 
   private GroupGuardian(
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
       String group,
-      SortedSet<PeerId> own,
+      SortedSet<PeerId> localPeers,
       Configuration founders,
-      Supplier<? extends StateMachine<?>> machine,
+      Supplier<? extends StateMachine<?>> machineFactory,
       RaftSettings settings) {
     super(context);
     this.timers = timers;
     this.group = group;
     this.founders = founders;
-    this.machine = machine;
+    this.machineFactory = machineFactory;
     this.settings = settings;
     this.expectedPeers = ExpectedPeers.get(context.getSystem());
-    own.forEach(this::spawn);
+    localPeers.forEach(this::spawn);
   }
 
   /**
-   * @param own the peers of this actor system
-   * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
-   *     own} join an existing group
+   * @param localPeers the peers to run in this actor system
+   * @param founders the initial configuration of the group; {@link Configuration#NONE} if the local peers join an existing group
    */
   public static Behavior<Message> create(
       String group,
-      SortedSet<PeerId> own,
+      SortedSet<PeerId> localPeers,
       Configuration founders,
-      Supplier<? extends StateMachine<?>> machine,
+      Supplier<? extends StateMachine<?>> machineFactory,
       RaftSettings settings) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers ->
-                    new GroupGuardian(context, timers, group, own, founders, machine, settings)));
+                    new GroupGuardian(context, timers, group, localPeers, founders, machineFactory, settings)));
   }
 
   @Override
@@ -116,20 +115,20 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
         .onMessage(StartPeer.class, this::onStartPeer)
         .onMessage(GetFailures.class, this::onGetFailures)
         .onMessage(RestartPeer.class, restartPeer -> spawn(restartPeer.peer()))
-        .onSignal(PostStop.class, stopped -> onEnd())
+        .onSignal(PostStop.class, stopped -> onPostStop())
         .onSignal(ChildFailed.class, this::onFailed)
-        .onSignal(Terminated.class, terminated -> onDown(running.remove(terminated.getRef())))
+        .onSignal(Terminated.class, terminated -> onPeerStopped(running.remove(terminated.getRef())))
         .build();
   }
 
-  private Behavior<Message> onEnd() {
+  private Behavior<Message> onPostStop() {
     restarts.keySet().forEach(peer -> expectedPeers.remove(new PeerKey(group, peer)));
     return this;
   }
 
   /**
-   * Stops a peer. If it is already being stopped, the request is handled when it has stopped,
-   * because a {@link StartPeer} that arrived earlier may start it again.
+   * Stops a peer. If the peer is already being stopped, this request is deferred until the peer has
+   * stopped, because a {@link StartPeer} that was deferred earlier may start the peer again.
    */
   private Behavior<Message> onStopPeer(StopPeer stop) {
     var peer = stop.peer();
@@ -145,10 +144,10 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
         .findFirst()
         .ifPresentOrElse(
             entry -> {
-              PeerRegistry.get(getContext().getSystem()).hide(group, peer);
+              PeerRegistry.get(getContext().getSystem()).markLeaving(group, peer);
               getContext().stop(entry.getKey());
             },
-            () -> onDown(peer));
+            () -> onPeerStopped(peer));
     return this;
   }
 
@@ -157,7 +156,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     return this;
   }
 
-  private Behavior<Message> onDown(PeerId peer) {
+  private Behavior<Message> onPeerStopped(PeerId peer) {
     var waiting = stopping.remove(peer);
     if (waiting != null) {
       waiting.forEach(Runnable::run);
@@ -184,8 +183,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     var ref =
         getContext()
             .spawn(
-                PeerFactory.create(group, peer, initial, machine, settings),
-                peer + "-" + ++spawned,
+                PeerFactory.create(group, peer, initial, machineFactory, settings),
+                peer + "-" + ++spawnCount,
                 DispatcherSelector.fromConfig(settings.dispatcherId()));
     getContext().watch(ref);
     expectedPeers.add(new PeerKey(group, peer));
@@ -199,7 +198,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private Behavior<Message> onFailed(ChildFailed failed) {
     var peer = running.remove(failed.getRef());
     if (stopping.containsKey(peer)) {
-      return onDown(peer);
+      return onPeerStopped(peer);
     }
     var reason = reason(failed.cause());
     failures.put(peer, reason);
@@ -208,13 +207,13 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       publish(new PeerFailed(group, peer, reason, Optional.empty()));
       return this;
     }
-    var wait = backoff(peer);
-    // Keep the error after the restart, so that a peer that fails repeatedly is not reported as
-    // healthy.
+    var wait = nextBackoff(peer);
+    // After repeated failures, keep reporting the error beyond the restart, so that the peer does
+    // not appear healthy between two failures.
     var consecutiveFailures = restarts.get(peer).failures();
-    var remembered =
+    var retention =
         consecutiveFailures > 1 ? wait.plus(settings.restartBackoff().max()) : Duration.ZERO;
-    expectedPeers.recordFailure(new PeerKey(group, peer), reason, remembered);
+    expectedPeers.recordFailure(new PeerKey(group, peer), reason, retention);
     publish(new PeerFailed(group, peer, reason, Optional.of(wait)));
     timers.startSingleTimer(peer, new RestartPeer(peer), wait);
     return this;
@@ -248,15 +247,15 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   /**
-   * The backoff doubles with each failure, up to the maximum. It is reset once the peer has run
+   * Counts a failure of the peer and returns the delay before its restart. The backoff doubles with each failure, up to the maximum. It is reset once the peer has run
    * without a failure for as long as the maximum backoff.
    */
-  private Duration backoff(PeerId peer) {
+  private Duration nextBackoff(PeerId peer) {
     var bounds = settings.restartBackoff();
     var before = restarts.get(peer);
-    var isStable = System.nanoTime() - before.since() > bounds.max().toNanos();
+    var isStable = System.nanoTime() - before.startedNanos() > bounds.max().toNanos();
     var consecutiveFailures = isStable ? 0 : before.failures();
-    restarts.put(peer, new Restarts(consecutiveFailures + 1, before.since()));
+    restarts.put(peer, new Restarts(consecutiveFailures + 1, before.startedNanos()));
     return bounds.after(consecutiveFailures);
   }
 }

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends requests to individual peers of a group, on any node.
  *
- * @param named the peers that the application has named; others may have been added later
+ * @param named the peers that the application has named; the group may have other peers too
  */
 public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> named)
     implements PeerTransport {
-  /** The named peers, and those of the group that are known in this actor system. */
+  /** The named peers, and all other peers of the group that this actor system knows of. */
   public List<PeerId> all() {
     var all = new TreeSet<>(named);
     all.addAll(PeerRegistry.get(system).peersOf(group));
@@ -57,11 +57,11 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
             request,
             timeout,
             RaftDispatchers.clients(system),
-            (reply, failure) -> onReply.accept(statusOf(to, reply, failure)));
+            (reply, failure) -> onReply.accept(replyOrError(to, reply, failure)));
   }
 
-  /** The reply of a peer, or {@link OutcomeUnknown} if the wait for it ended with a failure. */
-  <A> StatusReply<A> statusOf(
+  /** The reply of a peer, or an {@link OutcomeUnknown} error if waiting for the reply has failed, for example with a timeout. */
+  <A> StatusReply<A> replyOrError(
       PeerId peer, @Nullable StatusReply<A> reply, @Nullable Throwable failure) {
     return failure == null ? reply : StatusReply.error(noReply(peer, failure));
   }
@@ -76,7 +76,7 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
             + reason.getMessage());
   }
 
-  /** Sends a request to {@code peer}, without retries. */
+  /** Sends a request to {@code peer}, without retries. The result fails with {@link ChangeRefused} if the peer cannot be reached, and with {@link OutcomeUnknown} if it does not reply within {@code timeout}. */
   public <A> CompletionStage<A> ask(
       PeerId peer, Function<ActorRef<StatusReply<A>>, Request<A>> request, Duration timeout) {
     var reply = new CompletableFuture<A>();
@@ -105,7 +105,7 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
                     + " are running."));
   }
 
-  /** The status of a peer; empty if there is no answer in time. */
+  /** The status of a peer; empty if the peer is not reachable or does not reply within {@code timeout}. */
   public CompletionStage<Optional<RaftStatus>> status(PeerId peer, Duration timeout) {
     return PeerRegistry.get(system)
         .<RaftStatus>ask(group, peer, GetStatus::new, timeout)
@@ -115,7 +115,7 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
 
   /**
    * The status of a peer in this actor system, with the last {@code entries} entries of its log;
-   * empty if there is no answer in time.
+   * empty if the peer does not run here or does not reply within {@code timeout}.
    */
   public CompletionStage<Optional<PeerDetails>> inspect(
       PeerId peer, int entries, Duration timeout) {

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
-/** Calls an application's snapshot format through {@link ApplicationCode}. */
+/** Wraps an application's snapshot format. Each call goes through {@link ApplicationCode}, which turns a failure of the application's code into an {@link ApplicationFailure}. */
 record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
   /**
    * Returns the snapshot format of a state machine. The format is tested now with the empty state,
@@ -43,15 +43,15 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
     } finally {
       format.release(empty);
     }
-    verify(system, format, empty, written.toByteArray());
+    logIfUnreadable(system, format, empty, written.toByteArray());
     return format;
   }
 
   /**
-   * Logs an error if the state cannot be read back. The peer still starts, because such a snapshot
-   * never replaces entries of its log.
+   * Logs an error if the state cannot be read back. The peer may still start, because it never
+   * discards log entries for a snapshot that it cannot read back.
    */
-  private static <S> void verify(
+  private static <S> void logIfUnreadable(
       ActorSystem<?> system, SnapshotFormat<S> format, S empty, byte[] written) {
     try {
       format.verify(new ByteArrayInputStream(written));
@@ -63,7 +63,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
                   + " grows, and commands are refused when it reaches"
                   + " pekko-raft.snapshots.max-log-size. Make sure that the state's serializer can"
                   + " read the state and everything that it contains, or override"
-                  + " StateMachine.snapshotFormat. {}",
+                  + " StateMachine.snapshotFormat. Cause: {}",
               empty.getClass().getName(),
               describe(e));
     }

@@ -10,41 +10,43 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.slf4j.LoggerFactory;
 
-/** Checks that the settings of the peers' Pekko Persistence journal suit Raft. */
+/** Checks that the peers' Pekko Persistence journal is configured safely for Raft: its replay filter must fail on events of two writers, and its circuit breaker should not refuse writes for long. */
 final class JournalConfigCheck implements Extension {
   private static final ExtensionKey<JournalConfigCheck> ID =
       new ExtensionKey<>(system -> new JournalConfigCheck(system.settings().config()));
 
   /** The longest acceptable time for which an open circuit breaker may refuse all writes. */
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration MAX_RESET_TIMEOUT = Duration.ofSeconds(1);
 
   /** A circuit breaker with at least this number of allowed failures never opens in practice. */
   private static final int EFFECTIVELY_UNLIMITED_FAILURES = 1_000_000;
 
   private final Config config;
-  private final Set<String> checked = ConcurrentHashMap.newKeySet();
+  private final Set<String> checkedPluginIds = ConcurrentHashMap.newKeySet();
 
   private JournalConfigCheck(Config config) {
     this.config = config;
   }
 
   /**
+   * Checks each journal plugin once, and logs a warning about an unsuitable circuit breaker.
+   *
    * @param pluginId the id of the journal plugin
-   * @throws IllegalArgumentException if a peer could recover from the events of two writers
+   * @throws IllegalArgumentException unless the plugin's {@code replay-filter.mode} is {@code fail}
    */
   static void require(ActorSystem<?> system, String pluginId) {
     ID.apply(system).require(pluginId);
   }
 
   private void require(String pluginId) {
-    if (checked.contains(pluginId)) {
+    if (checkedPluginIds.contains(pluginId)) {
       return;
     }
     var defaults = config.getConfig("pekko.persistence.journal-plugin-fallback");
     var plugin =
         config.hasPath(pluginId) ? config.getConfig(pluginId).withFallback(defaults) : defaults;
     requireFailingReplayFilter(pluginId, plugin);
-    if (checked.add(pluginId)) {
+    if (checkedPluginIds.add(pluginId)) {
       warnOfCircuitBreaker(pluginId, plugin);
     }
   }
@@ -61,14 +63,14 @@ final class JournalConfigCheck implements Extension {
           pluginId
               + ".replay-filter.mode = "
               + mode
-              + ": a peer must not recover from the events of two writers. Set it to fail.");
+              + ": in this mode, a peer could recover from the events of two writers. Set the mode to fail.");
     }
   }
 
   private static void warnOfCircuitBreaker(String pluginId, Config plugin) {
     var failures = plugin.getInt("circuit-breaker.max-failures");
-    var pause = plugin.getDuration("circuit-breaker.reset-timeout");
-    if (failures < EFFECTIVELY_UNLIMITED_FAILURES && pause.compareTo(LONGEST_PAUSE) > 0) {
+    var resetTimeout = plugin.getDuration("circuit-breaker.reset-timeout");
+    if (failures < EFFECTIVELY_UNLIMITED_FAILURES && resetTimeout.compareTo(MAX_RESET_TIMEOUT) > 0) {
       LoggerFactory.getLogger(JournalConfigCheck.class)
           .warn(
               "After {} consecutive failures, Pekko refuses all writes to the journal {} for {},"
@@ -76,7 +78,7 @@ final class JournalConfigCheck implements Extension {
                   + " during this time. Set {}.circuit-breaker.max-failures = 2147483647.",
               failures,
               pluginId,
-              SettingsReader.text(pause),
+              SettingsReader.text(resetTimeout),
               pluginId);
     }
   }

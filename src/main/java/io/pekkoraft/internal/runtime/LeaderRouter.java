@@ -43,7 +43,7 @@ public final class LeaderRouter {
   private final GroupPeers peers;
   private final PeerRegistry registry;
   private final RaftSettings.Client settings;
-  private final RequestRetrier requests;
+  private final RequestRetrier retrier;
 
   /** The messages to send when the lock is released. */
   private List<Runnable> toSend = new ArrayList<>();
@@ -51,19 +51,20 @@ public final class LeaderRouter {
   /** The futures to complete when the lock is released. */
   private List<Runnable> toComplete = new ArrayList<>();
 
-  /** Runs when the actor system has terminated; {@link #update} then ends the requests. */
-  private final Runnable end = () -> update(() -> {});
+  /** Runs when the actor system has terminated. The empty change makes {@link #update} fail the pending requests. */
+  private final Runnable terminationTask = () -> update(() -> {});
 
-  private boolean isTicking;
+  private boolean isTickScheduled;
 
   private volatile Optional<PeerId> leader = Optional.empty();
 
   /**
-   * The time until which requests wait for the first leader, in addition to their own timeouts, in
-   * nanoseconds of the registry's clock.
+   * The end of the start timeout, by {@link PeerRegistry#nanoTime}. Until the first leader is known,
+   * the time left until then is added to each request's timeout.
    */
-  private final long startEnds;
+  private final long startDeadlineNanos;
 
+  /** Whether a leader has been known at any time. */
   private volatile boolean hasKnownLeader;
 
   public LeaderRouter(GroupPeers peers, RaftSettings settings) {
@@ -77,19 +78,19 @@ public final class LeaderRouter {
   public LeaderRouter(GroupPeers peers, RaftSettings settings, Duration startTimeout) {
     this.peers = peers;
     this.registry = PeerRegistry.get(peers.system());
-    this.startEnds = registry.nanoTime() + startTimeout.toNanos();
+    this.startDeadlineNanos = registry.nanoTime() + startTimeout.toNanos();
     this.settings = settings.client();
-    this.requests =
+    this.retrier =
         new RequestRetrier(
             new ClientSetup(
                 peers.group(),
                 peers::all,
                 settings,
-                new UnlockedTransport(),
+                new DeferredTransport(),
                 registry::nanoTime,
                 new SplittableRandom()),
             this::answered,
-            this::tickLater);
+            this::scheduleTick);
   }
 
   /**
@@ -100,8 +101,8 @@ public final class LeaderRouter {
     List<Runnable> results;
     synchronized (this) {
       change.run();
-      endAtTermination();
-      leader = requests.leader();
+      updateTerminationTask();
+      leader = retrier.leader();
       if (leader.isPresent()) {
         hasKnownLeader = true;
       }
@@ -112,40 +113,41 @@ public final class LeaderRouter {
     }
     messages.forEach(Runnable::run);
     for (var i = 1; i < results.size(); i++) {
-      // Not on this thread, because the callbacks of one future may wait for another one.
-      clients().execute(results.get(i));
+      // Only the first future is completed on this thread, because its callbacks may wait for
+      // another of these futures.
+      clientDispatcher().execute(results.get(i));
     }
     results.stream().findFirst().ifPresent(Runnable::run);
   }
 
-  /** Ends the requests that wait for a timer when the actor system terminates. */
-  private void endAtTermination() {
-    if (requests.size() == 0) {
-      registry.atTermination().remove(end);
+  /** Keeps {@link #terminationTask} registered while requests are pending, because timers no longer fire after termination. Fails the pending requests if the actor system has already terminated. */
+  private void updateTerminationTask() {
+    if (retrier.size() == 0) {
+      registry.atTermination().remove(terminationTask);
       return;
     }
-    registry.atTermination().add(end); // Before the check, so that no termination is missed.
+    registry.atTermination().add(terminationTask); // Before the check, so that no termination is missed.
     if (registry.hasTerminated()) {
-      requests.stop();
+      retrier.stop();
     }
   }
 
   private void answered(PeerReply reply) {
-    update(() -> requests.answered(reply));
+    update(() -> retrier.answered(reply));
   }
 
   /** Sends the next requests to this peer, because it is probably the leader. */
   public void hint(PeerId peer) {
-    update(() -> requests.markLeader(peer));
+    update(() -> retrier.markLeader(peer));
   }
 
-  private void tickLater() {
-    if (isTicking) {
+  private void scheduleTick() {
+    if (isTickScheduled) {
       return;
     }
-    isTicking = true;
+    isTickScheduled = true;
     try {
-      peers.system().scheduler().scheduleOnce(settings.retryBackoff(), this::tick, clients());
+      peers.system().scheduler().scheduleOnce(settings.retryBackoff(), this::tick, clientDispatcher());
     } catch (RuntimeException e) {
       // The actor system is terminating, which ends all requests.
     }
@@ -154,8 +156,8 @@ public final class LeaderRouter {
   private void tick() {
     update(
         () -> {
-          isTicking = false;
-          requests.tick();
+          isTickScheduled = false;
+          retrier.tick();
         });
   }
 
@@ -172,7 +174,7 @@ public final class LeaderRouter {
    * @param callback called once, with the result or the failure. It must not block, because it may
    *     run on the leader's thread
    */
-  public <R> void askDirectly(
+  public <R> void askWithCallback(
       Retry retry,
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
@@ -188,7 +190,7 @@ public final class LeaderRouter {
     return ask(Target.LEADER, Retry.AT_MOST_ONCE, request, timeout);
   }
 
-  /** Sends a request that changes nothing to the peers in turn, until one can answer it. */
+  /** Sends a read-only request to one peer after another, until a peer can answer it. */
   public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
     return ask(Target.ANY_PEER, Retry.IDEMPOTENT, request, settings.timeout());
   }
@@ -197,9 +199,9 @@ public final class LeaderRouter {
       Target target,
       Retry retry,
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Duration ordinaryTimeout) {
+      Duration requestTimeout) {
     var result = new CompletableFuture<R>();
-    ask(target, retry, request, ordinaryTimeout, clients(), Ask.completing(result));
+    ask(target, retry, request, requestTimeout, clientDispatcher(), Ask.completing(result));
     return result;
   }
 
@@ -207,28 +209,30 @@ public final class LeaderRouter {
       Target target,
       Retry retry,
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Duration ordinaryTimeout,
+      Duration requestTimeout,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var timeout = hasKnownLeader ? ordinaryTimeout : ordinaryTimeout.plus(startTimeLeft());
+    var timeout = hasKnownLeader ? requestTimeout : requestTimeout.plus(startTimeLeft());
     var call = new Call<>(target, retry, request, timeout, callback);
     var known = leader;
     if (target == Target.ANY_PEER || known.isEmpty() || !call.trySend(known.get(), executor)) {
-      update(() -> requests.add(call.pending()));
+      update(() -> retrier.add(call.pending()));
     }
   }
 
-  private ExecutionContextExecutor clients() {
+  private ExecutionContextExecutor clientDispatcher() {
     return RaftDispatchers.clients(peers.system());
   }
 
   private Duration startTimeLeft() {
-    return Duration.ofNanos(Math.max(0, startEnds - registry.nanoTime()));
+    return Duration.ofNanos(Math.max(0, startDeadlineNanos - registry.nanoTime()));
   }
 
   /**
-   * Sends a request to a peer. Each outcome, also a failure to send it, is passed to {@code
+   * Sends a request to a peer. The reply, a timeout or an exception from sending is passed to {@code
    * onReply}.
+   *
+   * @return false if the peer can't be reached; {@code onReply} is then not called
    */
   private <R> boolean trySend(
       PeerId to,
@@ -267,7 +271,7 @@ public final class LeaderRouter {
       this.callback = callback;
     }
 
-    /** The request for {@link RequestRetrier}, which most calls never need. */
+    /** Converts this call for {@link RequestRetrier}. Not needed if the direct attempt succeeds. */
     private PendingRequest<R> pending() {
       return new PendingRequest<>(request, target, retry, deadline, this);
     }
@@ -280,11 +284,11 @@ public final class LeaderRouter {
     }
 
     private void onReply(PeerId from, @Nullable StatusReply<R> reply, @Nullable Throwable failure) {
-      var status = peers.statusOf(from, reply, failure);
+      var status = peers.replyOrError(from, reply, failure);
       if (status.isSuccess()) {
         callback.accept(status.getValue(), null);
       } else { // Switch threads, so that the leader's thread never waits for the lock.
-        clients().execute(() -> update(() -> requests.addFailed(pending(), from, status)));
+        clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
       }
     }
 
@@ -329,8 +333,8 @@ public final class LeaderRouter {
     }
   }
 
-  /** Sends each request after the lock is released. */
-  private final class UnlockedTransport implements PeerTransport {
+  /** Defers sending each request until the lock is released. */
+  private final class DeferredTransport implements PeerTransport {
     @Override
     public <A> boolean ask(
         PeerId to,
@@ -346,8 +350,8 @@ public final class LeaderRouter {
                 to,
                 request,
                 timeout,
-                clients(),
-                (reply, failure) -> onReply.accept(peers.statusOf(to, reply, failure)))) {
+                clientDispatcher(),
+                (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
               onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
             }
           });

@@ -23,8 +23,8 @@ public final class LocalPeerStatus {
    * The status of one peer.
    *
    * @param status empty if the peer did not answer in time or is not running
-   * @param failure why the peer is not running although it should, or why it has recently failed
-   *     several times in a row
+   * @param failure the reason for the peer's last failure. Present while the failed peer is not
+   *     running, and for some time after its restart if it has failed several times in a row
    * @param hasQuorum whether this node can reach a quorum of the group; false if {@code status} is
    *     empty
    */
@@ -55,7 +55,7 @@ public final class LocalPeerStatus {
             ref ->
                 Ask.<RaftMessage, RaftStatus>ask(
                         system, ref, GetStatus::new, timeout, RaftDispatchers.timers(system))
-                    .handle((status, late) -> Optional.ofNullable(status)))
+                    .handle((status, noReply) -> Optional.ofNullable(status)))
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
         .thenApply(
             status -> {

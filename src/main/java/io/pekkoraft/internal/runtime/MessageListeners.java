@@ -13,8 +13,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Publishes the messages that the peers of this actor system send, and the durations of their
- * commits. The peers call the listeners directly, so a listener must be thread-safe and must not
+ * Notifies listeners of each message that a peer of this actor system sends, and of each batch of
+ * entries that a leader applies. The peers call the listeners directly, so a listener must be thread-safe and must not
  * block.
  */
 public final class MessageListeners implements Extension {
@@ -24,11 +24,11 @@ public final class MessageListeners implements Extension {
   private volatile List<Listener> listeners = List.of();
 
   public interface Listener {
-    /** A peer of this actor system has sent a message. It may not arrive. */
+    /** A peer of this actor system has sent a message, which may still be lost. */
     void sent(String group, PeerId from, PeerId to, PeerMessage message);
 
     /**
-     * A leader has applied a batch of entries, {@code nanos} after it had begun to replicate the
+     * A leader has applied a batch of entries, {@code nanos} nanoseconds after it began to replicate the
      * batch.
      */
     void applied(String group, PeerId leader, int entries, long nanos);
@@ -43,9 +43,9 @@ public final class MessageListeners implements Extension {
   /** Adds a listener, unless it is already there. */
   public synchronized void add(Listener listener) {
     if (!listeners.contains(listener)) {
-      var more = new ArrayList<>(listeners);
-      more.add(listener);
-      listeners = List.copyOf(more);
+      var updated = new ArrayList<>(listeners);
+      updated.add(listener);
+      listeners = List.copyOf(updated);
     }
   }
 
@@ -54,6 +54,7 @@ public final class MessageListeners implements Extension {
     listeners = listeners.stream().filter(other -> !other.equals(listener)).toList();
   }
 
+  /** Wraps the network of {@code self}, so that the listeners see each message that it sends. */
   PeerNetwork around(String group, PeerId self, PeerNetwork network) {
     return network.filtered(
         (to, message) -> {
@@ -64,6 +65,7 @@ public final class MessageListeners implements Extension {
         });
   }
 
+  /** Wraps the metrics of {@code self}, so that the listeners see each applied batch. */
   RaftMetrics around(String group, PeerId self, RaftMetrics metrics) {
     return new ObservedMetrics(
         metrics,
@@ -74,6 +76,7 @@ public final class MessageListeners implements Extension {
         });
   }
 
+  /** Forwards all calls to {@code metrics}, and {@code applied} also to {@code appliedListener}. */
   record ObservedMetrics(RaftMetrics metrics, AppliedListener appliedListener)
       implements RaftMetrics {
     interface AppliedListener {

@@ -7,11 +7,11 @@ import io.pekkoraft.internal.util.ExtensionKey;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** Creates the metrics of this actor system's peers. */
+/** Creates the {@link RaftMetrics} of each peer in this actor system, with the factory that {@code pekko-raft.monitoring.metrics} names. */
 public final class MetricsExtension implements Extension {
   private static final ExtensionKey<MetricsExtension> ID =
       new ExtensionKey<>(MetricsExtension::new);
-  private static final String KEY = "pekko-raft.monitoring.metrics";
+  private static final String FACTORY_SETTING = "pekko-raft.monitoring.metrics";
 
   private final ActorSystem<?> system;
   private final RaftMetrics.Factory factory;
@@ -19,18 +19,18 @@ public final class MetricsExtension implements Extension {
   private MetricsExtension(ActorSystem<?> system) {
     this.system = system;
     this.factory =
-        FactorySetting.create(system, KEY, RaftMetrics.Factory.class)
+        FactorySetting.create(system, FACTORY_SETTING, RaftMetrics.Factory.class)
             .orElse((actorSystem, group, peer) -> RaftMetrics.NONE);
     factory.start(system);
   }
 
   /**
-   * Checks the settings.
+   * Creates and starts the factory, so that an invalid setting is reported before any peer starts.
    *
    * @throws IllegalArgumentException if {@code pekko-raft.monitoring.metrics} does not name a
    *     factory, or a setting of the factory is invalid
    */
-  static void require(ActorSystem<?> system) {
+  static void initialize(ActorSystem<?> system) {
     ID.apply(system);
   }
 

@@ -12,21 +12,21 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** Notifies actors when a peer, or its node, is down. */
 final class PeerDeathWatch {
   private final ConcurrentMap<PeerKey, Set<Watch>> watches = new ConcurrentHashMap<>();
-  private final Function<Watch, Optional<PeerDown>> failure;
+  private final Function<Watch, Optional<PeerDown>> downNotification;
 
   /**
-   * A request to notify {@code self} when {@code peer} no longer runs with this uid.
+   * A request to notify {@code watcher} when {@code peer} no longer runs with {@code uid}.
    *
    * @param uid the uid of the peer's actor if the peer is local, otherwise that of its node
    * @param isLocal whether the peer runs in this actor system
    */
-  record Watch(PeerKey peer, long uid, boolean isLocal, ActorRef<? super PeerDown> self) {}
+  record Watch(PeerKey peer, long uid, boolean isLocal, ActorRef<? super PeerDown> watcher) {}
 
   /**
-   * @param failure returns the message for the watching actor; empty while the peer is running
+   * @param downNotification returns the message for the watcher if the watched peer is down, and otherwise empty
    */
-  PeerDeathWatch(Function<Watch, Optional<PeerDown>> failure) {
-    this.failure = failure;
+  PeerDeathWatch(Function<Watch, Optional<PeerDown>> downNotification) {
+    this.downNotification = downNotification;
   }
 
   void add(Watch watch) {
@@ -37,7 +37,7 @@ final class PeerDeathWatch {
           all.add(watch);
           return all;
         });
-    check(watch); // After the watch was added, so that no event is missed.
+    check(watch); // Check after adding, so that a concurrent change is not missed.
   }
 
   void remove(Watch watch) {
@@ -60,6 +60,6 @@ final class PeerDeathWatch {
   }
 
   private void check(Watch watch) {
-    failure.apply(watch).ifPresent(watch.self()::tell);
+    downNotification.apply(watch).ifPresent(watch.watcher()::tell);
   }
 }

@@ -41,10 +41,11 @@ public final class PeerFactory {
   private PeerFactory() {}
 
   /**
-   * Creates a peer. See {@code io.pekkoraft.javadsl.Raft}.
+   * Creates a peer that uses the network and the clock of its actor system. The public entry point is
+   * {@code io.pekkoraft.javadsl.Raft}.
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
-   *     that joins
+   *     that joins an existing group
    * @param machine creates the state machine; called again when a supervisor restarts the peer
    */
   public static Behavior<ClientMessage> create(
@@ -55,7 +56,7 @@ public final class PeerFactory {
       RaftSettings settings) {
     return Behaviors.<RaftMessage>setup(
             context -> {
-              checkDispatcher(context, group, id, settings);
+              warnIfOnWrongDispatcher(context, group, id, settings);
               return peer(
                   context.getSystem(),
                   group,
@@ -67,19 +68,18 @@ public final class PeerFactory {
         .narrow();
   }
 
-  private static void checkDispatcher(
+  private static void warnIfOnWrongDispatcher(
       ActorContext<?> context, String group, PeerId id, RaftSettings settings) {
-    var own =
+    var configured =
         context
             .getSystem()
             .dispatchers()
             .lookup(DispatcherSelector.fromConfig(settings.dispatcherId()));
-    if (!context.getExecutionContext().equals(own)) {
+    if (!context.getExecutionContext().equals(configured)) {
       context
           .getLog()
           .warn(
-              "Peer {}/{} runs on another dispatcher than {}. Blocking calls there delay its"
-                  + " heartbeats and can cause elections. Spawn it with"
+              "Peer {}/{} does not run on the dispatcher {}. Blocking calls of other actors on its current dispatcher can delay its heartbeats and cause elections. Spawn the peer with"
                   + " DispatcherSelector.fromConfig(\"{}\").",
               group,
               id,
@@ -114,7 +114,7 @@ public final class PeerFactory {
    * Creates a peer with its own network, clock and random numbers, for simulations.
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
-   *     that joins
+   *     that joins an existing group
    */
   public static Behavior<RaftMessage> create(
       String group,
@@ -151,7 +151,7 @@ public final class PeerFactory {
   }
 
   /**
-   * Checks that a peer can be started, before anything is started.
+   * Checks that a peer of this group can be started, and opens the embedded journal if the peer uses it. Call this before spawning the peer, so that errors reach the caller.
    *
    * @throws IllegalArgumentException if the name or a setting is invalid, or the state machine's
    *     state cannot be written to a snapshot
@@ -160,7 +160,7 @@ public final class PeerFactory {
   public static void requireReady(
       ActorSystem<?> system, String group, StateMachine<?> machine, RaftSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
-    MetricsExtension.require(system);
+    MetricsExtension.initialize(system);
     GuardedSnapshotFormat.of(system, machine);
     if (PeerStorage.usesEmbeddedJournal(settings)) {
       JournalExtension.open(system);
@@ -168,7 +168,7 @@ public final class PeerFactory {
   }
 
   /**
-   * An actor that runs one peer under a {@link GroupGuardian}. It handles no messages.
+   * Creates an actor that runs one peer under a {@link GroupGuardian}. The actor itself handles no messages.
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
    *     self} joins an existing group

@@ -59,13 +59,13 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /** The actors of peers that are about to be stopped. */
   private final Set<ActorRef<?>> leaving = ConcurrentHashMap.newKeySet();
 
-  private final PeerDeathWatch peerDeathWatch = new PeerDeathWatch(this::failureOf);
+  private final PeerDeathWatch peerDeathWatch = new PeerDeathWatch(this::downNotification);
 
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
     system.getWhenTerminated().thenRun(this::terminated);
-    UndeliveredRequests.answerIn(system);
+    UndeliveredRequests.start(system);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeServiceUnbind(),
@@ -74,8 +74,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   private void terminated() {
-    hasTerminated = true; // Set first, so that code that adds a task after the loop sees the flag.
-    // Not on this thread, because a callback may wait for a request of another group.
+    hasTerminated = true; // Set first, so that a caller whose task comes too late sees the flag.
+    // Run the tasks on other threads, because a callback that one task invokes may wait for a
+    // request that another task fails.
     atTermination.forEach(RaftDispatchers.clients(system)::execute);
   }
 
@@ -100,7 +101,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return ID.apply(system);
   }
 
-  /** Whether the application has used groups in this actor system. */
+  /** Whether this registry exists, that is, whether the application has used any group in {@code system}. */
   public static boolean isUsed(ActorSystem<?> system) {
     return system.hasExtension(ID);
   }
@@ -111,7 +112,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .filter(ref -> !leaving.contains(ref) && !Ask.hasStopped(ref));
   }
 
-  /** This node, if the peers run on several nodes. Messages from other nodes arrive through it. */
+  /** This actor system's {@link RaftNode}; empty if none was started. The first call that finds the node connects this registry to it, so that messages from other nodes reach the local peers. */
   private Optional<RaftNode> node() {
     if (connectedNode == null) {
       RaftNode.find(system).ifPresent(this::connect);
@@ -135,16 +136,16 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /** The node of a peer that runs on another node; empty if it runs here or is unknown. */
-  private Optional<Address> elsewhere(String group, PeerId peer) {
+  private Optional<Address> remoteNodeOf(String group, PeerId peer) {
     return node()
         .flatMap(
-            here -> here.nodeOf(group, peer).filter(address -> !address.equals(here.address())));
+            localNode -> localNode.nodeOf(group, peer).filter(address -> !address.equals(localNode.address())));
   }
 
   /** Whether requests can be sent to the peer: it runs here or on a reachable node. */
   boolean isReachable(String group, PeerId peer) {
     return find(group, peer).isPresent()
-        || elsewhere(group, peer)
+        || remoteNodeOf(group, peer)
             .flatMap(address -> node().orElseThrow().uidOf(address))
             .isPresent();
   }
@@ -187,10 +188,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
       return true;
     }
     var address =
-        elsewhere(group, peer).filter(other -> node().orElseThrow().uidOf(other).isPresent());
+        remoteNodeOf(group, peer).filter(other -> node().orElseThrow().uidOf(other).isPresent());
     address.ifPresent(
         other ->
-            PeerRegistry.<R>reply(
+            PeerRegistry.<R>castReply(
                     node()
                         .orElseThrow()
                         .ask(other, group, peer, message.apply(system.ignoreRef()), timeout))
@@ -198,8 +199,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return address.isPresent();
   }
 
-  @SuppressWarnings("unchecked") // The reply belongs to this request.
-  private static <R> CompletableFuture<R> reply(CompletableFuture<Object> reply) {
+  @SuppressWarnings("unchecked") // A peer answers a request with the request's reply type.
+  private static <R> CompletableFuture<R> castReply(CompletableFuture<Object> reply) {
     return (CompletableFuture<R>) reply;
   }
 
@@ -225,8 +226,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
                     system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
   }
 
-  /** Stops sending requests to the peer. Messages of its group still reach it. */
-  void hide(String group, PeerId peer) {
+  /** Marks a peer as about to be stopped. Client requests are no longer sent to it, but messages from the other peers of its group still are. */
+  void markLeaving(String group, PeerId peer) {
     Optional.ofNullable(peers.get(new PeerKey(group, peer))).ifPresent(leaving::add);
   }
 
@@ -236,19 +237,19 @@ public final class PeerRegistry implements Extension, LocalPeers {
         peers.keySet().stream()
             .collect(
                 groupingBy(PeerKey::group, mapping(PeerKey::peer, toCollection(TreeSet::new))));
-    return all(
+    return whenAllEnded(
         groups.entrySet().stream()
             .map(group -> prepareToStop(group.getKey(), group.getValue(), timeout)));
   }
 
   /**
-   * Tells the peers {@code stopping} that they are about to be stopped. Completes when each of them
+   * Tells the peers in {@code stopping} that they are about to be stopped. Completes when each of them
    * no longer leads, has given up transferring leadership, or has not replied within {@code
    * timeout}.
    */
   public CompletionStage<Done> prepareToStop(
       String group, SortedSet<PeerId> stopping, Duration timeout) {
-    return all(
+    return whenAllEnded(
         stopping.stream()
             .flatMap(peer -> find(group, peer).stream())
             .map(
@@ -257,10 +258,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
                         system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
   }
 
-  private static CompletionStage<Done> all(Stream<? extends CompletionStage<Done>> stages) {
+  private static CompletionStage<Done> whenAllEnded(Stream<? extends CompletionStage<Done>> stages) {
     return CompletableFuture.allOf(
             stages
-                .map(stage -> stage.exceptionally(tooLate -> Done.done()).toCompletableFuture())
+                .map(stage -> stage.exceptionally(noReply -> Done.done()).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> Done.done());
   }
@@ -279,22 +280,22 @@ public final class PeerRegistry implements Extension, LocalPeers {
     peers.keySet().stream()
         .filter(peerKey -> peerKey.group().equals(group))
         .forEach(peerKey -> all.add(peerKey.peer()));
-    node().ifPresent(here -> all.addAll(here.peersOf(group)));
+    node().ifPresent(localNode -> all.addAll(localNode.peersOf(group)));
     return all;
   }
 
   /**
    * @throws IllegalStateException if the peer is running
    */
-  public void requireFree(String group, PeerId peer) {
+  public void requireNotRunning(String group, PeerId peer) {
     var peerKey = new PeerKey(group, peer);
     var other = peers.get(peerKey);
     if (other != null) {
-      throw runsAlready(peerKey, other);
+      throw alreadyRunning(peerKey, other);
     }
   }
 
-  private static IllegalStateException runsAlready(PeerKey peerKey, ActorRef<RaftMessage> other) {
+  private static IllegalStateException alreadyRunning(PeerKey peerKey, ActorRef<RaftMessage> other) {
     return new IllegalStateException(
         "Peer "
             + peerKey.peer()
@@ -315,14 +316,14 @@ public final class PeerRegistry implements Extension, LocalPeers {
     if (peer != null) {
       return OptionalLong.of(peer.path().uid());
     }
-    return elsewhere(peerKey.group(), peerKey.peer())
+    return remoteNodeOf(peerKey.group(), peerKey.peer())
         .flatMap(address -> node().orElseThrow().uidOf(address))
         .map(OptionalLong::of)
         .orElse(OptionalLong.empty());
   }
 
   /** The notification for a watch; empty while the watched peer still runs with the watched uid. */
-  private Optional<PeerDown> failureOf(PeerDeathWatch.Watch watch) {
+  private Optional<PeerDown> downNotification(PeerDeathWatch.Watch watch) {
     var peerKey = watch.peer();
     var uid = watch.uid();
     return uidOf(peerKey).equals(OptionalLong.of(uid))
@@ -331,7 +332,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   private boolean hasEnded(PeerKey peerKey, long uid) {
-    return elsewhere(peerKey.group(), peerKey.peer())
+    return remoteNodeOf(peerKey.group(), peerKey.peer())
         .filter(address -> node().orElseThrow().hasEnded(address, uid))
         .isPresent();
   }
@@ -383,7 +384,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     public void register(ActorRef<RaftMessage> self) {
       var other = peers.putIfAbsent(peerKey, self);
       if (other != null && !other.equals(self)) {
-        throw runsAlready(peerKey, other);
+        throw alreadyRunning(peerKey, other);
       }
       registered = self;
       peerDeathWatch.changed(peerKey);
@@ -401,7 +402,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     @Override
     public void send(PeerId to, Envelope envelope) {
       if (!tell(group, to, envelope)) {
-        elsewhere(group, to)
+        remoteNodeOf(group, to)
             .ifPresent(address -> node().orElseThrow().send(address, group, to, envelope));
       }
     }
@@ -409,14 +410,14 @@ public final class PeerRegistry implements Extension, LocalPeers {
     @Override
     public void sendCoalesced(PeerId to, Envelope envelope) {
       if (!tell(group, to, envelope)) {
-        elsewhere(group, to)
+        remoteNodeOf(group, to)
             .ifPresent(address -> node().orElseThrow().sendCoalesced(address, group, to, envelope));
       }
     }
 
     @Override
     public boolean isMoving(PeerId peer) {
-      return node().filter(here -> here.isMoving(group, peer)).isPresent();
+      return node().filter(localNode -> localNode.isMoving(group, peer)).isPresent();
     }
   }
 }

@@ -22,13 +22,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Locates, checks and deletes the journal and the snapshots of a peer. */
 public final class PeerStorage {
-  private static final String EMBEDDED_JOURNAL = "pekko-raft.journal";
-  private static final AtomicLong ERASERS = new AtomicLong();
+  private static final String EMBEDDED_JOURNAL_PLUGIN_ID = "pekko-raft.journal";
+  private static final AtomicLong ERASER_COUNT = new AtomicLong();
 
   private PeerStorage() {}
 
   static boolean usesEmbeddedJournal(RaftSettings settings) {
-    return settings.store().journalPluginId().equals(EMBEDDED_JOURNAL);
+    return settings.store().journalPluginId().equals(EMBEDDED_JOURNAL_PLUGIN_ID);
   }
 
   static RaftStore storeOf(String group, PeerId id, RaftSettings settings) {
@@ -39,7 +39,7 @@ public final class PeerStorage {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 
-  /** Opens the snapshot directory only when it is first needed, because opening it blocks. */
+  /** Supplies the peer's snapshot store. The store is opened on first use, because opening it blocks. */
   static Supplier<SnapshotStore> snapshotsOf(String group, PeerId id, RaftSettings settings) {
     return new Supplier<>() {
       private SnapshotStore opened;
@@ -60,7 +60,7 @@ public final class PeerStorage {
 
   /**
    * Checks that the data directory does not belong to another peer of the group. A peer that starts
-   * with the directory of another one would not know its own votes. Only the embedded journal is
+   * with another peer's directory would not know its own votes. Only the embedded journal is
    * checked.
    *
    * @param peers the peers of the group, on all nodes
@@ -87,7 +87,7 @@ public final class PeerStorage {
                 + group
                 + ", but this node was started as "
                 + self
-                + ". Start it with the directory of "
+                + ". Start the node with the directory of "
                 + self
                 + ", or with an empty directory if the node is new.");
       }
@@ -114,7 +114,7 @@ public final class PeerStorage {
                     failure ->
                         failure.ifPresentOrElse(
                             erased::completeExceptionally, () -> erased.complete(Done.done()))),
-            "raft-eraser-" + ERASERS.incrementAndGet());
+            "raft-eraser-" + ERASER_COUNT.incrementAndGet());
     return erased.thenApplyAsync(
         done -> {
           FileSnapshotStore.delete(snapshotDirectory(group, peer, settings));

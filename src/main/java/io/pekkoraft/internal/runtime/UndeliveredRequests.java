@@ -12,13 +12,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Answers requests to peers that have stopped, so that clients do not wait for their timeouts.
- * Pekko publishes such requests as dead letters.
+ * Answers requests to stopped peers with {@link NotLeader}, so that clients do not wait for their
+ * timeouts. The requests are taken from the dead letters that Pekko publishes on the event stream.
  */
 final class UndeliveredRequests {
   private UndeliveredRequests() {}
 
-  static void answerIn(ActorSystem<?> system) {
+  static void start(ActorSystem<?> system) {
     system.systemActorOf(
         create(),
         "pekko-raft-undelivered-requests",

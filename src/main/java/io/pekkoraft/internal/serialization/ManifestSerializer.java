@@ -8,8 +8,9 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * A serializer of a fixed set of types. Its identifier, which is in {@code reference.conf}, and the
- * manifests are stored on disk or sent between nodes, so they must never change.
+ * The base class for serializers of a fixed set of types, each with its own manifest. The
+ * serializer's identifier is set in {@code reference.conf}. The identifier and the manifests are
+ * stored on disk or sent between nodes, so they must never change.
  */
 public abstract class ManifestSerializer extends SerializerWithStringManifest {
   private final int identifier;
@@ -24,7 +25,7 @@ public abstract class ManifestSerializer extends SerializerWithStringManifest {
   protected abstract byte[] write(Object object) throws IOException;
 
   /**
-   * @throws IOException when the manifest is unknown
+   * @throws IOException if the manifest is unknown or the bytes are malformed
    */
   protected abstract Object read(byte[] bytes, String manifest) throws IOException;
 
@@ -41,7 +42,7 @@ public abstract class ManifestSerializer extends SerializerWithStringManifest {
           getClass().getSimpleName()
               + " has no manifest for "
               + object.getClass().getName()
-              + ". Add one, or bind another serializer to the class.");
+              + ". Add a manifest for it, or bind another serializer to the class.");
     }
     return manifest;
   }

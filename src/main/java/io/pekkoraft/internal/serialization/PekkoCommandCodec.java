@@ -17,7 +17,10 @@ import org.apache.pekko.serialization.Serializers;
  * Serialization. Not thread-safe.
  *
  * <pre>
- *   payload := serializer id (4 bytes) manifest size (2) manifest (UTF-8) output of the serializer
+ *   payload := serializer id (4 bytes)
+ *              manifest length (2 bytes)
+ *              manifest (UTF-8)
+ *              output of the serializer
  * </pre>
  *
  * <p>The payload of {@link Done} is empty, because its serializer belongs to Pekko's remoting,
@@ -27,7 +30,7 @@ public final class PekkoCommandCodec implements CommandCodec {
   private static final int MAX_MANIFEST_BYTES = 0xFFFF;
 
   private final Serialization serialization;
-  private final Manifests manifests = new Manifests();
+  private final ManifestCache manifests = new ManifestCache();
 
   public PekkoCommandCodec(Serialization serialization) {
     this.serialization = serialization;
@@ -35,7 +38,7 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Bytes encode(Object value) {
-    return ApplicationCode.call(() -> written(value, false));
+    return ApplicationCode.call(() -> write(value, false));
   }
 
   /**
@@ -46,10 +49,10 @@ public final class PekkoCommandCodec implements CommandCodec {
    */
   @Override
   public Bytes encodeReadable(Object value) {
-    return ApplicationCode.call(() -> written(value, true));
+    return ApplicationCode.call(() -> write(value, true));
   }
 
-  private Bytes written(Object value, boolean isReadBack) {
+  private Bytes write(Object value, boolean mustReadBack) {
     if (value instanceof Done) {
       return Bytes.EMPTY;
     }
@@ -73,7 +76,7 @@ public final class PekkoCommandCodec implements CommandCodec {
             .putShort((short) manifest.length)
             .put(manifest)
             .put(bytes);
-    if (isReadBack && !(serializer instanceof ManifestSerializer)) {
+    if (mustReadBack && !(serializer instanceof ManifestSerializer)) {
       serialization.deserialize(bytes, serializer.identifier(), manifestText).get();
     }
     return Bytes.wrap(payload.array());
@@ -94,21 +97,21 @@ public final class PekkoCommandCodec implements CommandCodec {
     buffer.get(manifest);
     var bytes = new byte[buffer.remaining()];
     buffer.get(bytes);
-    return serialization.deserialize(bytes, serializerId, manifests.of(manifest)).get();
+    return serialization.deserialize(bytes, serializerId, manifests.decode(manifest)).get();
   }
 
   /**
-   * Caches the most recently decoded manifest strings, because the many commands, events and states
-   * of a group have only a few types.
+   * Caches the most recently decoded manifest strings, because the commands, events and states of
+   * a group usually have only a few types.
    */
-  private static final class Manifests {
+  private static final class ManifestCache {
     private static final int MAX_CACHED = 8;
 
     private record Manifest(byte[] bytes, String text) {}
 
     private final List<Manifest> cached = new ArrayList<>();
 
-    String of(byte[] bytes) {
+    String decode(byte[] bytes) {
       for (var manifest : cached) {
         if (Arrays.equals(manifest.bytes(), bytes)) {
           return manifest.text();

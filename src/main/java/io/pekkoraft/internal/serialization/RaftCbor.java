@@ -30,9 +30,11 @@ import java.util.function.Function;
 
 /**
  * The Jackson configuration for Pekko Raft's own records. Fields are stored by name. A reader
- * ignores unknown fields, but rejects a record that lacks a known one. So don't add a field to an
- * existing record: add a new record with its own manifest in {@link RaftSerializer}, or its own
- * name in {@code ClientMessageFormat}, and keep the old one readable.
+ * ignores unknown fields, but rejects a record that lacks a known field.
+ *
+ * <p>Therefore, never add a field to an existing record. Add a new record instead, and keep the old
+ * one readable. The new record needs its own manifest in {@link RaftSerializer} or, for a client
+ * message, its own name in {@code ClientMessageFormat}.
  */
 public final class RaftCbor {
   private RaftCbor() {}
@@ -41,12 +43,12 @@ public final class RaftCbor {
   public static ObjectMapper mapper() {
     return CBORMapper.builder()
         .addModule(new Jdk8Module())
-        .addMixIn(Term.class, LongValue.class)
-        .addMixIn(LogIndex.class, LongValue.class)
-        .addMixIn(Incarnation.class, LongValue.class)
-        .addMixIn(GroupId.class, LongValue.class)
-        .addMixIn(PeerId.class, StringValue.class)
-        .addMixIn(EntryBatch.class, Packed.class)
+        .addMixIn(Term.class, LongValueMixIn.class)
+        .addMixIn(LogIndex.class, LongValueMixIn.class)
+        .addMixIn(Incarnation.class, LongValueMixIn.class)
+        .addMixIn(GroupId.class, LongValueMixIn.class)
+        .addMixIn(PeerId.class, StringValueMixIn.class)
+        .addMixIn(EntryBatch.class, EntryBatchMixIn.class)
         .addModule(new BinaryValues())
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
@@ -58,24 +60,24 @@ public final class RaftCbor {
         .build();
   }
 
-  abstract static class LongValue {
+  abstract static class LongValueMixIn {
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-    LongValue(long value) {}
+    LongValueMixIn(long value) {}
 
     @JsonValue
     abstract long value();
   }
 
-  abstract static class StringValue {
+  abstract static class StringValueMixIn {
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-    StringValue(String value) {}
+    StringValueMixIn(String value) {}
 
     @JsonValue
     abstract String value();
   }
 
   @JsonIgnoreProperties({"entries", "empty"})
-  abstract static class Packed {
+  abstract static class EntryBatchMixIn {
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
     static EntryBatch unpack(Bytes packed) {
       throw new UnsupportedOperationException("a mix-in is never called");

@@ -16,7 +16,7 @@ import java.util.Map;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes messages between peers and journal events as CBOR. The manifests below are stored on
+ * Serializes peer messages and store events as CBOR. The manifests below are stored on
  * disk and sent between nodes, so they must never change. A changed record gets a new manifest, and
  * the old one must remain readable (see {@link RaftCbor}).
  *
@@ -24,7 +24,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  * format, from which the entries can be read without copying them. All numbers are big endian:
  *
  * <pre>
- *   index of the first entry (8 bytes)   number of entries (4)   entries ({@link EntryBatch})
+ *   index of the first entry (8 bytes)   number of entries (4 bytes)   entries ({@link EntryBatch})
  * </pre>
  */
 public final class RaftSerializer extends ManifestSerializer {
@@ -111,9 +111,10 @@ public final class RaftSerializer extends ManifestSerializer {
   }
 
   /**
-   * Reads an object of this type.
+   * Reads an object of the class {@code type}.
    *
-   * @throws IOException or a {@link RuntimeException} if the bytes are malformed
+   * @throws IOException if the bytes are malformed; some malformed input causes a {@link
+   *     RuntimeException} instead
    */
   static Object read(byte[] bytes, Class<?> type) throws IOException {
     return type == EntriesAppended.class ? readEntries(bytes) : CBOR.readValue(bytes, type);
@@ -126,9 +127,9 @@ public final class RaftSerializer extends ManifestSerializer {
     var entries = EntryBatch.unpack(new Bytes(bytes, in.position(), in.remaining()));
     if (entries.size() != count) {
       throw new IllegalArgumentException(
-          "The journal is damaged: the event with the entries from index "
+          "The journal is damaged: the event that appends entries at index "
               + first
-              + " on should have "
+              + " should have "
               + count
               + " entries, but has "
               + entries.size()

@@ -11,7 +11,7 @@ public final class StoreEventReader {
   /**
    * Reads an event that {@link RaftSerializer} has written.
    *
-   * @throws IllegalArgumentException if the bytes are not a valid event
+   * @throws IllegalArgumentException if the manifest is unknown or the bytes are malformed
    */
   public static StoreEvent read(String manifest, byte[] bytes) {
     var type = RaftSerializer.type(manifest);
@@ -19,8 +19,7 @@ public final class StoreEventReader {
       throw new IllegalArgumentException(
           "unknown journal event: \""
               + PrintableText.line(manifest)
-              + "\". If a newer version of Pekko Raft wrote it, it is not damaged: use that"
-              + " version");
+              + "\". A newer version of Pekko Raft may have written it. In that case the journal is not damaged: read it with that version");
     }
     try {
       return (StoreEvent) RaftSerializer.read(bytes, type);

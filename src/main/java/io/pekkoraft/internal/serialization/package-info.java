@@ -1,6 +1,7 @@
 /**
- * Serializes peer messages and journal events as CBOR, with names that do not depend on class
- * names, and commands with the application's serializers.
+ * Serializes peer messages and store events as CBOR, with manifests that do not depend on class
+ * names. Serializes commands and their results with the application's Pekko serializers. The paper
+ * prescribes no format.
  *
  * <p>May depend on {@code internal.protocol}, {@code internal.storage}, {@code internal.util}, and
  * the rules in {@code internal.log}, {@code internal.membership} and {@code internal.apply}.

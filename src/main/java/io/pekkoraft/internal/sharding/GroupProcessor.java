@@ -237,12 +237,12 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void propose(
       Command<GroupResult> command,
       BiConsumer<@Nullable GroupResult, @Nullable Throwable> callback) {
-    leader.askDirectly(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo), callback);
+    leader.askWithCallback(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo), callback);
   }
 
   private <R extends GroupResult> void read(
       Query<R> query, BiConsumer<@Nullable GroupResult, @Nullable Throwable> callback) {
-    leader.<R>askDirectly(
+    leader.<R>askWithCallback(
         Retry.IDEMPOTENT,
         replyTo -> new Read<>(query, ReadConsistency.linearizable(), replyTo),
         callback::accept);

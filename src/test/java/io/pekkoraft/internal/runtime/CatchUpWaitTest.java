@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class CatchUpWaitTest {
   @Test
   @DisplayName("waiting for catch-up fails when the actor system terminates")
-  void ends() {
+  void failsAtTermination() {
     var kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
     var caughtUp =
         new CatchUpWait(

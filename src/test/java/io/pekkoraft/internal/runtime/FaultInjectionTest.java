@@ -31,25 +31,25 @@ class FaultInjectionTest {
   @DisplayName("an isolated leader is replaced, and becomes a follower when it is connected again")
   void isolatedLeader() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "cut", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "partitioned", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
-    var old = leaderOf(group).orElseThrow();
+    var oldLeader = leaderOf(group).orElseThrow();
     var probe = kit.createTestProbe();
     var faultInjection = FaultInjection.get(kit.system());
 
-    faultInjection.isolate("cut", old);
-    assertThat(faultInjection.isolated("cut")).containsExactly(old);
+    faultInjection.isolate("partitioned", oldLeader);
+    assertThat(faultInjection.isolated("partitioned")).containsExactly(oldLeader);
     assertThat(faultInjection.isolated("other")).isEmpty();
     probe.awaitAssert(
-        TIMEOUT, () -> assertThat(leaderOf(group)).isPresent().isNotEqualTo(Optional.of(old)));
+        TIMEOUT, () -> assertThat(leaderOf(group)).isPresent().isNotEqualTo(Optional.of(oldLeader)));
 
-    faultInjection.heal("cut", old);
-    assertThat(faultInjection.isolated("cut")).isEmpty();
+    faultInjection.heal("partitioned", oldLeader);
+    assertThat(faultInjection.isolated("partitioned")).isEmpty();
     probe.awaitAssert(
         TIMEOUT,
         () -> {
-          var status = await(group.admin().status(old)).orElseThrow();
-          return assertThat(status.leader()).isPresent().isNotEqualTo(Optional.of(old));
+          var status = await(group.admin().status(oldLeader)).orElseThrow();
+          return assertThat(status.leader()).isPresent().isNotEqualTo(Optional.of(oldLeader));
         });
   }
 

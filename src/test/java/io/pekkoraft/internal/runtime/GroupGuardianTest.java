@@ -16,7 +16,7 @@ class GroupGuardianTest {
   private static final PeerId P1 = PeerId.of("p1");
 
   @Test
-  @DisplayName("a peer that is stopped, started and stopped again at once does not run afterwards")
+  @DisplayName("a peer does not run after StopPeer, StartPeer and StopPeer in quick succession")
   void stopStartStop() {
     var kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
     try {
@@ -29,11 +29,11 @@ class GroupGuardianTest {
                   Configuration.of(peers),
                   SumMachine::new,
                   RaftSettings.create(kit.system())));
-      var others = kit.<Done>createTestProbe();
+      var earlierReplies = kit.<Done>createTestProbe();
       var lastStop = kit.<Done>createTestProbe();
 
-      guardian.tell(new GroupGuardian.StopPeer(P1, others.ref()));
-      guardian.tell(new GroupGuardian.StartPeer(P1, others.ref()));
+      guardian.tell(new GroupGuardian.StopPeer(P1, earlierReplies.ref()));
+      guardian.tell(new GroupGuardian.StartPeer(P1, earlierReplies.ref()));
       guardian.tell(new GroupGuardian.StopPeer(P1, lastStop.ref()));
 
       lastStop.expectMessage(Done.done());

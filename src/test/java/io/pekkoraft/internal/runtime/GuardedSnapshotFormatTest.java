@@ -17,7 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class GuardedSnapshotFormatTest {
-  private static final long FROZEN = -1;
+  private static final long FROZEN_STATE = -1;
 
   /** Records the states that its snapshot format writes and releases. */
   private static final class FreezingMachine extends SumMachine {
@@ -29,7 +29,7 @@ class GuardedSnapshotFormatTest {
       return new SnapshotFormat<>() {
         @Override
         public Long freeze(Long sum) {
-          return FROZEN;
+          return FROZEN_STATE;
         }
 
         @Override
@@ -52,14 +52,14 @@ class GuardedSnapshotFormatTest {
   }
 
   @Test
-  @DisplayName("the empty state is frozen before it is written to test the snapshot format")
+  @DisplayName("the initial test of a snapshot format freezes the empty state, writes the frozen state and releases it")
   void freezesEmptyState() {
     var kit = ActorTestKit.create();
     try {
       var machine = new FreezingMachine();
       GuardedSnapshotFormat.of(kit.system(), machine);
-      assertThat(machine.written).containsExactly(FROZEN);
-      assertThat(machine.released).containsExactly(FROZEN);
+      assertThat(machine.written).containsExactly(FROZEN_STATE);
+      assertThat(machine.released).containsExactly(FROZEN_STATE);
     } finally {
       kit.shutdownTestKit();
     }

@@ -50,17 +50,17 @@ class MessageListenersTest {
 
     @Override
     public void applied(String group, PeerId leader, int entries, long nanos) {
-      if (group.equals("listened")) {
+      if (group.equals("observed")) {
         applied.addAndGet(entries);
       }
     }
   }
 
   @Test
-  @DisplayName("a listener receives messages and applied entries until it is removed")
-  void receives() throws Exception {
+  @DisplayName("a listener is notified of sent messages and applied entries until it is removed")
+  void notifiesUntilRemoved() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "listened", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "observed", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
     var recorder = new Recorder();
     var listeners = MessageListeners.get(kit.system());
@@ -72,13 +72,14 @@ class MessageListenersTest {
     assertThat(recorder.sent)
         .anyMatch(
             message ->
-                message.group().equals("listened")
+                message.group().equals("observed")
                     && message.from().equals(leader)
                     && message.message() instanceof AppendEntries append
                     && append.entries().size() == 1);
     listeners.remove(recorder);
     await(group.propose(new Add(1)));
-    var applied = recorder.applied.get(); // Entries that were in flight have arrived.
+    // Calls to the listener that were in progress at its removal have completed by now.
+    var applied = recorder.applied.get();
     await(group.propose(new Add(1)));
     assertThat(recorder.applied.get()).isEqualTo(applied);
     await(group.stop());
@@ -86,7 +87,7 @@ class MessageListenersTest {
 
   @Test
   @DisplayName("ObservedMetrics overrides all methods of RaftMetrics, so that no call is lost")
-  void passesAllMetricsOn() {
+  void forwardsAllMetrics() {
     for (var method : RaftMetrics.class.getMethods()) {
       assertThat(Arrays.asList(ObservedMetrics.class.getDeclaredMethods()))
           .as(method.toString())

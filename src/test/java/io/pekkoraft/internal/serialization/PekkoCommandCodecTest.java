@@ -23,17 +23,17 @@ class PekkoCommandCodecTest {
   private final PekkoCommandCodec codec =
       new PekkoCommandCodec(SerializationExtension.get(kit.system()));
 
-  record Known(String word) implements CborSerializable {}
+  record SerializableCommand(String word) implements CborSerializable {}
 
-  /** A command whose serializer, Jackson, fails. */
-  static final class Odd implements CborSerializable {
+  /** A command that Jackson can't serialize, because its getter throws. */
+  static final class FailingCommand implements CborSerializable {
     public String getWord() {
-      throw new IllegalStateException("No word.");
+      throw new IllegalStateException("on purpose");
     }
   }
 
   /** A command without a serializer. */
-  record Unbound(String word) {}
+  record UnboundCommand(String word) {}
 
   @AfterAll
   void shutdown() {
@@ -43,7 +43,7 @@ class PekkoCommandCodecTest {
   @Test
   @DisplayName("a serialized command can be deserialized")
   void writesAndReads() {
-    for (var command : List.of(new Known("a"), "text", 42L)) {
+    for (var command : List.of(new SerializableCommand("a"), "text", 42L)) {
       assertThat(codec.decode(codec.encode(command))).isEqualTo(command);
     }
   }
@@ -51,7 +51,7 @@ class PekkoCommandCodecTest {
   @Test
   @DisplayName(
       "Done is encoded without a serializer, because Pekko's serializer for it is part of remoting")
-  void done() {
+  void encodesDoneAsEmpty() {
     assertThat(codec.encode(Done.done())).isEqualTo(Bytes.EMPTY);
     assertThat(codec.decode(Bytes.EMPTY)).isEqualTo(Done.done());
   }
@@ -59,20 +59,20 @@ class PekkoCommandCodecTest {
   @Test
   @DisplayName("a command that can't be serialized or deserialized causes a RuntimeException")
   void notSerializable() {
-    assertThatThrownBy(() -> codec.encode(new Unbound("a"))).isInstanceOf(RuntimeException.class);
-    assertThatThrownBy(() -> codec.encode(new Odd())).isInstanceOf(RuntimeException.class);
-    assertThatThrownBy(() -> codec.decode(instanceOf("io.pekkoraft.NotHere")))
+    assertThatThrownBy(() -> codec.encode(new UnboundCommand("a"))).isInstanceOf(RuntimeException.class);
+    assertThatThrownBy(() -> codec.encode(new FailingCommand())).isInstanceOf(RuntimeException.class);
+    assertThatThrownBy(() -> codec.decode(payloadWithManifest("io.pekkoraft.NotHere")))
         .isInstanceOf(RuntimeException.class);
     assertThatThrownBy(() -> codec.decode(Bytes.wrap(new byte[3])))
         .isInstanceOf(RuntimeException.class);
   }
 
-  private Bytes instanceOf(String type) {
-    var known = codec.encode(new Known("a"));
+  private Bytes payloadWithManifest(String type) {
+    var valid = codec.encode(new SerializableCommand("a"));
     var manifest = type.getBytes(StandardCharsets.UTF_8);
     return Bytes.wrap(
         ByteBuffer.allocate(6 + manifest.length)
-            .putInt(known.buffer().getInt())
+            .putInt(valid.buffer().getInt())
             .putShort((short) manifest.length)
             .put(manifest)
             .array());

@@ -73,7 +73,7 @@ class RaftSerializerTest {
     kit.shutdownTestKit();
   }
 
-  static List<Object> records() {
+  static List<Object> examples() {
     return List.of(
         new StoreEvent.PeerCreated(Incarnation.of(-3)),
         new StoreEvent.IncarnationMismatch(IDENTITY.group()),
@@ -126,9 +126,9 @@ class RaftSerializerTest {
   }
 
   @ParameterizedTest
-  @MethodSource("records")
-  @DisplayName("the serialized format does not change and can be read")
-  void golden(Object record) throws IOException {
+  @MethodSource("examples")
+  @DisplayName("each example serializes to the bytes of its golden file, and is deserialized from them")
+  void matchesTheGoldenFile(Object record) throws IOException {
     var serializer = serializerOf(record);
     var manifest = serializer.manifest(record);
     var bytes = serializer.toBinary(record);
@@ -139,21 +139,21 @@ class RaftSerializerTest {
 
   @Test
   @DisplayName("the examples include every event and every peer message")
-  void all() {
-    var types = Stream.of(StoreEvent.class, PeerMessage.class).flatMap(RaftSerializerTest::records);
-    assertThat(records().stream().map(Object::getClass).toList())
+  void examplesAreComplete() {
+    var types = Stream.of(StoreEvent.class, PeerMessage.class).flatMap(RaftSerializerTest::recordTypes);
+    assertThat(examples().stream().map(Object::getClass).toList())
         .containsExactlyInAnyOrderElementsOf(types.toList());
   }
 
-  private static Stream<Class<?>> records(Class<?> type) {
+  private static Stream<Class<?>> recordTypes(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(RaftSerializerTest::records)
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(RaftSerializerTest::recordTypes)
         : Stream.of(type);
   }
 
   @Test
   @DisplayName("a field that a newer version added is ignored")
-  void newerField() throws IOException {
+  void ignoresAnUnknownField() throws IOException {
     var serializer = serializerOf(new StoreEvent.TermStarted(TERM));
     // {"term": 7, "later": "x"}
     var bytes = HexFormat.of().parseHex("bf647465726d07656c617465726178ff");
@@ -162,24 +162,24 @@ class RaftSerializerTest {
   }
 
   @Test
-  @DisplayName("malformed, truncated and unknown data causes a clear error")
-  void malformed() {
+  @DisplayName("malformed, truncated and unknown data causes a NotSerializableException")
+  void rejectsMalformedData() {
     var serializer = serializerOf(new StoreEvent.TermStarted(TERM));
-    assertThatThrownBy(() -> serializer.fromBinary(new byte[0], "event/unheard-of/9"))
+    assertThatThrownBy(() -> serializer.fromBinary(new byte[0], "event/unknown/9"))
         .isInstanceOf(NotSerializableException.class)
-        .hasMessageContaining("event/unheard-of/9");
-    for (var record : records()) {
+        .hasMessageContaining("event/unknown/9");
+    for (var record : examples()) {
       var manifest = serializer.manifest(record);
       var bytes = serializer.toBinary(record);
       for (var length = 0; length < bytes.length; length++) {
-        var cut = Arrays.copyOf(bytes, length);
+        var truncated = Arrays.copyOf(bytes, length);
         assertThatThrownBy(
-                () -> serializer.fromBinary(cut, manifest), "%s, %s bytes", manifest, length)
+                () -> serializer.fromBinary(truncated, manifest), "%s, %s bytes", manifest, length)
             .isInstanceOf(NotSerializableException.class)
             .hasMessageContaining(manifest);
       }
-      var tail = Arrays.copyOf(bytes, bytes.length + 1);
-      assertThatThrownBy(() -> serializer.fromBinary(tail, manifest), "%s, too long", manifest)
+      var tooLong = Arrays.copyOf(bytes, bytes.length + 1);
+      assertThatThrownBy(() -> serializer.fromBinary(tooLong, manifest), "%s, too long", manifest)
           .isInstanceOf(NotSerializableException.class);
     }
     // {}, {"term": null}, {"term": -1} and {"term": "7"}
