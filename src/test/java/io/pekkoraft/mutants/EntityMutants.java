@@ -27,15 +27,15 @@ final class EntityMutants {
             Story.ENTITIES,
             edit(
                 "internal/sharding/EntityProcessor.java",
-                "lost |= i > lastDone && next.outcome != Outcome.DONE; if (!lost) {",
-                "if (i < lastDone || next.outcome == Outcome.DONE) {")),
+                "isUnconfirmed |= i > lastCommittedWrite && next.outcome != Outcome.DONE; if (!isUnconfirmed) {",
+                "if (i < lastCommittedWrite || next.outcome == Outcome.DONE) {")),
         mutant(
             "a command to an entity overtakes earlier ones that another node has not answered",
             ORDER,
             Story.ENTITIES,
             edit(
                 "internal/sharding/EntityRegion.java",
-                "if (!remoteCommands.allows(delivery.entityId(), stream.id())) {",
+                "if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {",
                 "if (false) {")),
         mutant(
             "a command to an entity overtakes earlier ones that a former leader still decides",

@@ -25,7 +25,7 @@ final class SessionMutants {
             Story.LATE_DUPLICATES,
             edit(
                 "internal/session/SessionTable.java",
-                "applyingSession.replies().remember(number.sequence(), reply);",
+                "applyingSession.replies().put(number.sequence(), reply);",
                 "")),
         mutant(
             "a duplicate is not recognized by its serial number",

@@ -244,7 +244,7 @@ final class OracleTrials {
         trial(
             oracles -> {
               var number = new SerialNumber(SessionId.of(1), 1, 1);
-              var command = new SessionEntry.Command(number, 0, Bytes.EMPTY).in(Term.of(1));
+              var command = new SessionEntry.Command(number, 0, Bytes.EMPTY).toLogEntry(Term.of(1));
               oracles.synced(P1, appended(1, command));
               oracles.synced(P1, appended(2, command));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));

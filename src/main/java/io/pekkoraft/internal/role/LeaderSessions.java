@@ -49,7 +49,7 @@ final class LeaderSessions {
   }
 
   private long timestamp() {
-    return clock.map(it -> it.stamp(nowMillis())).orElseGet(peer.applier().sessions()::clock);
+    return clock.map(it -> it.timestampAt(nowMillis())).orElseGet(peer.applier().sessions()::clock);
   }
 
   /**
@@ -60,7 +60,7 @@ final class LeaderSessions {
     commands.append(
         request,
         successor,
-        () -> entry(request).in(state.term()),
+        () -> entry(request).toLogEntry(state.term()),
         request instanceof ProposeOnce ? LeaderSessions::replyWithIndex : LeaderCommands::reply);
   }
 

@@ -3,8 +3,7 @@ package io.pekkoraft.internal.session;
 import io.pekkoraft.Bytes;
 
 /**
- * The cached replies of one session. They begin at the lowest sequence number whose reply the
- * client may not have received yet. The ring buffer has gaps, because after a change of leader the
+ * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis §6.3). The buffer begins at the lowest sequence number whose reply the client may not have received yet. It can have gaps, because after a change of leader the
  * commands in flight may be applied in any order.
  *
  * <pre>
@@ -14,14 +13,15 @@ import io.pekkoraft.Bytes;
  */
 final class CachedReplies {
   /**
-   * The approximate size in memory of a cached reply, without its content. It affects when sessions
+   * The approximate memory that a cached reply needs in addition to its content. This value affects when sessions
    * expire, so all peers have to use the same value and it must never change.
    */
   static final int OVERHEAD_BYTES = 64;
 
-  private static final int FIRST_CAPACITY = 4;
+  private static final int INITIAL_CAPACITY = 4;
 
-  private Bytes[] ring = new Bytes[FIRST_CAPACITY];
+  /** The length is a power of two. */
+  private Bytes[] ring = new Bytes[INITIAL_CAPACITY];
   private long lowest;
   private long highest;
   private int count;
@@ -32,10 +32,12 @@ final class CachedReplies {
     this.highest = lowest - 1;
   }
 
+  /** The lowest sequence number whose reply the client may still need. */
   long lowest() {
     return lowest;
   }
 
+  /** The highest sequence number with a cached reply; {@code lowest() - 1} if there is none. */
   long highest() {
     return highest;
   }
@@ -49,7 +51,7 @@ final class CachedReplies {
     return bytes;
   }
 
-  /** The reply to a command; null if it was not applied yet or its reply was discarded. */
+  /** The reply to a command; null if the command was not applied yet or its reply was discarded. */
   Bytes reply(long sequence) {
     return sequence < lowest || sequence > highest ? null : ring[slot(sequence)];
   }
@@ -58,7 +60,7 @@ final class CachedReplies {
    * Stores the reply to a command that has no reply yet and whose sequence number is at least
    * {@link #lowest()}.
    */
-  void remember(long sequence, Bytes reply) {
+  void put(long sequence, Bytes reply) {
     if (sequence - lowest >= ring.length) {
       grow(sequence);
     }
@@ -86,8 +88,8 @@ final class CachedReplies {
 
   private void grow(long sequence) {
     var larger = new Bytes[Integer.highestOneBit(Math.toIntExact(sequence - lowest)) * 2];
-    for (var known = lowest; known <= highest; known++) {
-      larger[(int) (known & (larger.length - 1))] = ring[slot(known)];
+    for (var cached = lowest; cached <= highest; cached++) {
+      larger[(int) (cached & (larger.length - 1))] = ring[slot(cached)];
     }
     ring = larger;
   }

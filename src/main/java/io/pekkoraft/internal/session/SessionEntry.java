@@ -9,7 +9,7 @@ import io.pekkoraft.Term;
 import java.util.Objects;
 
 /**
- * A log entry about a client session. Each has the leader's timestamp, so that all peers expire the
+ * A log entry about a client session. Each entry carries the leader's timestamp, so that all peers expire the
  * same sessions at the same index.
  */
 public sealed interface SessionEntry {
@@ -21,7 +21,7 @@ public sealed interface SessionEntry {
   /**
    * Opens a session and sets the limits for all sessions.
    *
-   * @param limits the leader's settings
+   * @param limits the limits from the leader's settings
    */
   record Open(SessionId session, SessionLimits limits, long stamp) implements SessionEntry {
     public Open {
@@ -45,7 +45,7 @@ public sealed interface SessionEntry {
   /**
    * Keeps a session open without a command.
    *
-   * @param lowestUnanswered as in {@link SerialNumber}
+   * @param lowestUnanswered the lowest sequence number whose reply the client still needs
    */
   record KeepAlive(SessionId session, long lowestUnanswered, long stamp) implements SessionEntry {
     public KeepAlive {
@@ -62,12 +62,12 @@ public sealed interface SessionEntry {
   }
 
   /** Encodes this entry as a log entry of {@code term}. */
-  default LogEntry in(Term term) {
+  default LogEntry toLogEntry(Term term) {
     return new LogEntry(term, SessionEntryFormat.kindOf(this), SessionEntryFormat.encode(this));
   }
 
   /**
-   * Decodes an entry that {@link #in} has created. The command's bytes are not copied.
+   * Decodes an entry that {@link #toLogEntry} has created. The command's bytes are not copied.
    *
    * @throws IllegalArgumentException when the payload does not match the kind of the entry
    */

@@ -8,16 +8,16 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * The binary format of entries about sessions, on disk and on the wire. Every change needs a new
+ * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format needs a new
  * format version. Below, {@code stamp:8} is a field of 8 bytes: the leader's timestamp. Times are
  * in milliseconds.
  *
  * <pre>
  *   OPEN_SESSION     version:1 stamp:8 session:8 limits
- *   SESSION_COMMAND  version:1 stamp:8 session:8 sequence:8 lowest unanswered:8 command
- *   KEEP_ALIVE       version:1 stamp:8 session:8 lowest unanswered:8
+ *   SESSION_COMMAND  version:1 stamp:8 session:8 sequence:8 lowest-unanswered:8 command
+ *   KEEP_ALIVE       version:1 stamp:8 session:8 lowest-unanswered:8
  *   CLOSE_SESSION    version:1 stamp:8 session:8
- *   limits           expire after:8 sessions:4 reply bytes:8 in flight:4
+ *   limits           expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
  * </pre>
  */
 final class SessionEntryFormat {
@@ -43,7 +43,7 @@ final class SessionEntryFormat {
     if (entry instanceof SessionEntry.Open open) {
       var limits = open.limits();
       return Bytes.wrap(
-          begin(entry, Long.BYTES + LIMITS_BYTES)
+          allocateWithHeader(entry, Long.BYTES + LIMITS_BYTES)
               .putLong(open.session().value())
               .putLong(limits.expireAfterMillis())
               .putInt(limits.maxSessions())
@@ -54,26 +54,26 @@ final class SessionEntryFormat {
     if (entry instanceof SessionEntry.Command command) {
       var number = command.number();
       return Bytes.wrap(
-          begin(entry, 3 * Long.BYTES + command.command().size())
+          allocateWithHeader(entry, 3 * Long.BYTES + command.command().size())
               .putLong(number.session().value())
               .putLong(number.sequence())
               .putLong(number.lowestUnanswered())
               .put(command.command().buffer())
               .array());
     }
-    if (entry instanceof SessionEntry.KeepAlive alive) {
+    if (entry instanceof SessionEntry.KeepAlive keepAlive) {
       return Bytes.wrap(
-          begin(entry, 2 * Long.BYTES)
-              .putLong(alive.session().value())
-              .putLong(alive.lowestUnanswered())
+          allocateWithHeader(entry, 2 * Long.BYTES)
+              .putLong(keepAlive.session().value())
+              .putLong(keepAlive.lowestUnanswered())
               .array());
     }
     var close = (SessionEntry.Close) entry;
-    return Bytes.wrap(begin(entry, Long.BYTES).putLong(close.session().value()).array());
+    return Bytes.wrap(allocateWithHeader(entry, Long.BYTES).putLong(close.session().value()).array());
   }
 
-  private static ByteBuffer begin(SessionEntry entry, int rest) {
-    return ByteBuffer.allocate(HEADER_BYTES + rest).put(VERSION).putLong(entry.stamp());
+  private static ByteBuffer allocateWithHeader(SessionEntry entry, int bodyBytes) {
+    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes).put(VERSION).putLong(entry.stamp());
   }
 
   static SessionEntry decode(LogEntry.Kind kind, Bytes payload) {
@@ -110,7 +110,7 @@ final class SessionEntryFormat {
       case SESSION_COMMAND -> {
         var session = SessionId.of(in.getLong());
         var number = new SerialNumber(session, in.getLong(), in.getLong());
-        yield new SessionEntry.Command(number, stamp, rest(payload, in));
+        yield new SessionEntry.Command(number, stamp, remainingBytes(payload, in));
       }
       case KEEP_ALIVE ->
           new SessionEntry.KeepAlive(SessionId.of(in.getLong()), in.getLong(), stamp);
@@ -119,10 +119,10 @@ final class SessionEntryFormat {
     };
   }
 
-  private static Bytes rest(Bytes payload, ByteBuffer in) {
-    var rest = new Bytes(payload.array(), payload.offset() + in.position(), in.remaining());
+  private static Bytes remainingBytes(Bytes payload, ByteBuffer in) {
+    var remainingBytes = new Bytes(payload.array(), payload.offset() + in.position(), in.remaining());
     in.position(in.limit());
-    return rest;
+    return remainingBytes;
   }
 
   private static IllegalArgumentException malformed(LogEntry.Kind kind, String problem) {

@@ -10,8 +10,9 @@ final class SessionLimitsFormat {
   private SessionLimitsFormat() {}
 
   /**
-   * @param malformed creates the exception from a description of the problem that has no subject,
-   *     such as "has invalid limits"
+   * Reads the limits at the position of {@code in}.
+   *
+   * @param malformed creates the exception for invalid limits. It receives the end of a sentence ("has invalid limits: ...") and puts the name of the table or entry in front
    */
   static SessionLimits read(ByteBuffer in, Function<String, IllegalArgumentException> malformed) {
     var expireAfterMillis = in.getLong();
@@ -20,8 +21,8 @@ final class SessionLimitsFormat {
     var maxInFlight = in.getInt();
     try {
       return new SessionLimits(expireAfterMillis, maxSessions, maxTotalReplyBytes, maxInFlight);
-    } catch (IllegalArgumentException namesASetting) {
-      // Not kept as the cause: its message blames a setting, but the data is damaged.
+    } catch (IllegalArgumentException ignored) {
+      // This exception is not kept as the cause, because its message reports a wrong setting, whereas the real problem is damaged data.
       throw malformed.apply(
           String.format(
               Locale.ROOT,

@@ -18,15 +18,13 @@ import java.util.Map;
  * clock of a new leader is behind.
  *
  * <p><b>Expiry.</b> A session expires when its client has sent nothing for {@link
- * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the sessions whose
- * clients have been silent for longest expire. Session ids are never reused, so later commands of
- * the session are refused as expired.
+ * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently used sessions expire. Session ids are never reused, so later commands of an expired session are refused as expired.
  */
 public final class SessionTable {
   /** A placeholder: the leader's limits replace it when the first session is opened. */
   private static final SessionLimits INITIAL_LIMITS = new SessionLimits(1, 1, 1, 1);
 
-  /** In the order in which clients were last heard from: each lookup moves a session to the end. */
+  /** The sessions, least recently used first: each lookup moves a session to the end. */
   private final Map<SessionId, Session> byLastHeard = new LinkedHashMap<>(16, 0.75f, true);
 
   private SessionLimits limits;
@@ -66,7 +64,7 @@ public final class SessionTable {
   }
 
   /**
-   * Opens a session. A request that arrives twice opens two sessions; the unused one expires.
+   * Opens a session. If a client's request to open a session is committed twice, two sessions are opened; the unused one expires.
    *
    * @param limits the leader's limits, which apply to all sessions from now on
    * @param stamp the leader's timestamp, in milliseconds
@@ -79,11 +77,12 @@ public final class SessionTable {
   }
 
   /**
-   * Decides how to handle a command. After {@link SessionDecision.Kind#APPLY} the next call must be
-   * {@link #applied} or {@link #notApplied}.
+   * Decides whether a committed command is applied. If the decision is {@link SessionDecision.Kind#APPLY}, the next call must be {@link #applied} or {@link #notApplied}.
+   *
+   * @param stamp the leader's timestamp, in milliseconds
    */
   public SessionDecision decide(SerialNumber number, long stamp) {
-    var session = heardFrom(number.session(), number.lowestUnanswered(), stamp);
+    var session = touch(number.session(), number.lowestUnanswered(), stamp);
     if (session == null) {
       return SessionDecision.EXPIRED;
     }
@@ -106,8 +105,8 @@ public final class SessionTable {
   /**
    * Stores the reply to the command for which {@link #decide} returned {@code APPLY}.
    *
-   * @param reply the serialized reply, or the serialized failure if the state machine threw. It is
-   *     not copied, so its whole array stays in memory and must not change
+   * @param reply the serialized reply, or the serialized failure if the state machine threw. The bytes are not copied, so their whole backing array stays in memory and must not change
+   * @throws IllegalStateException when {@code number} is not the command that is being applied
    */
   public void applied(SerialNumber number, Bytes reply) {
     if (!number.equals(applying)) {
@@ -115,7 +114,7 @@ public final class SessionTable {
           "Can't store the reply to command " + number + ", because it is not being applied.");
     }
     replyBytes -= applyingSession.replies().bytes();
-    applyingSession.replies().remember(number.sequence(), reply);
+    applyingSession.replies().put(number.sequence(), reply);
     replyBytes += applyingSession.replies().bytes();
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       // This session alone exceeds the limit. Remove it now: expireExcess() would first expire all
@@ -138,10 +137,12 @@ public final class SessionTable {
   /**
    * Keeps a session open while its client sends no commands.
    *
+   * @param lowestUnanswered the cached replies below this sequence number are discarded
+   * @param stamp the leader's timestamp, in milliseconds
    * @return whether the session is open
    */
   public boolean keepAlive(SessionId id, long lowestUnanswered, long stamp) {
-    return heardFrom(id, lowestUnanswered, stamp) != null;
+    return touch(id, lowestUnanswered, stamp) != null;
   }
 
   /** Closes a session. Closing it again has no effect. */
@@ -153,7 +154,7 @@ public final class SessionTable {
     }
   }
 
-  /** Sets the clock to {@code stamp}, unless that is earlier, and expires sessions. */
+  /** Advances the clock to {@code stamp}, in milliseconds, and expires idle sessions. An earlier timestamp leaves the clock unchanged. */
   public void advance(long stamp) {
     requireNotApplying();
     clock = Math.max(clock, stamp);
@@ -181,7 +182,7 @@ public final class SessionTable {
     return SessionTableFormat.decode(encoded);
   }
 
-  /** The sessions, in the order in which clients were last heard from. */
+  /** The sessions, least recently used first. */
   Collection<Session> all() {
     return Collections.unmodifiableCollection(byLastHeard.values());
   }
@@ -199,11 +200,12 @@ public final class SessionTable {
     replyBytes += session.replies().bytes();
   }
 
-  private Session heardFrom(SessionId id, long lowestUnanswered, long stamp) {
+  /** Records a request of the session's client, and discards the replies that the client no longer needs. Returns null if the session is not open. */
+  private Session touch(SessionId id, long lowestUnanswered, long stamp) {
     advance(stamp);
     var session = byLastHeard.get(id);
     if (session != null) {
-      session.heard(clock);
+      session.setLastHeard(clock);
       replyBytes -= session.replies().bytes();
       session.replies().discardBelow(lowestUnanswered);
       replyBytes += session.replies().bytes();
@@ -258,8 +260,7 @@ public final class SessionTable {
       /** A late copy of a command whose reply the client no longer needs. */
       STALE,
       /**
-       * Not applied: the session has too many commands in flight. The client may send the command
-       * again when it has fewer.
+       * Not applied: the session has too many commands in flight. The client may send the command again when earlier commands have been answered.
        */
       TOO_FAR_AHEAD,
       /**
@@ -285,7 +286,7 @@ public final class SessionTable {
       return id;
     }
 
-    /** In milliseconds, by the timestamps in the log. */
+    /** The table's clock at the client's last request, in milliseconds. */
     long lastHeard() {
       return lastHeard;
     }
@@ -294,7 +295,7 @@ public final class SessionTable {
       return replies;
     }
 
-    void heard(long now) {
+    void setLastHeard(long now) {
       lastHeard = now;
     }
   }

@@ -9,22 +9,22 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 
 /**
- * The binary format of the session table in a snapshot, on disk and on the wire. Every change needs
+ * The binary format of the session table in a snapshot, on disk and on the wire. Every change of the format needs
  * a new format version. Below, {@code clock:8} is a field of 8 bytes, and {@code session*} is any
- * number of sessions. Times are in milliseconds.
+ * number of sessions. Times are in milliseconds. The least recently used session comes first. Replies are ordered by sequence number, and a reply's offset is its sequence number minus {@code lowest-unanswered}.
  *
  * <pre>
- *   table    version:1 clock:8 limits sessions:4 session*      by last heard
- *   limits   expire after:8 sessions:4 reply bytes:8 in flight:4
- *   session  id:8 last heard:8 lowest unanswered:8 replies:4 reply*
- *   reply    sequence - lowest unanswered:4 size:4 bytes        in the order of sequences
+ *   table    version:1 clock:8 limits session-count:4 session*
+ *   limits   expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
+ *   session  id:8 last-heard:8 lowest-unanswered:8 reply-count:4 reply*
+ *   reply    offset:4 size:4 byte*
  * </pre>
  */
 final class SessionTableFormat {
   private static final byte VERSION = 1;
   private static final int HEADER_BYTES = 1 + 8 + (8 + 4 + 8 + 4) + 4;
-  private static final int SESSION_BYTES = 8 + 8 + 8 + 4;
-  private static final int REPLY_BYTES = 4 + 4;
+  private static final int SESSION_HEADER_BYTES = 8 + 8 + 8 + 4;
+  private static final int REPLY_HEADER_BYTES = 4 + 4;
 
   private SessionTableFormat() {}
 
@@ -32,8 +32,9 @@ final class SessionTableFormat {
     var size = (long) HEADER_BYTES;
     for (var session : sessions.all()) {
       var replies = session.replies();
-      size += SESSION_BYTES + replies.bytes();
-      size -= replies.count() * (long) (CachedReplies.OVERHEAD_BYTES - REPLY_BYTES);
+      size += SESSION_HEADER_BYTES + replies.bytes();
+      // bytes() includes each reply's overhead in memory; replace it by the encoded overhead.
+      size -= replies.count() * (long) (CachedReplies.OVERHEAD_BYTES - REPLY_HEADER_BYTES);
     }
     var out = ByteBuffer.allocate(Math.toIntExact(size));
     var limits = sessions.limits();
@@ -93,8 +94,8 @@ final class SessionTableFormat {
       check(!sessions.has(session.id()), "contains session %s twice", session.id());
       check(
           session.lastHeard() >= lastHeard && session.lastHeard() <= clock,
-          "has session %s out of order: it was last heard at %s, the one before it at %s, and the"
-              + " clock is %s",
+          "has session %s out of order: it was last used at %s ms, the previous session at %s ms,"
+              + " and the table's clock is at %s ms",
           session.id(),
           session.lastHeard(),
           lastHeard,
@@ -117,7 +118,7 @@ final class SessionTableFormat {
     var lowest = in.getLong();
     check(
         lowest >= 1 && lowest < Long.MAX_VALUE,
-        "has an invalid lowest unanswered command: %s",
+        "has an invalid lowest unanswered sequence number: %s",
         lowest);
     var replies = new CachedReplies(lowest);
     var count = in.getInt();
@@ -129,8 +130,8 @@ final class SessionTableFormat {
           offset >= minOffset && offset < SessionLimits.MAX_IN_FLIGHT,
           "has a reply at an invalid offset: %s",
           offset);
-      check(lowest < Long.MAX_VALUE - offset, "has a reply at too high an offset: %s", offset);
-      replies.remember(lowest + offset, readReply(in));
+      check(lowest < Long.MAX_VALUE - offset, "has a reply whose sequence number overflows at offset %s", offset);
+      replies.put(lowest + offset, readReply(in));
       minOffset = offset + 1;
     }
     return new Session(id, lastHeard, replies);

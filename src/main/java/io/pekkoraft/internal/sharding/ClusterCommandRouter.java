@@ -17,8 +17,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Routes commands between the nodes of a cluster, as requests to a service that each node registers
- * for an entity type. The response tells the sending {@link EntityRegion} only whether the command
+ * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. Each node registers one such service for each entity type. The response tells the sending {@link EntityRegion} only whether the command
  * was handled; the entity's reply goes directly to the command's {@code replyTo}.
  */
 public final class ClusterCommandRouter implements CommandRouter, NodeService {
@@ -26,19 +25,19 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
 
   private final RaftNode node;
   private final TypePlacement placement;
-  private final CommandEnvelopes commandEnvelopes;
+  private final CommandEnvelopeCodec envelopeCodec;
   private final String service;
   private volatile ActorRef<EntityRegion.Message> region;
 
   public ClusterCommandRouter(ActorSystem<?> system, String type, TypePlacement placement) {
     this.node = RaftNode.get(system);
     this.placement = placement;
-    this.commandEnvelopes = new CommandEnvelopes((ExtendedActorSystem) system.classicSystem());
+    this.envelopeCodec = new CommandEnvelopeCodec((ExtendedActorSystem) system.classicSystem());
     this.service = SERVICE_PREFIX + type;
   }
 
   @Override
-  public void begin(ActorRef<EntityRegion.Message> region) {
+  public void start(ActorRef<EntityRegion.Message> region) {
     this.region = region;
     node.serve(service, this);
     placement.begin();
@@ -64,7 +63,7 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
     }
     byte[] content;
     try {
-      content = commandEnvelopes.encode(stream, delivery.entityId(), delivery.command());
+      content = envelopeCodec.encode(stream, delivery.entityId(), delivery.command());
     } catch (RuntimeException e) {
       return notSerializable(
           "A command to entity " + delivery.entityId() + " can't be serialized",
@@ -110,9 +109,9 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
 
   @Override
   public Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout) {
-    CommandEnvelopes.CommandEnvelope commandEnvelope;
+    CommandEnvelopeCodec.CommandEnvelope envelope;
     try {
-      commandEnvelope = commandEnvelopes.decode(content);
+      envelope = envelopeCodec.decode(content);
     } catch (RuntimeException e) {
       return notSerializable(
           "Node " + node.address() + " can't deserialize a command",
@@ -121,10 +120,10 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
     }
     var outcome = new CompletableFuture<StatusReply<PeerId>>();
     region.tell(
-        new EntityRegion.Arrived(
+        new EntityRegion.FromOtherNode(
             CommandDelivery.of(
-                commandEnvelope.entityId(), commandEnvelope.command(), listener(outcome), timeout),
-            commandEnvelope.stream()));
+                envelope.entityId(), envelope.command(), listener(outcome), timeout),
+            envelope.stream()));
     return Optional.of(outcome);
   }
 

@@ -10,11 +10,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that can't be sent yet, in the order in which they arrived at this node. Not
+ * Commands to entities that can't be sent to their group's leader yet, in the order in which they arrived at this node. Not
  * thread-safe.
  */
 final class CommandBuffer {
   private final int capacity;
+
+  /** The waiting commands, by group number and arrival number. */
   private final Map<Integer, TreeMap<Long, CommandDelivery>> groups = new TreeMap<>();
 
   /** The same commands as in {@code groups}, by entity id and arrival number. */
@@ -36,7 +38,9 @@ final class CommandBuffer {
   }
 
   /**
-   * @return false when the buffer is full
+   * Adds a command, unless the buffer is full.
+   *
+   * @return whether the command was added
    */
   boolean add(int group, CommandDelivery delivery) {
     if (size >= capacity) {
@@ -50,13 +54,13 @@ final class CommandBuffer {
 
   private static <K> void add(
       Map<K, TreeMap<Long, CommandDelivery>> queues, K key, CommandDelivery delivery) {
-    queues.computeIfAbsent(key, first -> new TreeMap<>()).put(delivery.arrivalNumber(), delivery);
+    queues.computeIfAbsent(key, absent -> new TreeMap<>()).put(delivery.arrivalNumber(), delivery);
   }
 
-  /** The decision about a waiting command. */
-  enum Next {
-    /** The command leaves the buffer. */
-    REMOVE,
+  /** The result of an attempt to send a command. */
+  enum SendResult {
+    /** The command was sent or has timed out, and leaves the buffer. */
+    DONE,
     /**
      * The command waits for earlier commands to its entity; commands to other entities may be sent.
      */
@@ -66,52 +70,52 @@ final class CommandBuffer {
     /** All commands of the group wait until the send queue to the leader's node has room. */
     WAIT_FOR_ROOM;
 
-    private boolean appliesToAll() {
+    private boolean blocksGroup() {
       return this == WAIT_FOR_LEADER || this == WAIT_FOR_ROOM;
     }
   }
 
   /**
-   * Calls {@code decide} for each waiting command of a group, in order of arrival. Stops at the
-   * first decision that makes all commands of the group wait.
+   * Calls {@code send} for each waiting command of a group, in order of arrival. Stops at the
+   * first result that makes all commands of the group wait.
    *
-   * @return the last decision; {@code WAIT_FOR_EARLIER} if no command waits
+   * @return the last result; {@code WAIT_FOR_EARLIER} if no command waits
    */
-  Next forEach(int group, Function<CommandDelivery, Next> decide) {
-    return forEach(group, groups.get(group), Next::appliesToAll, decide);
+  SendResult sendWaiting(int group, Function<CommandDelivery, SendResult> send) {
+    return sendWaiting(group, groups.get(group), SendResult::blocksGroup, send);
   }
 
   /**
-   * Calls {@code decide} for each waiting command to one entity of the group, in order of arrival.
+   * Calls {@code send} for each waiting command to one entity of the group, in order of arrival.
    * Stops at the first command that has to wait.
    *
-   * @return the last decision; {@code WAIT_FOR_EARLIER} if no command waits
+   * @return the last result; {@code WAIT_FOR_EARLIER} if no command waits
    */
-  Next forEach(int group, String entityId, Function<CommandDelivery, Next> decide) {
-    return forEach(group, entities.get(entityId), next -> next != Next.REMOVE, decide);
+  SendResult sendWaiting(int group, String entityId, Function<CommandDelivery, SendResult> send) {
+    return sendWaiting(group, entities.get(entityId), result -> result != SendResult.DONE, send);
   }
 
-  private Next forEach(
+  private SendResult sendWaiting(
       int group,
       @Nullable TreeMap<Long, CommandDelivery> queue,
-      Predicate<Next> isLast,
-      Function<CommandDelivery, Next> decide) {
-    var next = Next.WAIT_FOR_EARLIER;
+      Predicate<SendResult> stopsAt,
+      Function<CommandDelivery, SendResult> send) {
+    var result = SendResult.WAIT_FOR_EARLIER;
     if (queue == null) {
-      return next;
+      return result;
     }
     var removed = new ArrayList<CommandDelivery>();
     for (var delivery : queue.values()) {
-      next = decide.apply(delivery);
-      if (next == Next.REMOVE) {
+      result = send.apply(delivery);
+      if (result == SendResult.DONE) {
         removed.add(delivery);
       }
-      if (isLast.test(next)) {
+      if (stopsAt.test(result)) {
         break;
       }
     }
     removed.forEach(delivery -> remove(group, delivery));
-    return next;
+    return result;
   }
 
   private void remove(int group, CommandDelivery delivery) {

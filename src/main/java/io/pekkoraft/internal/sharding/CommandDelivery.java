@@ -13,8 +13,7 @@ import java.util.function.LongSupplier;
  *
  * @param clock the clock of this node, in nanoseconds
  * @param deadline when the sender stops waiting, in nanoseconds of that clock
- * @param arrivalNumber the number of the command among those that arrived at this node; 0 for a
- *     command from another node
+ * @param arrivalNumber the position of the command in the order of arrival at this node's region, starting with 1; 0 until the region has numbered it, and for a command from another node
  * @param retries how often the command handler had to run again because another writer had changed
  *     the entity
  * @param state the progress of the command; shared by all copies of the delivery
@@ -38,20 +37,20 @@ public record CommandDelivery(
     /** The command was sent to another node or handled, and may take effect. */
     STARTED,
     /** The command timed out while no leader was known, and must not be handled any more. */
-    CANCELLED_WITHOUT_LEADER,
+    CANCELLED_WAITING_FOR_LEADER,
     /**
      * The command timed out while it waited for earlier commands, and must not be handled any more.
      */
-    CANCELLED_BEHIND_EARLIER;
+    CANCELLED_WAITING_FOR_EARLIER;
 
     private boolean isCancelled() {
-      return this == CANCELLED_WITHOUT_LEADER || this == CANCELLED_BEHIND_EARLIER;
+      return this == CANCELLED_WAITING_FOR_LEADER || this == CANCELLED_WAITING_FOR_EARLIER;
     }
 
     private DeliveryState cancelled() {
       return switch (this) {
-        case WAITS_FOR_LEADER -> CANCELLED_WITHOUT_LEADER;
-        case WAITS_FOR_EARLIER -> CANCELLED_BEHIND_EARLIER;
+        case WAITS_FOR_LEADER -> CANCELLED_WAITING_FOR_LEADER;
+        case WAITS_FOR_EARLIER -> CANCELLED_WAITING_FOR_EARLIER;
         default -> this;
       };
     }
@@ -99,35 +98,35 @@ public record CommandDelivery(
   }
 
   /**
-   * Marks the command as started. Called before it is handled or sent.
+   * Marks the command as started. Must be called before the command is handled or sent.
    *
-   * @return false when it was cancelled and must be dropped
+   * @return false when the command was cancelled and must be dropped
    */
   boolean start() {
-    return state.updateAndGet(now -> now.isCancelled() ? now : DeliveryState.STARTED)
+    return state.updateAndGet(current -> current.isCancelled() ? current : DeliveryState.STARTED)
         == DeliveryState.STARTED;
   }
 
   /** Records that the command has had no effect so far, and why it waits. */
   void waitsFor(DeliveryState reason) {
-    state.updateAndGet(now -> now.isCancelled() ? now : reason);
+    state.updateAndGet(current -> current.isCancelled() ? current : reason);
   }
 
   /**
    * Cancels the command unless it was started.
    *
-   * @return why it was not started; empty when it was started, so that its outcome is unknown
+   * @return the error for the sender, which says why the command was not started; empty if the command was started, in which case its outcome is unknown
    */
   public Optional<RaftException> cancel() {
     return switch (state.updateAndGet(DeliveryState::cancelled)) {
-      case CANCELLED_WITHOUT_LEADER ->
+      case CANCELLED_WAITING_FOR_LEADER ->
           Optional.of(
               new NotLeader(
                   "No leader was found in time for the group of entity "
                       + entityId
                       + ". The command was not started. Send it again later.",
                   Optional.empty()));
-      case CANCELLED_BEHIND_EARLIER ->
+      case CANCELLED_WAITING_FOR_EARLIER ->
           Optional.of(
               new Overloaded(
                   "The command to entity "

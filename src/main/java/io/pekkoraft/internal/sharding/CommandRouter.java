@@ -13,7 +13,7 @@ public interface CommandRouter {
   CommandRouter LOCAL =
       new CommandRouter() {
         @Override
-        public void begin(ActorRef<EntityRegion.Message> region) {}
+        public void start(ActorRef<EntityRegion.Message> region) {}
 
         @Override
         public boolean spansNodes() {
@@ -43,10 +43,9 @@ public interface CommandRouter {
       };
 
   /**
-   * Starts the peers of this node. From then on, {@code region} receives the commands that other
-   * nodes send to this one.
+   * Starts the entity type's peers on this node. From then on, {@code region} receives the commands that other nodes send to this node.
    */
-  void begin(ActorRef<EntityRegion.Message> region);
+  void start(ActorRef<EntityRegion.Message> region);
 
   /** Whether the peers can run on several nodes. */
   boolean spansNodes();
@@ -54,7 +53,7 @@ public interface CommandRouter {
   /** The peers of a group on all nodes, as far as they are known. */
   List<PeerId> peers(int group);
 
-  /** Whether the peer runs on another node, which is known and reachable. */
+  /** Whether the peer runs on another node, and that node is known and reachable. */
   boolean isReachable(PeerId peer);
 
   /** Whether the send queue to the node of a reachable peer has room for one more command. */
@@ -63,7 +62,7 @@ public interface CommandRouter {
   /**
    * Sends a command to the node of the peer that leads its group.
    *
-   * @return the peer that handled the command, or the failure; if empty, the command was not sent
+   * @return empty if the command was not sent. Otherwise a stage that completes with the peer that handled the command, or with the failure
    */
   Optional<CompletionStage<StatusReply<PeerId>>> send(
       PeerId leader, CommandStream stream, CommandDelivery delivery);

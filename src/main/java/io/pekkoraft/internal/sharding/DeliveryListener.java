@@ -4,20 +4,20 @@ import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Receives the outcome of a delivery. The entity's reply goes directly to the command's {@code
+ * Is told whether a command to an entity was handled or has failed. The entity's reply goes directly to the command's {@code
  * replyTo}, not through this listener.
  */
 public interface DeliveryListener {
   /** Ignores the outcome; for commands that were sent with {@code tell}. */
   DeliveryListener NONE = failure -> {};
 
-  /** The command gets no reply, for the given reason. */
+  /** The command has failed, and the entity sends no reply. */
   void failed(Throwable reason);
 
   /** The command was handled; its reply, if it has one, has been sent. */
   default void handled() {}
 
-  /** Fails the ask whose reply goes to {@code replyTo}. */
+  /** A listener that sends a failure to {@code replyTo}, so that the sender's {@code ask} fails. */
   static DeliveryListener of(ActorRef<Object> replyTo) {
     return reason -> replyTo.tell(new Status.Failure(reason));
   }

@@ -16,7 +16,7 @@ public record EntityHandlers<Command, Event, State>(
     State emptyState,
     CommandHandlerWithReply<Command, Event, State> commandHandler,
     EventHandler<State, Event> eventHandler) {
-  /** The handlers of each entity of a type, by entity id. */
+  /** Returns a function that creates the handlers for an entity id of the given entity type. */
   public static <Command> Function<String, EntityHandlers<Command, ?, ?>> of(
       Entity<Command> entity) {
     return id -> of(entity.create().apply(new EntityContext<>(entity.typeKey(), id)));
@@ -25,12 +25,12 @@ public record EntityHandlers<Command, Event, State>(
   static <Command, Event, State> EntityHandlers<Command, Event, State> of(
       RaftEntity<Command, Event, State> entity) {
     return new EntityHandlers<>(
-        returned(entity.emptyState(), entity, "emptyState"),
-        returned(entity.commandHandler(), entity, "commandHandler"),
-        returned(entity.eventHandler(), entity, "eventHandler"));
+        requireNonNullResult(entity.emptyState(), entity, "emptyState"),
+        requireNonNullResult(entity.commandHandler(), entity, "commandHandler"),
+        requireNonNullResult(entity.eventHandler(), entity, "eventHandler"));
   }
 
-  private static <T> T returned(T value, RaftEntity<?, ?, ?> entity, String method) {
+  private static <T> T requireNonNullResult(T value, RaftEntity<?, ?, ?> entity, String method) {
     return Objects.requireNonNull(
         value, () -> entity.getClass().getName() + "." + method + "() must not return null.");
   }
@@ -53,15 +53,15 @@ public record EntityHandlers<Command, Event, State>(
   /**
    * Deserializes a state and applies the events after it.
    *
-   * @param serialized empty for the empty state
+   * @param serializedState an empty array stands for {@code emptyState}
    * @throws ApplicationCode.ApplicationFailure when the state or an event can't be read, or an
    *     event can't be applied
    */
-  State load(byte[] serialized, List<byte[]> newEvents, PayloadCodec payloadCodec) {
+  State load(byte[] serializedState, List<byte[]> serializedEvents, PayloadCodec payloadCodec) {
     @SuppressWarnings("unchecked") // The state belongs to this entity.
-    var state = serialized.length == 0 ? emptyState : (State) payloadCodec.decode(serialized);
-    var events = new ArrayList<Event>(newEvents.size());
-    for (var event : newEvents) {
+    var state = serializedState.length == 0 ? emptyState : (State) payloadCodec.decode(serializedState);
+    var events = new ArrayList<Event>(serializedEvents.size());
+    for (var event : serializedEvents) {
       @SuppressWarnings("unchecked") // An entity can handle every event that it persists.
       var decoded = (Event) payloadCodec.decode(event);
       events.add(decoded);

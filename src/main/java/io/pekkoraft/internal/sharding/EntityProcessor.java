@@ -34,15 +34,15 @@ import java.util.function.Supplier;
  * yet.
  *
  * <pre>
- *            deliver                loaded                 mismatch or failure
- *   EMPTY ────────────▶ LOADING ────────────▶ OPEN ──────────────────────────▶ DRAINING
- *     ▲                                                                           │
- *     └────────────────── all pending commands are answered ──────────────────────┘
+ *               deliver                loaded                  mismatch or failure
+ *   UNLOADED ────────────▶ LOADING ────────────▶ READY ──────────────────────────▶ DRAINING
+ *      ▲                                                                              │
+ *      └──────────────── the group has answered all pending commands ─────────────────┘
  * </pre>
  *
- * <p>If the entity can't be loaded, the phase is EMPTY again.
+ * <p>If the entity can't be loaded, the phase is UNLOADED again.
  *
- * <p>In DRAINING, the processor decides no commands and waits for the group's results of the
+ * <p>A mismatch means that a command was decided on an outdated version of the entity. In DRAINING, the processor decides no commands and waits for the group's results of the
  * pending ones. Commands that certainly had no effect may then be decided again, after the entity
  * has been reloaded.
  */
@@ -57,24 +57,23 @@ final class EntityProcessor<Command, Event, State> {
   /** Commands that are not decided yet. */
   private final Deque<CommandDelivery> waiting = new ArrayDeque<>();
 
-  private Optional<Consumer<CommandDelivery>> forwardTo = Optional.empty();
+  /** Present from {@link #stopDeciding} until the next {@link #deliver}. */
+  private Optional<Consumer<CommandDelivery>> returnToSender = Optional.empty();
 
-  /** Commands that are decided and not answered yet, by the numbers of their requests. */
+  /** Commands that are decided and not answered yet, by the number of their request to the group. */
   private final Map<Long, Pending> pending = new LinkedHashMap<>();
 
-  private Phase phase = Phase.EMPTY;
+  private Phase phase = Phase.UNLOADED;
   private long lastRequest;
-  private long lastRequestBeforeMove;
+  private long lastRequestBeforeStop;
 
   /**
-   * The latest version that is known to be committed. It has to advance with each committed write.
-   * Otherwise a processor that has created the entity would not notice when another node deletes
-   * it: the version of a deleted entity is {@code NONE}, as before its creation.
+   * The latest version that is known to be committed. It is updated after each committed write, not only when the entity is loaded. Otherwise it would stay {@code NONE} in a processor that has created the entity. A deleted entity also has the version {@code NONE}, so that processor would not notice a deletion by another node.
    */
-  private EntityVersion base = EntityVersion.NONE;
+  private EntityVersion committedVersion = EntityVersion.NONE;
 
   /** The version after all events that were decided here, committed or not. */
-  private EntityVersion tip = EntityVersion.NONE;
+  private EntityVersion decidedVersion = EntityVersion.NONE;
 
   private WriterEpoch writerEpoch = EntityVersion.NONE.writerEpoch();
   private State state;
@@ -82,9 +81,9 @@ final class EntityProcessor<Command, Event, State> {
   private boolean usedSinceCheck;
 
   private enum Phase {
-    EMPTY,
+    UNLOADED,
     LOADING,
-    OPEN,
+    READY,
     DRAINING
   }
 
@@ -146,18 +145,18 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /** Returns whether the processor is idle and has had no command since the last call. */
-  boolean checkUnused() {
+  boolean isUnusedSinceLastCheck() {
     var unused = isIdle() && !usedSinceCheck;
     usedSinceCheck = false;
     return unused;
   }
 
   /**
-   * Whether this node has lost the leadership ({@link #moveTo}) and the processor has no command
+   * Whether this node has lost the leadership ({@link #stopDeciding}) and the processor has no command
    * left.
    */
-  boolean isMoved() {
-    return forwardTo.isPresent() && isIdle();
+  boolean isStoppedAndIdle() {
+    return returnToSender.isPresent() && isIdle();
   }
 
   String id() {
@@ -165,27 +164,25 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Whether all commands that were handled before the last {@link #moveTo} are answered, and those
-   * that had no effect are passed on.
+   * Whether each command from before the last {@link #stopDeciding} has been answered or returned to its sender. From then on, later commands can't overtake these commands.
    */
   boolean isReleased() {
-    return (forwardTo.isEmpty() || waiting.isEmpty())
-        && pending.keySet().stream().noneMatch(request -> request <= lastRequestBeforeMove);
+    return (returnToSender.isEmpty() || waiting.isEmpty())
+        && pending.keySet().stream().noneMatch(request -> request <= lastRequestBeforeStop);
   }
 
   /**
-   * Stops deciding commands here. Waiting commands are passed to {@code next} at once, pending ones
-   * when they are known to have had no effect. After the next call of {@link #deliver}, commands
+   * Stops deciding commands, because this node has lost the leadership. Waiting commands are passed to {@code returnToSender} at once. A pending command is passed to it only when the command is known to have had no effect. After the next call of {@link #deliver}, commands
    * are decided here again.
    */
-  void moveTo(Consumer<CommandDelivery> next) {
-    forwardTo = Optional.of(next);
-    lastRequestBeforeMove = lastRequest;
+  void stopDeciding(Consumer<CommandDelivery> returnToSender) {
+    this.returnToSender = Optional.of(returnToSender);
+    lastRequestBeforeStop = lastRequest;
     proceed();
   }
 
   void deliver(CommandDelivery delivery) {
-    forwardTo = Optional.empty();
+    returnToSender = Optional.empty();
     usedSinceCheck = true;
     if (waiting.size() >= settings.maxWaiting()) {
       delivery.fail(
@@ -196,7 +193,7 @@ final class EntityProcessor<Command, Event, State> {
                   + " (pekko-raft.sharding.max-waiting). Send the command again later."));
       return;
     }
-    if (phase == Phase.OPEN) {
+    if (phase == Phase.READY) {
       delivery.waitsFor(DeliveryState.WAITS_FOR_EARLIER);
     }
     waiting.addLast(delivery);
@@ -204,17 +201,19 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
+   * Handles the group's answer to a request.
+   *
    * @param result null when there is a {@code failure}
    */
   void answered(long request, GroupResult result, Throwable failure) {
     if (phase == Phase.LOADING) {
-      loaded(result, asReadFailure(failure));
+      onLoadResult(result, asReadFailure(failure));
     } else {
       var command = pending.get(request);
       command.failure = command.isWrite ? asWriteFailure(failure) : asReadFailure(failure);
       command.outcome = failure == null ? outcomeOf(result) : Outcome.FAILED;
       if (result instanceof Persisted persisted) {
-        base = persisted.current();
+        committedVersion = persisted.current();
       }
       if (command.outcome != Outcome.DONE) {
         phase = Phase.DRAINING;
@@ -238,8 +237,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Names the entity and its events if a write is too large, because the group's error message
-   * mentions only the Raft command that contains them.
+   * Adds the entity's id to the error for a write that is too large. The group's own message mentions only the Raft command, not the entity or its events.
    */
   private Throwable asWriteFailure(Throwable failure) {
     return failure instanceof CommandRefused refused
@@ -262,7 +260,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   private boolean isUnchangedByOthers(EntityVersion current) {
-    return current.equals(base) || current.writerEpoch().equals(writerEpoch);
+    return current.equals(committedVersion) || current.writerEpoch().equals(writerEpoch);
   }
 
   private void proceed() {
@@ -271,48 +269,48 @@ final class EntityProcessor<Command, Event, State> {
         return;
       }
       drain();
-      phase = Phase.EMPTY;
+      phase = Phase.UNLOADED;
     }
-    if (phase == Phase.OPEN) {
+    if (phase == Phase.READY) {
       sendReplies();
     }
-    if (forwardTo.isPresent()) {
-      var moved = new ArrayList<>(waiting);
+    if (returnToSender.isPresent()) {
+      var returned = new ArrayList<>(waiting);
       waiting.clear();
-      moved.forEach(forwardTo.get());
+      returned.forEach(returnToSender.get());
     }
-    if (phase == Phase.OPEN) {
+    if (phase == Phase.READY) {
       while (!waiting.isEmpty() && pending.size() < settings.maxInFlight()) {
         decide(waiting.removeFirst());
       }
     }
-    if (phase == Phase.EMPTY && !waiting.isEmpty()) {
+    if (phase == Phase.UNLOADED && !waiting.isEmpty()) {
       phase = Phase.LOADING;
       group.read(this, ++lastRequest, new GroupCommand.LoadEntity(id));
     }
   }
 
-  private void loaded(GroupResult result, Throwable failure) {
+  private void onLoadResult(GroupResult result, Throwable failure) {
     if (failure != null) {
-      notLoaded(failure);
+      onLoadFailed(failure);
       return;
     }
     var entityLoaded = (EntityLoaded) result;
     try {
       state = load(entityLoaded);
     } catch (CommandRefused refused) {
-      notLoaded(refused);
+      onLoadFailed(refused);
       return;
     }
-    base = entityLoaded.current();
-    tip = base;
+    committedVersion = entityLoaded.current();
+    decidedVersion = committedVersion;
     writerEpoch = writerEpochs.get();
-    writer.begin(entityLoaded);
-    phase = Phase.OPEN;
+    writer.reset(entityLoaded);
+    phase = Phase.READY;
   }
 
-  private void notLoaded(Throwable reason) {
-    phase = Phase.EMPTY;
+  private void onLoadFailed(Throwable reason) {
+    phase = Phase.UNLOADED;
     var all = new ArrayList<>(waiting);
     waiting.clear();
     for (var delivery : all) {
@@ -410,7 +408,7 @@ final class EntityProcessor<Command, Event, State> {
       return;
     }
     state = after;
-    tip = write.next();
+    decidedVersion = write.next();
     pending.put(
         ++lastRequest, new Pending(delivery, true, () -> sendReply(delivery, true, effect, after)));
     group.write(this, lastRequest, write);
@@ -446,7 +444,7 @@ final class EntityProcessor<Command, Event, State> {
     delivery.handled();
   }
 
-  /** Runs {@code reply} when the state that the command was decided on is known to be committed. */
+  /** Handles a command that writes nothing. Runs {@code reply} when the group has confirmed that the state on which the command was decided is committed and current. */
   private void confirmRead(CommandDelivery delivery, Runnable reply) {
     pending.put(++lastRequest, new Pending(delivery, false, reply));
     group.read(this, lastRequest, new GroupCommand.Check(id));
@@ -458,7 +456,7 @@ final class EntityProcessor<Command, Event, State> {
    */
   private Write toWrite(ReplyEffect<Event, State> effect, State after) {
     try {
-      return writer.write(tip, writerEpoch, effect.events(), state, after);
+      return writer.write(decidedVersion, writerEpoch, effect.events(), state, after);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
@@ -476,38 +474,35 @@ final class EntityProcessor<Command, Event, State> {
   private void drain() {
     var all = new ArrayList<>(pending.values());
     pending.clear();
-    var lastDone = -1;
+    var lastCommittedWrite = -1;
     for (var i = 0; i < all.size(); i++) {
       if (all.get(i).isWrite && all.get(i).outcome == Outcome.DONE) {
-        lastDone = i;
+        lastCommittedWrite = i;
       }
     }
-    var again = new ArrayDeque<CommandDelivery>();
+    var toRetry = new ArrayDeque<CommandDelivery>();
     // Another writer has changed the entity only if the first command without effect reports a
-    // mismatch. If that command has failed instead, the later commands had no effect only because
-    // they were decided
-    // on a state that included its events.
+    // mismatch. If that command has failed instead, the mismatches of the later commands are only a consequence: they were decided on a state that included the failed command's events.
     var isConflict =
         all.stream()
-            .skip(lastDone + 1)
+            .skip(lastCommittedWrite + 1)
             .filter(next -> next.outcome != Outcome.DONE)
             .findFirst()
             .filter(first -> first.outcome == Outcome.MISMATCH)
             .isPresent();
-    var lost = false;
+    var isUnconfirmed = false;
     for (var i = 0; i < all.size(); i++) {
       var next = all.get(i);
-      // A committed write implies that all writes before it are committed and that the reads before
-      // it saw the committed state, regardless of their results.
-      lost |= i > lastDone && next.outcome != Outcome.DONE;
-      if (!lost) {
+      // A committed write confirms all commands before it, even those whose own requests failed: their events are committed, and their reads saw committed state. After the last committed write, the first unsuccessful command and all commands behind it are unconfirmed.
+      isUnconfirmed |= i > lastCommittedWrite && next.outcome != Outcome.DONE;
+      if (!isUnconfirmed) {
         next.reply.run();
       } else {
-        retryOrFail(next, isConflict).ifPresent(again::addLast);
+        retryOrFail(next, isConflict).ifPresent(toRetry::addLast);
       }
     }
-    while (!again.isEmpty()) {
-      waiting.addFirst(again.removeLast());
+    while (!toRetry.isEmpty()) {
+      waiting.addFirst(toRetry.removeLast());
     }
   }
 

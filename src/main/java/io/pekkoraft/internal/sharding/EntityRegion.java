@@ -9,7 +9,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.client.LeaderCache;
 import io.pekkoraft.internal.runtime.PeerRegistry;
-import io.pekkoraft.internal.sharding.CommandBuffer.Next;
+import io.pekkoraft.internal.sharding.CommandBuffer.SendResult;
 import io.pekkoraft.internal.sharding.CommandDelivery.DeliveryState;
 import io.pekkoraft.internal.util.Causes;
 import java.time.Duration;
@@ -34,25 +34,23 @@ import org.apache.pekko.pattern.StatusReply;
  * Receives the commands of an entity type on this node and sends them to the node that leads the
  * entity's group.
  *
- * <p>Commands wait until the number of groups is confirmed, and while their group has no leader. If
- * the configured number differs from the stored one, all commands fail, because entities would be
- * hashed to the wrong groups and appear to be empty.
+ * <p>At the start, commands wait until the configured number of groups has been compared with the number that the cluster has stored. If the numbers differ, all commands fail, because entities would be
+ * hashed to the wrong groups and appear to be empty. Commands also wait while their group has no leader.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
-  /** The number of commands to entities of one type that may wait on this node. */
+  /** The maximum number of commands to entities of one type that may wait on this node. */
   private static final int MAX_WAITING = 10_000;
 
   /** The stream id for commands from this node to a leader on this node. */
   private static final long LOCAL_STREAM = 0;
 
   /**
-   * How long the command that opens a {@link CommandStream} may be unanswered. After this time
-   * another command opens a new stream, because the first command may be lost or slow.
+   * How long the command that opens a {@link CommandStream} may be unanswered. After this time the command may be lost, so the next waiting command opens a new stream.
    */
   private static final Duration OPENING_TIMEOUT = Duration.ofMillis(500);
 
   /** How long to wait before the next attempt when no peer knows the leader. */
-  private static final Duration BACKOFF = Duration.ofMillis(10);
+  private static final Duration LEADER_SEARCH_BACKOFF = Duration.ofMillis(10);
 
   private static final Duration DEADLINE_CHECK_INTERVAL = Duration.ofMillis(20);
 
@@ -60,7 +58,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private static final int HASH_MULTIPLIER = 0x9E3779B9;
 
   private final TimerScheduler<Message> timers;
-  private final String prefix;
+  private final String groupNamePrefix;
   private final CommandRouter commandRouter;
   private final PeerRegistry registry;
 
@@ -71,21 +69,21 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private final Deque<CommandDelivery> waitingForStart = new ArrayDeque<>();
 
   private final CommandBuffer commandBuffer = new CommandBuffer(MAX_WAITING);
-  private long arrivals;
+  private long lastArrivalNumber;
 
   /** The id of the last stream that this node has opened; unique among all nodes. */
-  private long lastStream = ThreadLocalRandom.current().nextLong();
+  private long lastStreamId = ThreadLocalRandom.current().nextLong();
 
-  private final RemoteCommands remoteCommands = new RemoteCommands();
+  private final InFlightCommands inFlightCommands = new InFlightCommands();
   private Optional<Started> started = Optional.empty();
 
   public sealed interface Message {}
 
-  /** Routes a command. */
+  /** A command from a sender on this node. */
   public record Route(CommandDelivery delivery) implements Message {}
 
   /** A command from another node, which expects that this node leads the group. */
-  record Arrived(CommandDelivery delivery, CommandStream stream) implements Message {}
+  record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
 
   /**
    * This node has lost the leadership of a group, and the group's processor has returned its
@@ -94,23 +92,29 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * @param busy entities whose commands were handled here and are not answered yet; later commands
    *     must not overtake them
    */
-  record CommandsPassedOn(int group, Set<String> busy) implements Message {}
+  record CommandsReturned(int group, Set<String> busy) implements Message {}
 
-  /** All commands of this entity that were handled here before the leader change are answered. */
+  /** The entity is no longer busy: all commands that it handled on this node before the leader change are answered or returned. */
   record Released(int group, String entityId) implements Message {}
 
   /**
    * The entity type has started, or can't start.
    *
-   * @param refused why no command can be forwarded; empty when the type has started
+   * @param failure why the type can't start; empty when the type has started
    */
-  public record Started(Optional<Throwable> refused) implements Message {}
+  public record Started(Optional<Throwable> failure) implements Message {}
 
   private record LeaderChanged(RoleChanged event) implements Message {}
 
-  private record Failed(PeerFailed event) implements Message {}
+  private record LocalPeerFailed(PeerFailed event) implements Message {}
 
-  private record Returned(
+  /**
+   * The outcome of a command that was sent to another node.
+   *
+   * @param status the other node's response; null if there is a {@code failure}
+   * @param failure why there is no response, or null
+   */
+  private record RemoteOutcome(
       int group,
       PeerId receiver,
       long stream,
@@ -124,12 +128,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private EntityRegion(
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
-      String prefix,
+      String groupNamePrefix,
       List<ActorRef<GroupProcessor.Message>> processors,
       CommandRouter commandRouter) {
     super(context);
     this.timers = timers;
-    this.prefix = prefix;
+    this.groupNamePrefix = groupNamePrefix;
     this.commandRouter = commandRouter;
     this.registry = PeerRegistry.get(context.getSystem());
     this.groups =
@@ -140,36 +144,38 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       var events = context.getSystem().eventStream();
       var roles = context.messageAdapter(RoleChanged.class, LeaderChanged::new);
       events.tell(new EventStream.Subscribe<>(RoleChanged.class, roles));
-      var failures = context.messageAdapter(PeerFailed.class, Failed::new);
+      var failures = context.messageAdapter(PeerFailed.class, LocalPeerFailed::new);
       events.tell(new EventStream.Subscribe<>(PeerFailed.class, failures));
     }
-    // Starts the peers only after subscribing, because a peer reports each leader change only once.
-    commandRouter.begin(context.getSelf());
+    // This call starts the peers. It comes after the subscriptions, because a peer reports each leader change only once.
+    commandRouter.start(context.getSelf());
   }
 
   private Optional<LeaderCache> leaderCache(int group) {
     return commandRouter.spansNodes()
         ? Optional.of(
             new LeaderCache(
-                () -> commandRouter.peers(group), BACKOFF.toNanos(), OPENING_TIMEOUT.toNanos()))
+                () -> commandRouter.peers(group), LEADER_SEARCH_BACKOFF.toNanos(), OPENING_TIMEOUT.toNanos()))
         : Optional.empty();
   }
 
   /**
-   * @param prefix the part of the groups' names before their numbers
+   * Creates the region of an entity type.
+   *
+   * @param groupNamePrefix a group's name is this prefix followed by the group's number
    * @param processors the processors of the groups, by their numbers
    */
   public static Behavior<Message> create(
-      String prefix,
+      String groupNamePrefix,
       List<ActorRef<GroupProcessor.Message>> processors,
       CommandRouter commandRouter) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
-                timers -> new EntityRegion(context, timers, prefix, processors, commandRouter)));
+                timers -> new EntityRegion(context, timers, groupNamePrefix, processors, commandRouter)));
   }
 
-  /** The group of an entity: always the same, on every node. */
+  /** The number of an entity's group. The result is the same on every node and never changes. */
   static int groupOf(String entityId, int groups) {
     var hash = entityId.hashCode() * HASH_MULTIPLIER;
     return Math.floorMod(hash ^ hash >>> 16, groups);
@@ -179,13 +185,13 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Route.class, this::onRoute)
-        .onMessage(Arrived.class, this::onArrived)
-        .onMessage(CommandsPassedOn.class, this::onCommandsPassedOn)
+        .onMessage(FromOtherNode.class, this::onFromOtherNode)
+        .onMessage(CommandsReturned.class, this::onCommandsReturned)
         .onMessage(Released.class, this::onReleased)
         .onMessage(Started.class, this::onStarted)
         .onMessage(LeaderChanged.class, this::onLeaderChanged)
-        .onMessage(Failed.class, this::onFailed)
-        .onMessage(Returned.class, this::onReturned)
+        .onMessage(LocalPeerFailed.class, this::onLocalPeerFailed)
+        .onMessage(RemoteOutcome.class, this::onRemoteOutcome)
         .onMessage(CheckDeadlines.class, checkDeadlines -> onCheckDeadlines())
         .build();
   }
@@ -199,12 +205,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private Behavior<Message> onRoute(Route route) {
     var delivery = route.delivery();
     if (delivery.arrivalNumber() == 0) {
-      delivery = delivery.withArrivalNumber(++arrivals);
+      delivery = delivery.withArrivalNumber(++lastArrivalNumber);
     }
     if (started.isEmpty()) {
       awaitStart(delivery);
-    } else if (started.get().refused().isPresent()) {
-      delivery.fail(started.get().refused().get());
+    } else if (started.get().failure().isPresent()) {
+      delivery.fail(started.get().failure().get());
     } else {
       forward(delivery);
     }
@@ -249,63 +255,61 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   // Routing.
 
   /**
-   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is
-   * known and the send queue has room, the command may bypass the buffer: the buffered commands
-   * then wait only for earlier commands to their own entities.
+   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is known and the send queue has room, the command may bypass the buffer. This is safe because every command that is still buffered then waits only for earlier commands to its own entity.
    */
   private void forward(CommandDelivery delivery) {
     var group = groupOf(delivery);
     var canBeSent = group.hasLeader() && !group.isWaitingForRoom();
-    var wait = group.isWaitingForRoom() ? Next.WAIT_FOR_ROOM : Next.WAIT_FOR_LEADER;
-    var next =
-        canBeSent || !commandBuffer.hasWaiting(group.number()) ? send(group, delivery) : wait;
-    if (next == Next.WAIT_FOR_ROOM) {
+    var waitReason = group.isWaitingForRoom() ? SendResult.WAIT_FOR_ROOM : SendResult.WAIT_FOR_LEADER;
+    var result =
+        canBeSent || !commandBuffer.hasWaiting(group.number()) ? send(group, delivery) : waitReason;
+    if (result == SendResult.WAIT_FOR_ROOM) {
       group.setWaitingForRoom(true);
     }
-    if (next != Next.REMOVE) {
-      buffer(group, delivery, next);
+    if (result != SendResult.DONE) {
+      buffer(group, delivery, result);
     }
   }
 
   /** Sends a command to the leader of its group, unless it has to wait. */
-  private Next send(GroupRoute group, CommandDelivery delivery) {
+  private SendResult send(GroupRoute group, CommandDelivery delivery) {
     var id = delivery.entityId();
     if (group.isChangingLeader()) {
-      return Next.WAIT_FOR_LEADER;
+      return SendResult.WAIT_FOR_LEADER;
     }
     if (group.isBusy(id)) {
-      return Next.WAIT_FOR_EARLIER;
+      return SendResult.WAIT_FOR_EARLIER;
     }
     if (!group.isLedHere()) {
       return sendToOtherNode(group, delivery);
     }
-    if (!remoteCommands.allows(id, LOCAL_STREAM)) {
-      return Next.WAIT_FOR_EARLIER;
+    if (!inFlightCommands.allows(id, LOCAL_STREAM)) {
+      return SendResult.WAIT_FOR_EARLIER;
     }
     group.processor().tell(new GroupProcessor.Deliver(delivery));
-    return Next.REMOVE;
+    return SendResult.DONE;
   }
 
-  private Next sendToOtherNode(GroupRoute group, CommandDelivery delivery) {
+  private SendResult sendToOtherNode(GroupRoute group, CommandDelivery delivery) {
     var leaderCache = group.leaderCache();
-    var stream = group.streamFor(lastStream + 1);
-    if (!remoteCommands.allows(delivery.entityId(), stream.id())) {
-      return Next.WAIT_FOR_EARLIER;
+    var stream = group.streamFor(lastStreamId + 1);
+    if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {
+      return SendResult.WAIT_FOR_EARLIER;
     }
     var now = registry.nanoTime();
     var receiver = leaderCache.peerToAsk(now);
     if (receiver.isEmpty()) {
-      return Next.WAIT_FOR_LEADER; // A probe for the leader is unanswered, or not due yet.
+      return SendResult.WAIT_FOR_LEADER; // A probe for the leader is unanswered, or not due yet.
     }
     if (!commandRouter.isReachable(receiver.get())) {
       leaderCache.markSilent(receiver.get(), now);
       return sendToOtherNode(group, delivery);
     }
     if (!commandRouter.hasRoom(receiver.get())) {
-      return Next.WAIT_FOR_ROOM;
+      return SendResult.WAIT_FOR_ROOM;
     }
     if (!delivery.start()) {
-      return Next.REMOVE; // It was cancelled at its deadline.
+      return SendResult.DONE; // It was cancelled at its deadline.
     }
     var reply = commandRouter.send(receiver.get(), stream, delivery);
     if (reply.isEmpty()) {
@@ -313,12 +317,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       // otherwise later commands would be sent to it and overtake this one.
       leaderCache.mayHaveSteppedDown(receiver.get(), now);
       delivery.waitsFor(DeliveryState.WAITS_FOR_LEADER);
-      return Next.WAIT_FOR_LEADER;
+      return SendResult.WAIT_FOR_LEADER;
     }
-    remoteCommands.sent(delivery.entityId(), stream.id());
+    inFlightCommands.sent(delivery.entityId(), stream.id());
     leaderCache.requestSent(now);
     if (stream.opens()) {
-      lastStream = stream.id();
+      lastStreamId = stream.id();
       group.streamOpened(stream.id());
     }
     var self = getContext().getSelf();
@@ -327,21 +331,21 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         .whenComplete(
             (status, failure) ->
                 self.tell(
-                    new Returned(
+                    new RemoteOutcome(
                         group.number(), receiver.get(), stream.id(), delivery, status, failure)));
-    return Next.REMOVE;
+    return SendResult.DONE;
   }
 
-  private Behavior<Message> onReturned(Returned returned) {
-    var group = groups.get(returned.group());
-    var entityId = returned.delivery().entityId();
-    remoteCommands.returned(entityId);
-    var isCurrent = group.isCurrent(returned.stream());
+  private Behavior<Message> onRemoteOutcome(RemoteOutcome outcome) {
+    var group = groups.get(outcome.group());
+    var entityId = outcome.delivery().entityId();
+    inFlightCommands.finished(entityId);
+    var isCurrent = group.isCurrent(outcome.stream());
     var before = group.leaderCache().known();
     if (isCurrent) {
-      updateLeader(group, returned);
+      updateLeader(group, outcome);
     }
-    finish(group, returned);
+    finish(group, outcome);
     var isSameLeader = before.isPresent() && before.equals(group.leaderCache().known());
     // A leader change or new room in the send queue may unblock the commands to all entities.
     if (isCurrent && !isSameLeader || group.isWaitingForRoom()) {
@@ -352,22 +356,22 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     return this;
   }
 
-  private void updateLeader(GroupRoute group, Returned returned) {
+  private void updateLeader(GroupRoute group, RemoteOutcome outcome) {
     var leaderCache = group.leaderCache();
-    var receiver = returned.receiver();
+    var receiver = outcome.receiver();
     var now = registry.nanoTime();
-    if (returned.failure() != null) {
+    if (outcome.failure() != null) {
       if (leaderCache.known().isEmpty()) {
         leaderCache.markSilent(receiver, now);
       }
-    } else if (returned.status().isSuccess()) {
+    } else if (outcome.status().isSuccess()) {
       leaderCache.markLeader(receiver);
-    } else if (returned.status().getError() instanceof NotLeader notLeader) {
+    } else if (outcome.status().getError() instanceof NotLeader notLeader) {
       group.streamRefused();
       leaderCache.doesNotLead(receiver, notLeader.leader(), now);
-    } else if (returned.status().getError() instanceof Overloaded) {
+    } else if (outcome.status().getError() instanceof Overloaded) {
       leaderCache.markOverloaded(receiver, now);
-    } else if (returned.status().getError() instanceof OutcomeUnknown) {
+    } else if (outcome.status().getError() instanceof OutcomeUnknown) {
       leaderCache.mayHaveSteppedDown(receiver, now);
     } else {
       leaderCache.markLeader(receiver);
@@ -375,33 +379,33 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   /** Reports the outcome of a command, or buffers the command if its receiver does not lead. */
-  private void finish(GroupRoute group, Returned returned) {
-    var delivery = returned.delivery();
-    if (returned.failure() != null) {
+  private void finish(GroupRoute group, RemoteOutcome outcome) {
+    var delivery = outcome.delivery();
+    if (outcome.failure() != null) {
       delivery.fail(
           new OutcomeUnknown(
               "The node of peer "
-                  + returned.receiver()
+                  + outcome.receiver()
                   + " has not answered a command to entity "
                   + delivery.entityId()
                   + ", which may still take effect: "
-                  + Causes.unwrapped(returned.failure()).getMessage()));
-    } else if (returned.status().isSuccess()) {
+                  + Causes.unwrapped(outcome.failure()).getMessage()));
+    } else if (outcome.status().isSuccess()) {
       delivery.handled();
-    } else if (returned.status().getError() instanceof NotLeader) {
-      buffer(group, delivery, Next.WAIT_FOR_LEADER);
+    } else if (outcome.status().getError() instanceof NotLeader) {
+      buffer(group, delivery, SendResult.WAIT_FOR_LEADER);
     } else {
-      delivery.fail(returned.status().getError());
+      delivery.fail(outcome.status().getError());
     }
   }
 
   // Commands from other nodes.
 
-  private Behavior<Message> onArrived(Arrived arrived) {
-    var delivery = arrived.delivery();
+  private Behavior<Message> onFromOtherNode(FromOtherNode message) {
+    var delivery = message.delivery();
     var group = groupOf(delivery);
-    var isStarted = started.isPresent() && started.get().refused().isEmpty();
-    if (isStarted && group.isLedHere() && group.accepts(arrived.stream())) {
+    var isStarted = started.isPresent() && started.get().failure().isEmpty();
+    if (isStarted && group.isLedHere() && group.admit(message.stream())) {
       group.processor().tell(new GroupProcessor.Deliver(delivery));
     } else {
       delivery.fail(new NotLeader(group.reportedLeader()));
@@ -411,13 +415,13 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   // Waiting commands.
 
-  private void buffer(GroupRoute group, CommandDelivery delivery, Next reason) {
+  private void buffer(GroupRoute group, CommandDelivery delivery, SendResult reason) {
     delivery.waitsFor(
-        reason == Next.WAIT_FOR_LEADER
+        reason == SendResult.WAIT_FOR_LEADER
             ? DeliveryState.WAITS_FOR_LEADER
             : DeliveryState.WAITS_FOR_EARLIER);
     if (!commandBuffer.add(group.number(), delivery)) {
-      refuse(delivery, reason == Next.WAIT_FOR_LEADER ? "a leader" : "earlier commands");
+      refuse(delivery, reason == SendResult.WAIT_FOR_LEADER ? "a leader" : "earlier commands");
     } else if (!timers.isTimerActive(new CheckDeadlines())) {
       timers.startTimerWithFixedDelay(new CheckDeadlines(), DEADLINE_CHECK_INTERVAL);
     }
@@ -439,8 +443,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * is sent, to find the leader.
    */
   private void sendWaiting(GroupRoute group) {
-    var last = commandBuffer.forEach(group.number(), delivery -> sendOrExpire(group, delivery));
-    group.setWaitingForRoom(last == Next.WAIT_FOR_ROOM);
+    var last = commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
+    group.setWaitingForRoom(last == SendResult.WAIT_FOR_ROOM);
   }
 
   /**
@@ -449,24 +453,24 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    */
   private void sendWaiting(GroupRoute group, String entityId) {
     var last =
-        commandBuffer.forEach(group.number(), entityId, delivery -> sendOrExpire(group, delivery));
-    if (last == Next.WAIT_FOR_ROOM) {
+        commandBuffer.sendWaiting(group.number(), entityId, delivery -> sendOrExpire(group, delivery));
+    if (last == SendResult.WAIT_FOR_ROOM) {
       group.setWaitingForRoom(true);
     }
   }
 
-  private Next sendOrExpire(GroupRoute group, CommandDelivery delivery) {
+  private SendResult sendOrExpire(GroupRoute group, CommandDelivery delivery) {
     return delivery.isExpired() ? expire(delivery) : send(group, delivery);
   }
 
-  private static Next expire(CommandDelivery delivery) {
+  private static SendResult expire(CommandDelivery delivery) {
     delivery.cancel().ifPresent(delivery::fail);
-    return Next.REMOVE;
+    return SendResult.DONE;
   }
 
-  private Behavior<Message> onCommandsPassedOn(CommandsPassedOn message) {
+  private Behavior<Message> onCommandsReturned(CommandsReturned message) {
     var group = groups.get(message.group());
-    group.commandsPassedOn(message.busy());
+    group.commandsReturned(message.busy());
     sendWaiting(group);
     return this;
   }
@@ -486,13 +490,15 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     return this;
   }
 
-  private Behavior<Message> onFailed(Failed failed) {
+  private Behavior<Message> onLocalPeerFailed(LocalPeerFailed failed) {
     groupNamed(failed.event().group()).ifPresent(group -> leaderChanged(group, Optional.empty()));
     return this;
   }
 
   /**
-   * @param report the report of this node's peer; empty if the peer has failed
+   * Updates the route, and tells the group's processor if this node has gained or lost the leadership.
+   *
+   * @param report the role and leader that this node's peer reports; empty if the peer has failed
    */
   private void leaderChanged(GroupRoute group, Optional<RoleChanged> report) {
     var wasHere = group.isLedHere();
@@ -510,8 +516,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private Optional<GroupRoute> groupNamed(String name) {
     try {
       return Optional.of(name)
-          .filter(group -> group.startsWith(prefix))
-          .map(group -> Integer.parseInt(group.substring(prefix.length())))
+          .filter(group -> group.startsWith(groupNamePrefix))
+          .map(group -> Integer.parseInt(group.substring(groupNamePrefix.length())))
           .filter(number -> number >= 0 && number < groups.size())
           .map(groups::get);
     } catch (NumberFormatException e) {

@@ -21,10 +21,10 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * Repairs single entities of a type for an operator.
+ * Lets an operator list, export, replace and delete entities of one type, typically entities that are set aside because they can't be loaded.
  *
  * @param groups the groups of the type, by their numbers
- * @param handlersById returns the handlers of the entity with an id
+ * @param handlersById returns the handlers for an entity id
  * @param payloadCodec deserializes a replacement, to check that it can be loaded
  */
 public record EntityRepair(
@@ -35,7 +35,7 @@ public record EntityRepair(
     return groups.get(EntityRegion.groupOf(entityId, groups.size()));
   }
 
-  /** The entities that are set aside, with the reasons. */
+  /** The ids of the entities that are set aside, each with the reason. */
   public CompletionStage<SortedMap<String, String>> setAside() {
     CompletionStage<SortedMap<String, String>> all =
         CompletableFuture.completedStage(new TreeMap<>());
@@ -43,9 +43,9 @@ public record EntityRepair(
       all =
           all.thenCombine(
               group.read(new ListSetAside()),
-              (sum, more) -> {
-                sum.putAll(more.reasons());
-                return sum;
+              (merged, ofGroup) -> {
+                merged.putAll(ofGroup.reasons());
+                return merged;
               });
     }
     return all;
@@ -54,7 +54,7 @@ public record EntityRepair(
   /**
    * Reads the serialized state and events of an entity.
    *
-   * @return fails with an {@link IllegalArgumentException} when there is no such entity
+   * @return a stage that fails with an {@link IllegalArgumentException} when there is no such entity
    */
   public CompletionStage<SerializedEntity> export(String id) {
     return groupOf(id)
@@ -75,43 +75,43 @@ public record EntityRepair(
   }
 
   /**
-   * Replaces the state and events of an entity, which then is no longer set aside.
+   * Replaces the state and events of an entity. Afterwards the entity is no longer set aside.
    *
-   * @param next the replacement, with the version that was exported
-   * @return fails with an {@link IllegalStateException} when the entity has changed since the
+   * @param replacement the new state and events, with the version that {@link #export} returned
+   * @return a stage that fails with an {@link IllegalStateException} when the entity has changed since the
    *     export
    * @throws IllegalArgumentException when the replacement can't be loaded
    */
-  public CompletionStage<Done> replace(SerializedEntity next) {
+  public CompletionStage<Done> replace(SerializedEntity replacement) {
     try {
       synchronized (payloadCodec) {
-        handlersById.apply(next.entityId()).load(next.state(), next.events(), payloadCodec);
+        handlersById.apply(replacement.entityId()).load(replacement.state(), replacement.events(), payloadCodec);
       }
     } catch (ApplicationFailure e) {
       throw new IllegalArgumentException(
           "Nothing was changed: the replacement can't be loaded. " + e.getMessage(), e);
     }
-    return change(
-        next,
+    return proposeChange(
+        replacement,
         new Replace(
-            next.entityId(),
-            next.version(),
+            replacement.entityId(),
+            replacement.version(),
             new WriterEpoch(new SplittableRandom().nextLong()),
-            next.state(),
-            next.events()));
+            replacement.state(),
+            replacement.events()));
   }
 
   /**
    * Deletes an entity.
    *
-   * @return fails with an {@link IllegalStateException} when the entity has changed since the
+   * @return a stage that fails with an {@link IllegalStateException} when the entity has changed since the
    *     export
    */
   public CompletionStage<Done> delete(SerializedEntity exported) {
-    return change(exported, new Delete(exported.entityId(), exported.version()));
+    return proposeChange(exported, new Delete(exported.entityId(), exported.version()));
   }
 
-  private CompletionStage<Done> change(SerializedEntity entity, Command<GroupResult> command) {
+  private CompletionStage<Done> proposeChange(SerializedEntity entity, Command<GroupResult> command) {
     return groupOf(entity.entityId())
         .propose(command)
         .thenApply(

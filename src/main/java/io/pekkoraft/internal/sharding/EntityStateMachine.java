@@ -30,23 +30,22 @@ import java.util.function.BiFunction;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The state machine of a group: stores the serialized states and events of its entities. It runs no
- * code of the application.
+ * The state machine of a group: stores the serialized states and events of its entities. It runs no application code: the leader's {@link EntityProcessor} runs the handlers, and proposes only the serialized result.
  */
 public final class EntityStateMachine extends StateMachine<EntityTable> {
-  private final BiFunction<EntityTable, Write, Effect<GroupResult, EntityTable>> write =
+  private final BiFunction<EntityTable, Write, Effect<GroupResult, EntityTable>> writeIfCurrent =
       ifCurrent(this::write);
 
   @Override
   public EntityTable emptyState() {
-    return EntityTable.NONE;
+    return EntityTable.EMPTY;
   }
 
   @Override
   public CommandHandler<EntityTable> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Persist.class, write::apply)
-        .onCommand(Replace.class, write::apply)
+        .onCommand(Persist.class, writeIfCurrent::apply)
+        .onCommand(Replace.class, writeIfCurrent::apply)
         .onCommand(WriteBatch.class, this::writeBatch)
         .onCommand(FixGroupCount.class, this::fixGroupCount)
         .onCommand(SetAside.class, ifCurrent(this::setAside))
@@ -54,13 +53,13 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
         .build();
   }
 
-  private interface Handler<C> {
+  private interface ChangeHandler<C> {
     Effect<GroupResult, EntityTable> handle(EntityTable table, StoredEntity current, C change);
   }
 
-  /** Refuses changes that were decided on another version of the entity than the current one. */
+  /** Wraps a handler so that it refuses a change whose base version is not the entity's current version. */
   private <C extends EntityChange>
-      BiFunction<EntityTable, C, Effect<GroupResult, EntityTable>> ifCurrent(Handler<C> handler) {
+      BiFunction<EntityTable, C, Effect<GroupResult, EntityTable>> ifCurrent(ChangeHandler<C> handler) {
     return (table, change) -> {
       var current = table.find(change.entityId());
       return current.version().equals(change.base())
@@ -87,7 +86,7 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
             ? table
                 .with(id, StoredEntity.of(next, replace.state(), replace.events()))
                 // The new state can be loaded, so the entity is no longer set aside.
-                .settingAside(id, "")
+                .withSetAsideReason(id, "")
             : table.with(id, current.with(next, write.events()));
     return Effect().persist(written).thenReply(new Persisted(next));
   }
@@ -96,7 +95,7 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
     var written = table;
     var results = new ArrayList<GroupResult>(batch.writes().size());
     for (var each : batch.writes()) {
-      var effect = write.apply(written, each);
+      var effect = writeIfCurrent.apply(written, each);
       written = effect.newState().orElse(written);
       results.add(effect.result());
     }
@@ -113,7 +112,7 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
   private Effect<GroupResult, EntityTable> setAside(
       EntityTable table, StoredEntity current, SetAside setAside) {
     return Effect()
-        .persist(table.settingAside(setAside.entityId(), setAside.reason()))
+        .persist(table.withSetAsideReason(setAside.entityId(), setAside.reason()))
         .thenReply(new Checked(current.version()));
   }
 

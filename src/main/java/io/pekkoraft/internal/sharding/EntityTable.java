@@ -11,19 +11,18 @@ import scala.jdk.javaapi.CollectionConverters;
  * The entities of a group in serialized form. Immutable, so that a snapshot can be written while
  * commands are applied.
  *
- * @param groups the number of groups of the entity type. Only the first group stores it; the value
- *     is 0 in the other groups, and until the number is stored
- * @param setAside entities that can't be loaded, with the reason
+ * @param groups the number of groups of the entity type. Only the first group stores it; the value is 0 in the other groups, and in the first group until the number is stored
+ * @param setAside the ids of the entities that can't be loaded, each with the reason
  */
 record EntityTable(
     int groups, HashMap<String, StoredEntity> byId, SortedMap<String, String> setAside) {
-  static final EntityTable NONE = new EntityTable(0, new HashMap<>(), Collections.emptySortedMap());
+  static final EntityTable EMPTY = new EntityTable(0, new HashMap<>(), Collections.emptySortedMap());
 
-  EntityTable withGroups(int number) {
-    return new EntityTable(number, byId, setAside);
+  EntityTable withGroups(int count) {
+    return new EntityTable(count, byId, setAside);
   }
 
-  /** The entity, or {@link StoredEntity#NONE}. */
+  /** The entity with this id; {@link StoredEntity#NONE} if there is none. */
   StoredEntity find(String id) {
     return byId.getOrElse(id, () -> StoredEntity.NONE);
   }
@@ -37,13 +36,15 @@ record EntityTable(
   }
 
   EntityTable without(String id) {
-    return new EntityTable(groups, byId.removed(id), setAside).settingAside(id, "");
+    return new EntityTable(groups, byId.removed(id), setAside).withSetAsideReason(id, "");
   }
 
   /**
-   * @param reason why the entity can't be loaded; empty when it can be loaded again
+   * Sets an entity aside, or clears this mark.
+   *
+   * @param reason why the entity can't be loaded; empty to clear the mark
    */
-  EntityTable settingAside(String id, String reason) {
+  EntityTable withSetAsideReason(String id, String reason) {
     if (setAside.getOrDefault(id, "").equals(reason)) {
       return this;
     }

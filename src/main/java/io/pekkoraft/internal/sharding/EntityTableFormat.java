@@ -14,14 +14,14 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Writes and reads snapshots of all entities of a group.
+ * Writes and reads snapshots of all entities of a group. Below, {@code version:8} is a field of 8
+ * bytes, and {@code event*} is any number of events. An id and a reason are UTF-8 text.
  *
  * <pre>
- *   snapshot := number of groups (4 bytes) number of entities (4) entity*
- *               number of entities set aside (4) aside*
- *   entity   := version (8) writer epoch (8) id state number of events after the state (4) event*
- *   aside    := id reason
- *   id, reason, state, event := size (4) bytes (a text is UTF-8)
+ *   snapshot  := group-count:4 entity-count:4 entity* set-aside-count:4 set-aside*
+ *   entity    := version:8 writer-epoch:8 id state event-count:4 event*
+ *   set-aside := id reason
+ *   id, reason, state, event := size:4 byte*
  * </pre>
  */
 final class EntityTableFormat implements SnapshotFormat<EntityTable> {
@@ -42,9 +42,9 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
       }
     }
     data.writeInt(table.setAside().size());
-    for (var aside : table.setAside().entrySet()) {
-      writeSized(data, aside.getKey().getBytes(StandardCharsets.UTF_8));
-      writeSized(data, aside.getValue().getBytes(StandardCharsets.UTF_8));
+    for (var setAside : table.setAside().entrySet()) {
+      writeSized(data, setAside.getKey().getBytes(StandardCharsets.UTF_8));
+      writeSized(data, setAside.getValue().getBytes(StandardCharsets.UTF_8));
     }
     data.flush();
   }
@@ -52,19 +52,19 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
   @Override
   public EntityTable read(InputStream in) throws IOException {
     var data = new DataInputStream(in);
-    var table = EntityTable.NONE.withGroups(data.readInt());
+    var table = EntityTable.EMPTY.withGroups(data.readInt());
     for (var left = data.readInt(); left > 0; left--) {
       var version = new EntityVersion(data.readLong(), new WriterEpoch(data.readLong()));
       var id = readText(data);
       var state = readSized(data);
       var events = new ArrayList<byte[]>();
-      for (var more = data.readInt(); more > 0; more--) {
+      for (var eventsLeft = data.readInt(); eventsLeft > 0; eventsLeft--) {
         events.add(readSized(data));
       }
       table = table.with(id, StoredEntity.of(version, state, events));
     }
     for (var left = data.readInt(); left > 0; left--) {
-      table = table.settingAside(readText(data), readText(data));
+      table = table.withSetAsideReason(readText(data), readText(data));
     }
     return table;
   }
@@ -79,7 +79,7 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
     for (var entity : table.all().values()) {
       size += entity.size();
     }
-    // A sum, because the entities have no order.
+    // The hashes are summed, so that the digest does not depend on the order of iteration.
     var digest = (long) table.groups();
     for (var entry : table.all().entrySet()) {
       var entity = entry.getValue();

@@ -14,23 +14,21 @@ import java.util.List;
 /**
  * Serializes the writes of an entity. For each entity, the group stores a state and the events
  * after that state. A write either appends events, or replaces the stored state and events by the
- * new state. It replaces them only if the new state is small, or not larger than the stored events.
- * This limits the size of the log and the time to load an entity.
+ * new state. A write replaces them only if the new state is at most {@link #SMALL_STATE_BYTES} long, or is not larger than the stored events. This rule limits the size of the log and the time to load an entity.
  *
  * <p>Events and states are read back (deserialized) as a check before they are written, because the
  * serialized form may become the only copy. To limit the cost, a large state is not serialized and
  * checked after every command; the commands in between only append events.
  *
- * <p>A state has to fit into one command of the group, because otherwise it could not replace its
- * events. Once the state is found to be too large, a command is accepted only if it makes the state
+ * <p>A state has to fit into one Raft command, because otherwise it could never replace the stored events. Once the state is found to be too large, a command to the entity is accepted only if it makes the state
  * smaller.
  */
 final class EntityWriter {
   /**
-   * A state of up to this size, in bytes, replaces the events even if they are smaller. Such a
+   * A state of up to this size replaces the stored events even if the events are smaller. Such a
    * state is not much larger than a single serialized event, which includes its class name.
    */
-  static final int SMALL_STATE = 512;
+  static final int SMALL_STATE_BYTES = 512;
 
   /** How many bytes of state may be serialized and read back per command, on average. */
   static final int BYTES_PER_COMMAND = 4 * 1024;
@@ -42,7 +40,7 @@ final class EntityWriter {
   private final PayloadCodec payloadCodec;
   private final int maxStateBytes;
 
-  /** The size of the last state that was serialized here, stored or not. */
+  /** The size of the last state that this writer has serialized, whether or not it was stored. */
   private long stateBytes;
 
   /** The size of the events after the stored state. */
@@ -52,10 +50,10 @@ final class EntityWriter {
    * The size in bytes of the largest state that may be serialized and read back now. Grows by
    * {@link #BYTES_PER_COMMAND} with each write, and is reset when a state is read back.
    */
-  private long budget;
+  private long budgetBytes;
 
   /**
-   * @param maxCommandBytes the maximum size of a command of the group
+   * @param maxCommandBytes the maximum size of a Raft command
    */
   EntityWriter(String entityId, PayloadCodec payloadCodec, int maxCommandBytes) {
     this.entityId = entityId;
@@ -65,10 +63,10 @@ final class EntityWriter {
   }
 
   /** Resets the writer after the entity has been loaded. */
-  void begin(EntityLoaded loaded) {
+  void reset(EntityLoaded loaded) {
     stateBytes = 0; // The next state is read back in any case.
     eventBytes = loaded.events().stream().mapToLong(event -> event.length).sum();
-    budget = 0;
+    budgetBytes = 0;
   }
 
   /**
@@ -80,17 +78,17 @@ final class EntityWriter {
    * @param after the state after the events
    * @throws CommandRefused when the state is too large
    * @throws io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure when an event or the
-   *     state can't be written and read back
+   *     state can't be serialized and read back
    */
   Write write(EntityVersion base, WriterEpoch epoch, List<?> events, Object before, Object after) {
-    budget += BYTES_PER_COMMAND;
-    if (budget >= stateBytes || stateBytes > maxStateBytes) {
+    budgetBytes += BYTES_PER_COMMAND;
+    if (budgetBytes >= stateBytes || stateBytes > maxStateBytes) {
       var state = payloadCodec.encodeReadable(after);
       stateBytes = state.length;
-      budget = 0;
+      budgetBytes = 0;
       if (stateBytes > maxStateBytes) {
-        requireLessThan(payloadCodec.encode(before).length);
-      } else if (stateBytes <= Math.max(SMALL_STATE, eventBytes)) {
+        requireStateSmallerThan(payloadCodec.encode(before).length);
+      } else if (stateBytes <= Math.max(SMALL_STATE_BYTES, eventBytes)) {
         events.forEach(payloadCodec::requireReadable);
         eventBytes = 0;
         return new Replace(entityId, base, epoch, state, List.of());
@@ -105,7 +103,7 @@ final class EntityWriter {
     return new Persist(entityId, base, epoch, serialized);
   }
 
-  private void requireLessThan(int bytesBefore) {
+  private void requireStateSmallerThan(int bytesBefore) {
     if (stateBytes >= bytesBefore) {
       throw new CommandRefused(
           CommandRefused.Reason.TOO_LARGE,

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** Commands and queries of a group of entities. */
+/** The Raft commands and queries of {@link EntityStateMachine}, which stores the entities of a group. */
 public sealed interface GroupCommand {
   /** A command that has no effect unless {@code base} is the current version of the entity. */
   sealed interface EntityChange extends GroupCommand, Command<GroupResult> {
@@ -68,7 +68,7 @@ public sealed interface GroupCommand {
    */
   record WriteBatch(List<Write> writes) implements GroupCommand, Command<GroupResult> {}
 
-  /** Sets the number of groups of the type, unless it is set already. */
+  /** Sets the number of groups of the entity type, unless it is set already. */
   record FixGroupCount(int groups) implements GroupCommand, Command<GroupCountFixed> {}
 
   /** A query for the current version of an entity. */
@@ -91,8 +91,7 @@ public sealed interface GroupCommand {
    * Replaces the stored state and events of an entity.
    *
    * @param base the version that is replaced
-   * @param writerEpoch the epoch of the writer; a new one for a repair, so that events that were
-   *     decided on the old state are refused
+   * @param writerEpoch the epoch of the entity processor. An operator's repair uses a new epoch, so that events that were decided on the old state are refused
    * @param state the serialized state
    * @param events the serialized events after {@code state}
    */
@@ -124,5 +123,6 @@ public sealed interface GroupCommand {
     }
   }
 
+  /** Deletes an entity with its state and events. */
   record Delete(String entityId, EntityVersion base) implements EntityChange {}
 }

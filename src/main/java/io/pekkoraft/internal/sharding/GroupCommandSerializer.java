@@ -35,10 +35,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serializes the commands and results of groups of entities. The format is compact, because the
- * Raft logs hold every write of an entity in it, in memory and on disk. A manifest's format never
- * changes: a record that changes gets a new manifest, and the old one stays readable. Below, {@code
- * epoch:8} is a field of 8 bytes, and {@code event*} is any number of events.
+ * Serializes the commands and results of groups of entities. The format is compact, because every write to an entity is kept in the Raft log, in memory and on disk. The format of a manifest never changes: a record that changes gets a new manifest, and the old manifest stays readable. Below, {@code
+ * epoch:8} is a field of 8 bytes, and {@code event*} is any number of events. {@code 0:1} and {@code 1:1} are a tag of one byte with the value 0 or 1.
  *
  * <pre>
  *   persist           := id base epoch:8 events
@@ -49,16 +47,16 @@ import org.apache.pekko.util.ByteString;
  *   list-set-aside    :=
  *   replace           := id base epoch:8 state events
  *   delete            := id base
- *   write-batch       := number:4 (0:1 persist | 1:1 replace)*
- *   batch-results     := number:4 (0:1 persisted | 1:1 mismatch)*
+ *   write-batch       := count:4 (0:1 persist | 1:1 replace)*
+ *   batch-results     := count:4 (0:1 persisted | 1:1 mismatch)*
  *   persisted         := version
  *   mismatch          := version
  *   group-count-fixed := groups:4
  *   checked           := version
  *   entity-loaded     := version state events reason
- *   all-set-aside     := number:4 (id reason)*
- *   version, base     := number of writes:8 epoch:8
- *   events            := number:4 event*
+ *   all-set-aside     := count:4 (id reason)*
+ *   version, base     := write-count:8 epoch:8
+ *   events            := count:4 event*
  *   id, reason, state, event := size:4 byte* (a text is UTF-8)
  * </pre>
  */
@@ -265,7 +263,7 @@ final class GroupCommandSerializer extends ManifestSerializer {
   private static boolean readBoolean(ByteBuffer in) throws IOException {
     var value = in.get();
     if (value != 0 && value != 1) {
-      throw new IOException("A field should be 0 or 1, but is " + value + ".");
+      throw new IOException("The tag of an element of a batch must be 0 or 1, but is " + value + ".");
     }
     return value == 1;
   }

@@ -37,28 +37,30 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands of a group's entities on the node that leads the group. Two nodes may both
- * believe that they lead it. The group therefore refuses events that were decided on an outdated
- * version.
+ * Handles the commands of a group's entities on the node that leads the group. It keeps an {@link EntityProcessor} for each active entity, and proposes their writes in batches.
+ *
+ * <p>For a short time, two nodes may both believe that they lead the group. This is safe, because the group refuses events that were decided on an outdated version of an entity.
  */
 public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Message> {
-  private static final RemoveUnused REMOVE_UNUSED = new RemoveUnused();
+  private static final PassivateIdle PASSIVATE_IDLE = new PassivateIdle();
 
   private final TimerScheduler<Message> timers;
-  private final LeaderRouter leader;
+  private final LeaderRouter leaderRouter;
   private final Function<String, ? extends EntityHandlers<?, ?, ?>> handlersById;
   private final ShardingSettings settings;
   private final int maxCommandBytes;
   private final PayloadCodec payloadCodec;
   private final WriteBatcher<Request> batcher;
   private final EntityProcessor.GroupClient groupClient = new RaftGroupClient();
+
+  /** By entity id, least recently used first. */
   private final Map<String, EntityProcessor<?, ?, ?>> processors =
       new LinkedHashMap<>(16, 0.75f, true);
 
   /** Entities with pending commands from before the last leader change. */
   private final Set<String> busy = new HashSet<>();
 
-  private Optional<LeadershipLost> lastLoss = Optional.empty();
+  private Optional<LeadershipLost> lastLeadershipLoss = Optional.empty();
 
   public sealed interface Message {}
 
@@ -74,7 +76,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    */
   record LeadershipLost(int group, ActorRef<EntityRegion.Message> region) implements Message {}
 
-  private record RemoveUnused() implements Message {}
+  private record PassivateIdle() implements Message {}
 
   /**
    * Proposes the current batch. The actor sends this message to itself when a batch begins, so the
@@ -86,6 +88,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private record Request(EntityProcessor<?, ?, ?> processor, long number) {}
 
   /**
+   * The group's answer to one or more requests.
+   *
    * @param result {@link BatchResults} if there are several requests; null if there is a {@code
    *     failure}, which applies to all of them
    */
@@ -95,13 +99,13 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private GroupProcessor(
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
-      LeaderRouter leader,
+      LeaderRouter leaderRouter,
       Function<String, ? extends EntityHandlers<?, ?, ?>> handlersById,
       ShardingSettings settings,
       int maxCommandBytes) {
     super(context);
     this.timers = timers;
-    this.leader = leader;
+    this.leaderRouter = leaderRouter;
     this.handlersById = handlersById;
     this.settings = settings;
     this.maxCommandBytes = maxCommandBytes;
@@ -110,7 +114,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   public static Behavior<Message> create(
-      LeaderRouter leader,
+      LeaderRouter leaderRouter,
       Function<String, ? extends EntityHandlers<?, ?, ?>> handlersById,
       ShardingSettings settings,
       int maxCommandBytes) {
@@ -120,7 +124,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
                 Behaviors.withTimers(
                     timers ->
                         new GroupProcessor(
-                            context, timers, leader, handlersById, settings, maxCommandBytes)));
+                            context, timers, leaderRouter, handlersById, settings, maxCommandBytes)));
     // After a restart, the states of the entities are loaded again from the group.
     return Behaviors.supervise(processor).onFailure(SupervisorStrategy.restart());
   }
@@ -132,7 +136,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
         .onMessage(Flush.class, this::onFlush)
         .onMessage(LeadershipGained.class, this::onLeadershipGained)
         .onMessage(LeadershipLost.class, this::onLeadershipLost)
-        .onMessage(RemoveUnused.class, removeUnused -> onRemoveUnused())
+        .onMessage(PassivateIdle.class, passivateIdle -> onPassivateIdle())
         .onMessage(Answered.class, this::onAnswered)
         .onSignal(PreRestart.class, restart -> releaseAll())
         .build();
@@ -142,7 +146,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     var delivery = message.delivery();
     EntityProcessor<?, ?, ?> processor;
     try {
-      processor = processors.computeIfAbsent(delivery.entityId(), this::open);
+      processor = processors.computeIfAbsent(delivery.entityId(), this::newProcessor);
     } catch (ApplicationFailure e) {
       delivery.fail(
           new CommandFailed(
@@ -152,11 +156,11 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     }
     processor.deliver(delivery);
     limitProcessors();
-    scheduleRemoval();
+    schedulePassivation();
     return this;
   }
 
-  private EntityProcessor<?, ?, ?> open(String id) {
+  private EntityProcessor<?, ?, ?> newProcessor(String id) {
     var handlers = ApplicationCode.call(() -> handlersById.apply(id));
     return new EntityProcessor<>(
         id,
@@ -180,7 +184,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     @Override
     public void read(
         EntityProcessor<?, ?, ?> processor, long request, Query<? extends GroupResult> query) {
-      GroupProcessor.this.read(query, answered(List.of(new Request(processor, request))));
+      GroupProcessor.this.read(query, answerCallback(List.of(new Request(processor, request))));
     }
 
     @Override
@@ -197,27 +201,26 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void proposeBatch(List<GroupCommand.Write> writes, List<Request> requests) {
     propose(
         writes.size() == 1 ? writes.get(0) : new GroupCommand.WriteBatch(writes),
-        answered(requests));
+        answerCallback(requests));
   }
 
   /** Removes processors that had no command since the last call. */
-  private Behavior<Message> onRemoveUnused() {
-    processors.values().removeIf(EntityProcessor::checkUnused);
+  private Behavior<Message> onPassivateIdle() {
+    processors.values().removeIf(EntityProcessor::isUnusedSinceLastCheck);
     if (processors.isEmpty()) {
-      timers.cancel(REMOVE_UNUSED);
+      timers.cancel(PASSIVATE_IDLE);
     }
     return this;
   }
 
-  private void scheduleRemoval() {
-    if (!timers.isTimerActive(REMOVE_UNUSED)) {
-      timers.startTimerWithFixedDelay(REMOVE_UNUSED, REMOVE_UNUSED, settings.passivateIdleAfter());
+  private void schedulePassivation() {
+    if (!timers.isTimerActive(PASSIVATE_IDLE)) {
+      timers.startTimerWithFixedDelay(PASSIVATE_IDLE, PASSIVATE_IDLE, settings.passivateIdleAfter());
     }
   }
 
   /**
-   * Removes the least recently used processors beyond the limit, except those with pending
-   * commands.
+   * Removes the least recently used processors beyond {@code max-active-entities}, except those with unanswered commands.
    */
   private void limitProcessors() {
     var eldest = processors.values().iterator();
@@ -228,8 +231,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     }
   }
 
-  /** A callback that tells this actor the group's reply to requests of entity processors. */
-  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answered(List<Request> requests) {
+  /** Returns a callback that sends the group's answer to this actor, as an {@link Answered} message. */
+  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answerCallback(List<Request> requests) {
     var self = getContext().getSelf();
     return (result, failure) -> self.tell(new Answered(requests, result, failure));
   }
@@ -237,12 +240,12 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void propose(
       Command<GroupResult> command,
       BiConsumer<@Nullable GroupResult, @Nullable Throwable> callback) {
-    leader.askWithCallback(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo), callback);
+    leaderRouter.askWithCallback(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo), callback);
   }
 
   private <R extends GroupResult> void read(
       Query<R> query, BiConsumer<@Nullable GroupResult, @Nullable Throwable> callback) {
-    leader.<R>askWithCallback(
+    leaderRouter.<R>askWithCallback(
         Retry.IDEMPOTENT,
         replyTo -> new Read<>(query, ReadConsistency.linearizable(), replyTo),
         callback::accept);
@@ -262,32 +265,32 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void answer(Request request, GroupResult result, Throwable failure) {
     var processor = request.processor();
     processor.answered(request.number(), result, failure);
-    if (processor.isMoved()) {
+    if (processor.isStoppedAndIdle()) {
       processors.remove(processor.id(), processor);
     }
     if (busy.contains(processor.id()) && processor.isReleased()) {
       busy.remove(processor.id());
-      lastLoss.ifPresent(
+      lastLeadershipLoss.ifPresent(
           loss -> loss.region().tell(new EntityRegion.Released(loss.group(), processor.id())));
     }
   }
 
   private Behavior<Message> onLeadershipGained(LeadershipGained message) {
-    leader.hint(message.self());
+    leaderRouter.hint(message.self());
     return this;
   }
 
   private Behavior<Message> onLeadershipLost(LeadershipLost message) {
-    lastLoss = Optional.of(message);
+    lastLeadershipLoss = Optional.of(message);
     busy.clear();
     for (var processor : processors.values()) {
-      processor.moveTo(delivery -> returnToSender(delivery, message.region()));
+      processor.stopDeciding(delivery -> returnToSender(delivery, message.region()));
       if (!processor.isReleased()) {
         busy.add(processor.id());
       }
     }
-    processors.values().removeIf(EntityProcessor::isMoved);
-    message.region().tell(new EntityRegion.CommandsPassedOn(message.group(), Set.copyOf(busy)));
+    processors.values().removeIf(EntityProcessor::isStoppedAndIdle);
+    message.region().tell(new EntityRegion.CommandsReturned(message.group(), Set.copyOf(busy)));
     return this;
   }
 
@@ -309,8 +312,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    * the pending commands, so the region would otherwise wait for them forever.
    */
   private Behavior<Message> releaseAll() {
-    lastLoss.ifPresent(
-        loss -> loss.region().tell(new EntityRegion.CommandsPassedOn(loss.group(), Set.of())));
+    lastLeadershipLoss.ifPresent(
+        loss -> loss.region().tell(new EntityRegion.CommandsReturned(loss.group(), Set.of())));
     return this;
   }
 }

@@ -9,13 +9,13 @@ public sealed interface GroupResult {
   /** The change is committed. */
   record Persisted(EntityVersion current) implements GroupResult {}
 
-  /** The command was refused, because it was based on another version than the current one. */
+  /** The command was refused, because its base version is not the entity's current version. */
   record Mismatch(EntityVersion current) implements GroupResult {}
 
   /** A {@link Persisted} or a {@link Mismatch} for each write of a batch, in the same order. */
   record BatchResults(List<GroupResult> results) implements GroupResult {}
 
-  /** The number of groups of the type, which can't be changed any more. */
+  /** The number of groups of the entity type, which can't be changed any more. */
   record GroupCountFixed(int groups) implements GroupResult {}
 
   /** The current version of an entity. */
@@ -24,7 +24,7 @@ public sealed interface GroupResult {
   /**
    * The stored state and events of an entity.
    *
-   * @param state the serialized state; empty for the empty state
+   * @param state the serialized state; an empty array stands for the entity's {@code emptyState}
    * @param events the serialized events after that state
    * @param setAside why the entity is set aside; empty when it is not
    */
@@ -35,6 +35,6 @@ public sealed interface GroupResult {
     }
   }
 
-  /** Entities that are set aside, with the reasons. */
+  /** The ids of the entities that are set aside, each with the reason. */
   record AllSetAside(SortedMap<String, String> reasons) implements GroupResult {}
 }

@@ -11,11 +11,10 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The route of commands to one group, as a region knows it: the group's leader, and the earlier
- * commands that later ones must not overtake. Not thread-safe.
+ * The routing state that an {@link EntityRegion} keeps for one group: the group's leader, the open {@link CommandStream}s, and the entities whose new commands must wait so that they don't overtake earlier ones. Not thread-safe.
  */
 final class GroupRoute {
-  private static final int MAX_STREAMS = 1000;
+  private static final int MAX_ACCEPTED_STREAMS = 1000;
 
   private final int number;
   private final ActorRef<GroupProcessor.Message> processor;
@@ -24,10 +23,10 @@ final class GroupRoute {
   private final Optional<LeaderCache> leaderCache;
 
   /** The last change of role or leader that this node's peer has reported. */
-  private Optional<RoleChanged> report = Optional.empty();
+  private Optional<RoleChanged> lastRoleChange = Optional.empty();
 
   /** The stream of commands to the leader, if it is open or being opened. */
-  private Optional<Long> stream = Optional.empty();
+  private Optional<Long> streamId = Optional.empty();
 
   /** The latest streams that other nodes have opened since this node began to lead the group. */
   private final Set<Long> acceptedStreams = new LinkedHashSet<>();
@@ -36,7 +35,7 @@ final class GroupRoute {
 
   /**
    * The number of {@code LeadershipLost} messages that the processor has not answered with {@code
-   * CommandsPassedOn} yet.
+   * CommandsReturned} yet.
    */
   private int unfinishedLeaderChanges;
 
@@ -57,7 +56,7 @@ final class GroupRoute {
     return number;
   }
 
-  /** Decides the commands while this node leads the group. */
+  /** The actor that handles the group's commands while this node leads the group. */
   ActorRef<GroupProcessor.Message> processor() {
     return processor;
   }
@@ -67,17 +66,17 @@ final class GroupRoute {
   /**
    * Records a change of the leader.
    *
-   * @param next the report of this node's peer; empty if the peer has failed
+   * @param roleChange the role and leader that this node's peer reports; empty if the peer has failed
    */
-  void leaderChanged(Optional<RoleChanged> next, long nowNanos) {
-    report = next;
-    stream = Optional.empty(); // Its commands went to the previous leader.
+  void leaderChanged(Optional<RoleChanged> roleChange, long nowNanos) {
+    lastRoleChange = roleChange;
+    streamId = Optional.empty(); // The stream led to the previous leader.
     leaderCache().leaderChanged(reportedLeader(), nowNanos);
   }
 
   boolean isLedHere() {
     return leaderCache.isEmpty()
-        || report.filter(last -> last.role() == RaftStatus.Role.LEADER).isPresent();
+        || lastRoleChange.filter(last -> last.role() == RaftStatus.Role.LEADER).isPresent();
   }
 
   boolean hasLeader() {
@@ -85,7 +84,7 @@ final class GroupRoute {
   }
 
   Optional<PeerId> reportedLeader() {
-    return report.flatMap(RoleChanged::leader);
+    return lastRoleChange.flatMap(RoleChanged::leader);
   }
 
   LeaderCache leaderCache() {
@@ -101,21 +100,21 @@ final class GroupRoute {
    */
   CommandStream streamFor(long newId) {
     return leaderCache().known().isPresent()
-        ? new CommandStream(stream.orElseThrow(), false)
+        ? new CommandStream(streamId.orElseThrow(), false)
         : new CommandStream(newId, true);
   }
 
   void streamOpened(long id) {
-    stream = Optional.of(id);
+    streamId = Optional.of(id);
   }
 
   void streamRefused() {
-    stream = Optional.empty();
+    streamId = Optional.empty();
   }
 
   /** Whether commands to the current leader use this stream. */
   boolean isCurrent(long id) {
-    return stream.equals(Optional.of(id));
+    return streamId.equals(Optional.of(id));
   }
 
   /** Whether commands wait for room in the send queue to the leader. */
@@ -129,12 +128,13 @@ final class GroupRoute {
 
   // Commands from other nodes.
 
-  boolean accepts(CommandStream from) {
-    if (from.opens() && acceptedStreams.add(from.id()) && acceptedStreams.size() > MAX_STREAMS) {
+  /** Returns whether a command from another node belongs to an open stream. If the command is the first of its stream, the stream is opened. */
+  boolean admit(CommandStream stream) {
+    if (stream.opens() && acceptedStreams.add(stream.id()) && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
       // The next command of the oldest stream is refused, and its sender opens another stream.
       acceptedStreams.remove(acceptedStreams.iterator().next());
     }
-    return acceptedStreams.contains(from.id());
+    return acceptedStreams.contains(stream.id());
   }
 
   // Commands that were left in the processor when this node lost the leadership.
@@ -149,7 +149,7 @@ final class GroupRoute {
    *
    * @param busy the entities whose commands are not all answered
    */
-  void commandsPassedOn(Set<String> busy) {
+  void commandsReturned(Set<String> busy) {
     unfinishedLeaderChanges = Math.max(0, unfinishedLeaderChanges - 1);
     busyEntities.clear();
     busyEntities.addAll(busy);

@@ -20,23 +20,22 @@ public final class PayloadCodec {
    * @throws RuntimeException when the value can't be serialized
    */
   byte[] encode(Object value) {
-    return array(codec.encode(value));
+    return toArray(codec.encode(value));
   }
 
   /**
-   * Serializes a value and checks that it can be read back, because the result may become the only
-   * copy.
+   * Serializes a value and checks that it can be read back (deserialized), because the serialized form may become the only copy of the value.
    *
-   * @throws RuntimeException when it can't be read back
+   * @throws RuntimeException when the value can't be serialized or read back
    */
   byte[] encodeReadable(Object value) {
-    return array(codec.encodeReadable(value));
+    return toArray(codec.encodeReadable(value));
   }
 
   /**
    * Checks that a value can be read back, unless a value of the same class was checked before.
    *
-   * @throws RuntimeException when it can't be read back
+   * @throws RuntimeException when the value can't be serialized or read back
    */
   void requireReadable(Object value) {
     if (!readableClasses.contains(value.getClass())) {
@@ -45,7 +44,7 @@ public final class PayloadCodec {
     }
   }
 
-  private static byte[] array(Bytes bytes) {
+  private static byte[] toArray(Bytes bytes) {
     return bytes.size() == bytes.array().length
         ? bytes.array()
         : Arrays.copyOfRange(bytes.array(), bytes.offset(), bytes.offset() + bytes.size());

@@ -9,27 +9,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * A serialized entity: a state and the events after it.
  *
- * @param state the serialized state; empty for the empty state
+ * @param state the serialized state; an empty array stands for the entity's {@code emptyState}
  * @param lastEvent null if there is no event after the state
  */
-record StoredEntity(EntityVersion version, byte[] state, @Nullable Event lastEvent) {
-  /** An entity without any event. */
+record StoredEntity(EntityVersion version, byte[] state, @Nullable EventNode lastEvent) {
+  /** An entity that was never written, or was deleted. */
   static final StoredEntity NONE = new StoredEntity(EntityVersion.NONE, new byte[0], null);
 
   /**
    * A node in a linked list of serialized events, newest first. Consecutive versions of an entity
    * share the nodes, so appending copies nothing.
    */
-  private record Event(byte[] bytes, @Nullable Event previous) {}
+  private record EventNode(byte[] bytes, @Nullable EventNode previous) {}
 
   static StoredEntity of(EntityVersion version, byte[] state, List<byte[]> events) {
     return new StoredEntity(version, state, null).with(version, events);
   }
 
-  StoredEntity with(EntityVersion next, List<byte[]> more) {
+  /** Returns a copy with the version {@code next} and with {@code newEvents} appended. */
+  StoredEntity with(EntityVersion next, List<byte[]> newEvents) {
     var last = lastEvent;
-    for (var event : more) {
-      last = new Event(event, last);
+    for (var event : newEvents) {
+      last = new EventNode(event, last);
     }
     return new StoredEntity(next, state, last);
   }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Collects the writes of a group's entities into batches. A batch is one command of the group, so
+ * Collects the writes of a group's entities into batches. A batch is one Raft command, so
  * its writes share the work of proposing, decoding and answering that command. Not thread-safe.
  *
  * @param <R> identifies the request that waits for the result of a write
@@ -26,8 +26,7 @@ final class WriteBatcher<R> {
   private long bytes = GroupCommandSerializer.MAX_BATCH_OVERHEAD;
 
   /**
-   * @param maxCommandBytes the maximum size of a command of the group. A write that may exceed this
-   *     size forms a batch of its own, so that no other write is refused together with it
+   * @param maxCommandBytes the maximum size of a Raft command. A write that may exceed this size is proposed alone, so that its refusal does not affect other writes
    * @param propose receives each batch, with the requests in the order of the writes
    */
   WriteBatcher(int maxCommandBytes, BiConsumer<List<Write>, List<R>> propose) {

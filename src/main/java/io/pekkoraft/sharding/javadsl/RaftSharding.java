@@ -12,7 +12,7 @@ import io.pekkoraft.internal.sharding.EntityHandlers;
 import io.pekkoraft.internal.sharding.EntityRegion;
 import io.pekkoraft.internal.sharding.EntityRepair;
 import io.pekkoraft.internal.sharding.EntityStateMachine;
-import io.pekkoraft.internal.sharding.GroupCount;
+import io.pekkoraft.internal.sharding.GroupCountCheck;
 import io.pekkoraft.internal.sharding.GroupProcessor;
 import io.pekkoraft.internal.sharding.PayloadCodec;
 import io.pekkoraft.internal.sharding.downing.DownUnreachableOnJoin;
@@ -352,7 +352,7 @@ public class RaftSharding implements Extension {
             RaftGroup.spawn(system, groupName(key, number), peers, EntityStateMachine::new, raft),
         CommandRouter.LOCAL,
         raft,
-        first -> GroupCount.fix(system, key.name(), first, settings.groups()));
+        first -> GroupCountCheck.run(system, key.name(), first, settings.groups()));
   }
 
   private Type startOnCluster(

@@ -79,16 +79,16 @@ class SessionApplierTest {
   }
 
   private LogEntry open(long stamp) {
-    return new SessionEntry.Open(SESSION, LIMITS, stamp).in(TERM);
+    return new SessionEntry.Open(SESSION, LIMITS, stamp).toLogEntry(TERM);
   }
 
   private LogEntry command(long sequence, long lowestUnanswered, long stamp, String command) {
     var number = new SerialNumber(SESSION, sequence, lowestUnanswered);
-    return new SessionEntry.Command(number, stamp, codec.encode(new Text(command))).in(TERM);
+    return new SessionEntry.Command(number, stamp, codec.encode(new Text(command))).toLogEntry(TERM);
   }
 
   private static LogEntry keepAlive(long lowestUnanswered, long stamp) {
-    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, stamp).in(TERM);
+    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, stamp).toLogEntry(TERM);
   }
 
   private static void assertFailure(Outcome outcome, Class<? extends RaftException> type) {
@@ -142,7 +142,7 @@ class SessionApplierTest {
   @DisplayName("closing a session twice succeeds, and a closed session applies no commands")
   void close() {
     peer.apply(open(0));
-    var close = new SessionEntry.Close(SESSION, 1).in(TERM);
+    var close = new SessionEntry.Close(SESSION, 1).toLogEntry(TERM);
 
     assertThat(peer.apply(close).result()).isEqualTo(SESSION);
     assertThat(peer.apply(close).result()).isEqualTo(SESSION);

@@ -120,7 +120,7 @@ class LeaderSessionsTest {
   @Test
   @DisplayName("a new leader's clock continues from the latest applied timestamp")
   void clockContinuesAfterAnElection() {
-    var old = new SessionEntry.Close(SessionId.of(1), 5_000).in(Term.of(1));
+    var old = new SessionEntry.Close(SessionId.of(1), 5_000).toLogEntry(Term.of(1));
     var leader = given().inTerm(1).withEntries(old).leader();
     leader.advanceTime(Duration.ofMillis(10));
     receivesOpenSession(leader);

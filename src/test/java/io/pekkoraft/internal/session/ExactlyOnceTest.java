@@ -8,20 +8,21 @@ import io.pekkoraft.internal.session.SessionTable.SessionDecision;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks the guarantees of sessions with {@link UnreliableClients}. */
+/** Checks that sessions deduplicate commands while clients crash and the network loses, duplicates and reorders messages. */
 class ExactlyOnceTest {
-  private static final SessionLimits LARGE = new SessionLimits(1_000_000, 10_000, 10_000_000, 8);
+  /** With these limits, no session expires. */
+  private static final SessionLimits GENEROUS_LIMITS = new SessionLimits(1_000_000, 10_000, 10_000_000, 8);
 
-  /** Sessions expire while their clients still use them. */
-  private static final SessionLimits SMALL = new SessionLimits(150, 12, 4_000, 8);
+  /** With these limits, sessions expire while their clients still use them. */
+  private static final SessionLimits TIGHT_LIMITS = new SessionLimits(150, 12, 4_000, 8);
 
   @Test
   @DisplayName("thesis §6.3 every command of an open session takes effect exactly once")
   void exactlyOnce() {
     for (var seed = 0L; seed < 15; seed++) {
-      var clients = new UnreliableClients(seed, LARGE);
+      var clients = new UnreliableClients(seed, GENEROUS_LIMITS);
       assertThatCode(() -> clients.run(10, 1500)).as("seed %s", seed).doesNotThrowAnyException();
-      assertThat(clients.lostSessions()).as("seed %s", seed).isZero();
+      assertThat(clients.expiredSessions()).as("seed %s", seed).isZero();
       assertThat(clients.commandsOfRunningClients())
           .as("seed %s", seed)
           .hasSizeGreaterThan(100)
@@ -37,10 +38,10 @@ class ExactlyOnceTest {
   void atMostOnce() {
     var crashes = 0L;
     for (var seed = 0L; seed < 15; seed++) {
-      var clients = new UnreliableClients(seed, SMALL);
+      var clients = new UnreliableClients(seed, TIGHT_LIMITS);
       assertThatCode(() -> clients.run(16, 1500)).as("seed %s", seed).doesNotThrowAnyException();
       crashes += clients.crashes();
-      assertThat(clients.lostSessions()).as("seed %s", seed).isPositive();
+      assertThat(clients.expiredSessions()).as("seed %s", seed).isPositive();
       assertThat(clients.decisions)
           .as("seed %s", seed)
           .containsKeys(SessionDecision.Kind.EXPIRED, SessionDecision.Kind.ALREADY_APPLIED);

@@ -16,15 +16,15 @@ class LeaderClockTest {
   @DisplayName(
       "thesis §6.3 a leader's timestamps continue from the last applied one, at the rate of its own"
           + " monotonic clock")
-  void stamps() {
+  void continuesFromLastTimestamp() {
     var clock = new LeaderClock(sessionsAt(5000), 70);
-    assertThat(clock.stamp(70)).isEqualTo(5000);
-    assertThat(clock.stamp(95)).isEqualTo(5025);
+    assertThat(clock.timestampAt(70)).isEqualTo(5000);
+    assertThat(clock.timestampAt(95)).isEqualTo(5025);
   }
 
   @Test
   @DisplayName("the monotonic clock may start at any value, also below zero")
-  void anyOrigin() {
-    assertThat(new LeaderClock(sessionsAt(5000), -70).stamp(30)).isEqualTo(5100);
+  void negativeMonotonicClock() {
+    assertThat(new LeaderClock(sessionsAt(5000), -70).timestampAt(30)).isEqualTo(5100);
   }
 }

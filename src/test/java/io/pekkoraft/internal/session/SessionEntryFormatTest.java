@@ -23,7 +23,7 @@ class SessionEntryFormatTest {
   private static final Term TERM = Term.of(7);
   private static final SessionId SESSION = SessionId.of(3);
 
-  /** The bytes of a session entry in a batch: term, kind, size and payload. */
+  /** A session entry and its expected encoding in a batch of entries: term, kind, size and payload. */
   private record Golden(SessionEntry entry, String hex) {
     @Override
     public String toString() {
@@ -57,9 +57,9 @@ class SessionEntryFormatTest {
   @ParameterizedTest
   @MethodSource("golden")
   @DisplayName("the binary format is unchanged, and encoded entries can be decoded")
-  void golden(Golden golden) {
+  void formatIsUnchanged(Golden golden) {
     var packed = Bytes.wrap(HexFormat.of().parseHex(golden.hex().replace(" ", "")));
-    assertThat(EntryBatch.of(golden.entry().in(TERM)).packed()).isEqualTo(packed);
+    assertThat(EntryBatch.of(golden.entry().toLogEntry(TERM)).packed()).isEqualTo(packed);
     assertThat(SessionEntry.of(EntryBatch.unpack(packed).entries().get(0)))
         .isEqualTo(golden.entry());
   }
@@ -67,8 +67,8 @@ class SessionEntryFormatTest {
   @ParameterizedTest
   @MethodSource("golden")
   @DisplayName("a malformed payload and an unknown format version are rejected")
-  void malformed(Golden golden) {
-    var entry = golden.entry().in(TERM);
+  void malformedPayload(Golden golden) {
+    var entry = golden.entry().toLogEntry(TERM);
     var bytes = entry.payload().array();
     var isCommand = entry.kind() == LogEntry.Kind.SESSION_COMMAND;
     for (var length = 0; length < bytes.length - (isCommand ? 2 : 0); length++) {
@@ -84,7 +84,7 @@ class SessionEntryFormatTest {
 
   @Test
   @DisplayName("invalid values are rejected")
-  void impossible() {
+  void invalidValues() {
     assertRejected(
         LogEntry.Kind.CLOSE_SESSION,
         payload("01 0000000000000001 0000000000000000"),

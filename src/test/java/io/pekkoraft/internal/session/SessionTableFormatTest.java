@@ -68,25 +68,25 @@ class SessionTableFormatTest {
   @Test
   @DisplayName("a decoded table behaves like the original")
   void roundTrip() {
-    var read = SessionTable.decode(Bytes.wrap(encoded()));
-    assertThat(read.encode()).isEqualTo(Bytes.wrap(encoded()));
-    assertThat(read.clock()).isEqualTo(40);
-    assertThat(read.limits()).isEqualTo(LIMITS);
-    assertThat(read.replyBytes()).isEqualTo(2 * 64 + 2);
+    var decoded = SessionTable.decode(Bytes.wrap(encoded()));
+    assertThat(decoded.encode()).isEqualTo(Bytes.wrap(encoded()));
+    assertThat(decoded.clock()).isEqualTo(40);
+    assertThat(decoded.limits()).isEqualTo(LIMITS);
+    assertThat(decoded.replyBytes()).isEqualTo(2 * 64 + 2);
 
     var number = new SerialNumber(SessionId.of(3), 2, 2);
-    assertThat(read.decide(number, 0).reply()).isEqualTo(Bytes.wrap(new byte[] {7, 8}));
+    assertThat(decoded.decide(number, 0).reply()).isEqualTo(Bytes.wrap(new byte[] {7, 8}));
 
-    read.advance(1020);
-    assertThat(read.size()).isEqualTo(1);
+    decoded.advance(1020);
+    assertThat(decoded.size()).isEqualTo(1);
   }
 
   @Test
   @DisplayName("an empty table can be encoded and decoded")
   void empty() {
-    var nothing = new SessionTable().encode();
-    assertThat(nothing.size()).isEqualTo(FIRST_SESSION);
-    assertThat(SessionTable.decode(nothing).encode()).isEqualTo(nothing);
+    var emptyTable = new SessionTable().encode();
+    assertThat(emptyTable.size()).isEqualTo(FIRST_SESSION);
+    assertThat(SessionTable.decode(emptyTable).encode()).isEqualTo(emptyTable);
   }
 
   @Test
@@ -101,8 +101,8 @@ class SessionTableFormatTest {
 
   @Test
   @DisplayName("invalid values are rejected")
-  void malformed() {
-    assertRejected(with(VERSION, (byte) 2), "format version 2, but this peer supports only 1");
+  void invalidValues() {
+    assertRejected(withByte(VERSION, (byte) 2), "format version 2, but this peer supports only 1");
     assertRejected(withLong(CLOCK, -1), "has a negative clock: -1.");
     assertRejected(withLong(CLOCK, 39), "out of order");
     assertRejected(withInt(SESSION_COUNT, -1), "number of sessions: -1");
@@ -114,8 +114,8 @@ class SessionTableFormatTest {
     assertRejected(withLong(FIRST_SESSION, 3), "contains session 3 twice.");
     assertRejected(withLong(FIRST_SESSION + LAST_HEARD, 41), "out of order");
     assertRejected(withLong(SECOND_SESSION + LAST_HEARD, 19), "out of order");
-    assertRejected(withLong(FIRST_SESSION + LOWEST_UNANSWERED, 0), "lowest unanswered command: 0");
-    assertRejected(withLong(SECOND_SESSION + LOWEST_UNANSWERED, Long.MAX_VALUE - 2), "too high");
+    assertRejected(withLong(FIRST_SESSION + LOWEST_UNANSWERED, 0), "lowest unanswered sequence number: 0");
+    assertRejected(withLong(SECOND_SESSION + LOWEST_UNANSWERED, Long.MAX_VALUE - 2), "overflows");
     assertRejected(withInt(FIRST_SESSION + REPLY_COUNT, -1), "number of replies: -1");
     assertRejected(withInt(REPLY_OFFSET, 4), "invalid offset: 3");
     assertRejected(withInt(REPLY_OFFSET, 1 << 16), "invalid offset: 65536");
@@ -141,11 +141,11 @@ class SessionTableFormatTest {
 
   private static byte[] encoded() {
     var sessions = new SessionTable();
-    var three = SessionId.of(3);
-    sessions.open(three, LIMITS, 10);
+    var session3 = SessionId.of(3);
+    sessions.open(session3, LIMITS, 10);
     sessions.open(SessionId.of(4), LIMITS, 20);
-    apply(sessions, new SerialNumber(three, 5, 2), new byte[0]);
-    apply(sessions, new SerialNumber(three, 2, 1), new byte[] {7, 8});
+    apply(sessions, new SerialNumber(session3, 5, 2), new byte[0]);
+    apply(sessions, new SerialNumber(session3, 2, 1), new byte[] {7, 8});
     return sessions.encode().array();
   }
 
@@ -161,7 +161,7 @@ class SessionTableFormatTest {
         .hasMessageContaining(message);
   }
 
-  private static byte[] with(int at, byte value) {
+  private static byte[] withByte(int at, byte value) {
     return ByteBuffer.wrap(encoded()).put(at, value).array();
   }
 

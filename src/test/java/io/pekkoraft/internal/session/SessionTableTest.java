@@ -18,12 +18,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class SessionTableTest {
-  private static final SessionLimits LARGE = new SessionLimits(1000, 100, 100_000, 16);
+  private static final SessionLimits GENEROUS_LIMITS = new SessionLimits(1000, 100, 100_000, 16);
   private final SessionTable sessions = new SessionTable();
 
   @Test
   @DisplayName("thesis §6.3 a command is applied once and then answered with the cached reply")
-  void once() {
+  void appliesOnce() {
     var a = open(1, 0);
 
     assertThat(send(a, 1, 1, 10).kind()).isEqualTo(APPLY);
@@ -48,7 +48,7 @@ class SessionTableTest {
   @Test
   @DisplayName(
       "thesis §6.3 replies that the client has received are discarded, and late copies are stale")
-  void discarded() {
+  void discardsReceivedReplies() {
     var a = open(1, 0);
     send(a, 1, 1, 0);
     send(a, 2, 1, 0);
@@ -61,7 +61,7 @@ class SessionTableTest {
 
   @Test
   @DisplayName("a command that its client has cancelled can't take effect any more")
-  void cancelled() {
+  void cancelledCommand() {
     var a = open(1, 0);
     sessions.keepAlive(a, 6, 0);
 
@@ -88,8 +88,8 @@ class SessionTableTest {
     assertThat(send(a, 1, 1, 1499).kind()).isEqualTo(ALREADY_APPLIED);
     assertThat(send(a, 1, 1, 2499).kind()).isEqualTo(EXPIRED);
 
-    var again = open(7, 2499);
-    assertThat(again).isNotEqualTo(a);
+    var newSession = open(7, 2499);
+    assertThat(newSession).isNotEqualTo(a);
     assertThat(send(a, 1, 1, 2499).kind()).isEqualTo(EXPIRED);
     assertThat(send(a, 2, 1, 2499).kind()).isEqualTo(EXPIRED);
   }
@@ -120,7 +120,7 @@ class SessionTableTest {
 
   @Test
   @DisplayName("commands and keep-alives keep a session open")
-  void alive() {
+  void keepsSessionOpen() {
     var a = open(1, 0);
     var b = open(2, 0);
 
@@ -131,14 +131,14 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("when the table is full, the session of the client that was silent longest expires")
-  void fullOfSessions() {
-    var three = new SessionLimits(1000, 3, 100_000, 16);
-    var a = open(1, three, 0);
-    var b = open(2, three, 0);
-    open(3, three, 0);
+  @DisplayName("when the table is full, the least recently used session expires")
+  void tooManySessions() {
+    var maxThreeSessions = new SessionLimits(1000, 3, 100_000, 16);
+    var a = open(1, maxThreeSessions, 0);
+    var b = open(2, maxThreeSessions, 0);
+    open(3, maxThreeSessions, 0);
     send(a, 1, 1, 0);
-    open(4, three, 0);
+    open(4, maxThreeSessions, 0);
 
     assertThat(sessions.size()).isEqualTo(3);
     assertThat(send(b, 1, 1, 0).kind()).isEqualTo(EXPIRED);
@@ -147,11 +147,11 @@ class SessionTableTest {
 
   @Test
   @DisplayName(
-      "when the replies are too large, the sessions of the clients that were silent longest expire")
-  void fullOfReplies() {
-    var small = new SessionLimits(1000, 10, 200, 16);
-    var a = open(1, small, 0);
-    var b = open(2, small, 0);
+      "when the cached replies exceed their limit, the least recently used sessions expire")
+  void tooManyReplyBytes() {
+    var max200ReplyBytes = new SessionLimits(1000, 10, 200, 16);
+    var a = open(1, max200ReplyBytes, 0);
+    var b = open(2, max200ReplyBytes, 0);
     send(a, 1, 1, 0);
     send(b, 1, 1, 0);
     send(b, 2, 1, 0);
@@ -161,11 +161,11 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("a session whose own replies exceed the limit expires alone")
+  @DisplayName("if the replies of one session exceed the limit, only that session expires")
   void repliesOfOneSession() {
-    var small = new SessionLimits(1000, 10, 200, 16);
-    var a = open(1, small, 0);
-    var b = open(2, small, 0);
+    var max200ReplyBytes = new SessionLimits(1000, 10, 200, 16);
+    var a = open(1, max200ReplyBytes, 0);
+    var b = open(2, max200ReplyBytes, 0);
     send(b, 1, 1, 0);
     send(b, 2, 1, 0);
 
@@ -203,7 +203,7 @@ class SessionTableTest {
   @DisplayName(
       "no other call is allowed between the decision to apply a command and the recording of its"
           + " reply")
-  void due() {
+  void noCallWhileApplying() {
     var a = open(1, 0);
     var number = new SerialNumber(a, 1, 1);
     assertThatThrownBy(() -> sessions.applied(number, Bytes.EMPTY))
@@ -230,8 +230,8 @@ class SessionTableTest {
     var a = SessionId.of(1);
     assertThatThrownBy(() -> SessionId.of(0)).isInstanceOf(IllegalArgumentException.class);
 
-    for (var wrong : new long[][] {{0, 1}, {1, 0}, {1, 2}, {-1, -1}, {Long.MAX_VALUE, 1}}) {
-      assertThatThrownBy(() -> new SerialNumber(a, wrong[0], wrong[1]), "%s %s", wrong[0], wrong[1])
+    for (var invalid : new long[][] {{0, 1}, {1, 0}, {1, 2}, {-1, -1}, {Long.MAX_VALUE, 1}}) {
+      assertThatThrownBy(() -> new SerialNumber(a, invalid[0], invalid[1]), "%s %s", invalid[0], invalid[1])
           .isInstanceOf(IllegalArgumentException.class);
     }
     assertThat(new SerialNumber(a, 7, 7)).hasToString("1/7");
@@ -262,7 +262,7 @@ class SessionTableTest {
   }
 
   private SessionId open(long id, long stamp) {
-    return open(id, LARGE, stamp);
+    return open(id, GENEROUS_LIMITS, stamp);
   }
 
   private SessionId open(long id, SessionLimits limits, long stamp) {

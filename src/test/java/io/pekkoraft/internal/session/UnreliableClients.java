@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Compares session tables with a model, while clients send commands over an unreliable network. */
+/** Simulates clients that send commands and may crash, on a network that loses, duplicates and reorders messages. Each delivered message is applied to the session tables of two peers and to a simple reference model, and all three must agree. */
 final class UnreliableClients {
   private final Random random;
   private final SessionLimits limits;
@@ -24,12 +24,13 @@ final class UnreliableClients {
   private final List<Runnable> network = new ArrayList<>();
   private final Map<SerialNumber, Integer> effects = new LinkedHashMap<>();
   private final TreeMap<SessionId, SessionModel> model = new TreeMap<>();
-  private final SessionTable peer = new SessionTable();
-  private SessionTable other = new SessionTable();
+  private final SessionTable firstTable = new SessionTable();
+  /** This table is sometimes replaced by a decoded copy of the first table, as if from a snapshot. */
+  private SessionTable secondTable = new SessionTable();
   private long index;
   private long time;
   private long modelClock;
-  private long requests;
+  private long requestCount;
 
   final Map<SessionDecision.Kind, Integer> decisions = new TreeMap<>();
 
@@ -52,8 +53,8 @@ final class UnreliableClients {
   private final class Client {
     SessionId session;
     boolean crashed;
-    boolean lost;
-    long next = 1;
+    boolean sessionExpired;
+    long nextSequence = 1;
     final TreeMap<Long, Bytes> replies = new TreeMap<>();
 
     long lowestUnanswered() {
@@ -65,38 +66,38 @@ final class UnreliableClients {
     }
 
     void send(boolean newCommand) {
-      if (crashed || lost) {
+      if (crashed || sessionExpired) {
         return;
       }
       if (session == null) {
-        network.add(this::opened);
+        network.add(this::openSession);
         return;
       }
       var lowest = lowestUnanswered();
-      if (newCommand && next - lowest <= limits.maxInFlight()) {
-        next++;
+      if (newCommand && nextSequence - lowest <= limits.maxInFlight()) {
+        nextSequence++;
       }
-      for (var sequence = lowest; sequence < next; sequence++) {
+      for (var sequence = lowest; sequence < nextSequence; sequence++) {
         if (!replies.containsKey(sequence)) {
           var number = new SerialNumber(session, sequence, lowest);
-          network.add(() -> delivered(this, number));
+          network.add(() -> handleCommand(this, number));
         }
       }
     }
 
-    void opened() {
+    void openSession() {
       var id = open();
       if (!crashed && session == null) {
         session = id;
       }
     }
 
-    void receives(SerialNumber number, SessionDecision.Kind kind, Bytes reply) {
+    void receiveReply(SerialNumber number, SessionDecision.Kind kind, Bytes reply) {
       if (crashed || random.nextInt(4) == 0) {
         return;
       }
       if (kind == SessionDecision.Kind.EXPIRED) {
-        lost = true;
+        sessionExpired = true;
       } else if (reply != null) {
         var before = replies.putIfAbsent(number.sequence(), reply);
         assertThat(reply).as("reply to %s", number).isEqualTo(before == null ? reply : before);
@@ -104,12 +105,12 @@ final class UnreliableClients {
     }
   }
 
-  void run(int count, int steps) {
-    for (var i = 0; i < count; i++) {
+  void run(int clientCount, int steps) {
+    for (var i = 0; i < clientCount; i++) {
       clients.add(new Client());
     }
     for (var step = 0; step < steps; step++) {
-      var client = clients.get(random.nextInt(count));
+      var client = clients.get(random.nextInt(clientCount));
       client.send(true);
       client.crashed |= random.nextInt(400) == 0;
       deliver(random.nextInt(4));
@@ -121,14 +122,14 @@ final class UnreliableClients {
     }
   }
 
-  /** Delivers messages in any order, some of them never and some several times. */
+  /** Delivers messages in random order. Some are lost, and some are duplicated. */
   private void deliver(int messages) {
     for (var i = 0; i < messages && !network.isEmpty(); i++) {
       var at = random.nextInt(network.size());
       var message = random.nextInt(5) == 0 ? network.get(at) : network.remove(at);
       if (random.nextInt(6) > 0) {
         message.run();
-        comparePeers();
+        compareTables();
       }
     }
     while (network.size() > 500) {
@@ -140,8 +141,8 @@ final class UnreliableClients {
     var stamp = stamp();
     index++;
     var id = SessionId.of(index);
-    peer.open(id, limits, stamp);
-    other.open(id, limits, stamp);
+    firstTable.open(id, limits, stamp);
+    secondTable.open(id, limits, stamp);
     expireInModel(stamp);
     model.put(id, new SessionModel());
     heardFromInModel(id);
@@ -149,29 +150,29 @@ final class UnreliableClients {
     return id;
   }
 
-  private void delivered(Client client, SerialNumber number) {
+  private void handleCommand(Client client, SerialNumber number) {
     var stamp = stamp();
     index++;
     var expected = decideInModel(number, stamp);
     decisions.merge(expected, 1, Integer::sum);
-    var decision = peer.decide(number, stamp);
-    assertThat(decision.kind()).as("%s at %s", number, index).isEqualTo(expected);
-    assertThat(other.decide(number, stamp)).as("other peer, %s", number).isEqualTo(decision);
+    var decision = firstTable.decide(number, stamp);
+    assertThat(decision.kind()).as("%s at index %s", number, index).isEqualTo(expected);
+    assertThat(secondTable.decide(number, stamp)).as("second table, %s", number).isEqualTo(decision);
     var reply = decision.kind() == SessionDecision.Kind.ALREADY_APPLIED ? decision.reply() : null;
     if (decision.kind() == SessionDecision.Kind.ALREADY_APPLIED) {
       assertThat(reply).isEqualTo(model.get(number.session()).replies.get(number.sequence()));
     } else if (decision.kind() == SessionDecision.Kind.APPLY) {
       reply = apply(number);
     }
-    client.receives(number, decision.kind(), reply);
+    client.receiveReply(number, decision.kind(), reply);
   }
 
   private Bytes apply(SerialNumber number) {
-    var name = new SerialNumber(number.session(), number.sequence(), 1);
-    assertThat(effects.merge(name, 1, Integer::sum)).as("effects of %s", number).isEqualTo(1);
+    var commandId = new SerialNumber(number.session(), number.sequence(), 1);
+    assertThat(effects.merge(commandId, 1, Integer::sum)).as("effects of %s", number).isEqualTo(1);
     var reply = Bytes.wrap(ByteBuffer.allocate(8 + random.nextInt(40)).putLong(0, index).array());
-    peer.applied(number, reply);
-    other.applied(number, reply);
+    firstTable.applied(number, reply);
+    secondTable.applied(number, reply);
     var session = model.get(number.session());
     session.replies.put(number.sequence(), reply);
     if (session.bytes() > limits.maxTotalReplyBytes()) {
@@ -209,7 +210,7 @@ final class UnreliableClients {
 
   private void heardFromInModel(SessionId id) {
     model.get(id).lastHeard = modelClock;
-    model.get(id).lastRequest = ++requests;
+    model.get(id).lastRequest = ++requestCount;
   }
 
   private void expireExcessInModel() {
@@ -229,16 +230,16 @@ final class UnreliableClients {
     return time + random.nextInt(41) - 20;
   }
 
-  private void comparePeers() {
-    var encoded = peer.encode();
-    assertThat(other.encode()).as("peers at %s", index).isEqualTo(encoded);
+  private void compareTables() {
+    var encoded = firstTable.encode();
+    assertThat(secondTable.encode()).as("tables at index %s", index).isEqualTo(encoded);
     if (random.nextInt(20) == 0) {
-      other = SessionTable.decode(encoded);
+      secondTable = SessionTable.decode(encoded);
     }
   }
 
-  long lostSessions() {
-    return clients.stream().filter(client -> client.lost).count();
+  long expiredSessions() {
+    return clients.stream().filter(client -> client.sessionExpired).count();
   }
 
   long crashes() {
@@ -249,9 +250,9 @@ final class UnreliableClients {
   List<SerialNumber> commandsOfRunningClients() {
     var numbers = new ArrayList<SerialNumber>();
     for (var client : clients) {
-      if (!client.crashed && !client.lost && client.session != null) {
-        assertThat(client.replies).hasSize((int) client.next - 1);
-        for (var sequence = 1L; sequence < client.next; sequence++) {
+      if (!client.crashed && !client.sessionExpired && client.session != null) {
+        assertThat(client.replies).hasSize((int) client.nextSequence - 1);
+        for (var sequence = 1L; sequence < client.nextSequence; sequence++) {
           numbers.add(new SerialNumber(client.session, sequence, 1));
         }
       }
@@ -259,6 +260,7 @@ final class UnreliableClients {
     return numbers;
   }
 
+  /** How often each command was applied. */
   Map<SerialNumber, Integer> effects() {
     return effects;
   }

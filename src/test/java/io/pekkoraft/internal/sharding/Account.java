@@ -10,7 +10,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * An account whose balance is never negative. Each event contains the number of earlier changes.
+ * An entity for tests: a bank account whose balance is never negative. Each event contains the number of earlier changes, so the event handler detects an event that is applied to the wrong state.
  */
 public final class Account extends RaftEntity<Account.Command, Account.Event, Account.Balance> {
   public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Account");
@@ -24,12 +24,12 @@ public final class Account extends RaftEntity<Account.Command, Account.Event, Ac
   public record Get(ActorRef<StatusReply<Balance>> replyTo) implements Command {}
 
   /** A command whose handler throws an exception. */
-  public record Nonsense(ActorRef<StatusReply<Balance>> replyTo) implements Command {}
+  public record Throw(ActorRef<StatusReply<Balance>> replyTo) implements Command {}
 
   /** A command whose event has no serializer. */
   public record Unserializable(ActorRef<StatusReply<Balance>> replyTo) implements Command {}
 
-  /** A command whose serializer, Jackson, fails. */
+  /** A command that can't be serialized, because Jackson calls its getter, which throws. */
   static final class Unsendable implements Command {
     public String getText() {
       throw new IllegalStateException("No text.");
@@ -38,9 +38,9 @@ public final class Account extends RaftEntity<Account.Command, Account.Event, Ac
 
   interface Event {}
 
-  record Changed(long by, long number) implements Event, CborSerializable {}
+  record Changed(long delta, long earlierChanges) implements Event, CborSerializable {}
 
-  record Strange() implements Event {}
+  record UnserializableEvent() implements Event {}
 
   public record Balance(long amount, long changes) implements CborSerializable {}
 
@@ -90,12 +90,12 @@ public final class Account extends RaftEntity<Account.Command, Account.Event, Ac
             Unserializable.class,
             (balance, unserializable) ->
                 Effect()
-                    .persist(new Strange())
+                    .persist(new UnserializableEvent())
                     .thenReply(unserializable.replyTo(), StatusReply::success))
         .onCommand(
-            Nonsense.class,
-            (balance, nonsense) -> {
-              throw new IllegalStateException("Nonsense");
+            Throw.class,
+            (balance, command) -> {
+              throw new IllegalStateException("The command handler fails on purpose.");
             })
         .build();
   }
@@ -104,15 +104,15 @@ public final class Account extends RaftEntity<Account.Command, Account.Event, Ac
   public EventHandler<Balance, Event> eventHandler() {
     return newEventHandlerBuilder()
         .forAnyState()
-        .onEvent(Strange.class, (balance, strange) -> balance)
+        .onEvent(UnserializableEvent.class, (balance, unserializable) -> balance)
         .onEvent(
             Changed.class,
             (balance, changed) -> {
-              if (changed.number() != balance.changes() || balance.amount() + changed.by() < 0) {
+              if (changed.earlierChanges() != balance.changes() || balance.amount() + changed.delta() < 0) {
                 throw new AssertionError(
                     "The event was decided on another state: " + changed + ", " + balance);
               }
-              return new Balance(balance.amount() + changed.by(), balance.changes() + 1);
+              return new Balance(balance.amount() + changed.delta(), balance.changes() + 1);
             })
         .build();
   }

@@ -35,9 +35,9 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 
-/** Nodes of a Pekko Cluster in one process. */
+/** Starts and stops the nodes of a Pekko Cluster in one process, for tests with {@link Account} entities. */
 final class ClusterNodes implements AutoCloseable {
-  private static final String SETTINGS =
+  private static final String DEFAULT_SETTINGS =
       """
       pekko {
         loglevel = WARNING
@@ -82,7 +82,7 @@ final class ClusterNodes implements AutoCloseable {
 
   /**
    * @param directory contains a directory for each node
-   * @param settings override those of the tests
+   * @param settings HOCON text that overrides the defaults in {@link #DEFAULT_SETTINGS}
    */
   ClusterNodes(Path directory, String settings) {
     this.directory = directory;
@@ -93,7 +93,7 @@ final class ClusterNodes implements AutoCloseable {
     List.of("n1", "n2", "n3").forEach(this::start);
   }
 
-  /** A restarted node has its old data directory and address. */
+  /** Starts a node with a store. A restarted node keeps its data directory and address. */
   ActorSystem<Void> start(String id) {
     return start(id, directory.resolve(id));
   }
@@ -117,7 +117,7 @@ final class ClusterNodes implements AutoCloseable {
     return system;
   }
 
-  /** The address of another running node; the first node joins itself. */
+  /** The seed node for {@code id}: another running node, or the node itself if no other one runs. */
   private Address seed(String id) {
     return systems.keySet().stream()
         .filter(other -> !other.equals(id))
@@ -127,7 +127,7 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   private Config config(String id, List<String> roles, int port, Path data) {
-    var own =
+    var nodeSettings =
         Map.of(
             "pekko.remote.artery.canonical.hostname",
             "127.0.0.1",
@@ -141,9 +141,9 @@ final class ClusterNodes implements AutoCloseable {
             id,
             "pekko-raft.journal.dir",
             data.toString());
-    return ConfigFactory.parseMap(own)
+    return ConfigFactory.parseMap(nodeSettings)
         .withFallback(ConfigFactory.parseString(settings))
-        .withFallback(ConfigFactory.parseString(SETTINGS))
+        .withFallback(ConfigFactory.parseString(DEFAULT_SETTINGS))
         .withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"))
         .withFallback(ConfigFactory.defaultReferenceUnresolved())
         .resolve();
@@ -157,14 +157,14 @@ final class ClusterNodes implements AutoCloseable {
     return addresses.get(id);
   }
 
-  /** The number of deposits that a node has decided. */
+  /** How often the command handler has run for a deposit on this node. */
   int decided(String id) {
-    return decided.computeIfAbsent(id, first -> new AtomicInteger()).get();
+    return decided.computeIfAbsent(id, absent -> new AtomicInteger()).get();
   }
 
   CompletionStage<Done> init(String id) {
     var system = system(id);
-    var count = decided.computeIfAbsent(id, first -> new AtomicInteger());
+    var count = decided.computeIfAbsent(id, absent -> new AtomicInteger());
     return RaftSharding.get(system)
         .init(
             Entity.of(Account.KEY, context -> new Account(count::incrementAndGet)),
@@ -173,7 +173,7 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /**
-   * Waits until all nodes are ready. No node may be stopped earlier, because a new group waits for
+   * Initializes the entity type on all nodes, and waits until they are ready. No node may be stopped earlier, because a new group waits for
    * all its founders.
    */
   void initAll() throws Exception {
@@ -198,14 +198,14 @@ final class ClusterNodes implements AutoCloseable {
     return RaftSharding.get(system(node)).entityRefFor(Account.KEY, id);
   }
 
-  /** Makes a deposit in each account, and requires at least {@code minChanges} changes of each. */
+  /** Makes a deposit in each account, and requires that each account then has at least {@code minChanges} changes. */
   void depositInEachAccount(String node, long minChanges) throws Exception {
     for (var i = 0; i < ACCOUNTS; i++) {
       assertThat(deposit(node, "e" + i).changes()).isGreaterThanOrEqualTo(minChanges);
     }
   }
 
-  /** Repeats a deposit that fails, because a node may just have been killed. */
+  /** Deposits 1 in an account. Retries after a failure, because a node may just have been killed. */
   Balance deposit(String node, String id) throws Exception {
     for (var tries = 1; ; tries++) {
       try {
@@ -226,6 +226,7 @@ final class ClusterNodes implements AutoCloseable {
     await(system.getWhenTerminated());
   }
 
+  /** Stops a node gracefully, with Pekko's coordinated shutdown. */
   void stop(String id) throws Exception {
     var system = systems.remove(id);
     await(CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.actorSystemTerminateReason()));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CommandOrderTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Sequence");
-  private static final List<String> IDS = List.of("n1", "n2", "n3");
+  private static final List<String> NODE_IDS = List.of("n1", "n2", "n3");
   private static final String SETTINGS =
       "pekko-raft.sharding { groups = 1, max-waiting = 100000, max-retries = 1000 }";
   private static final int TRANSFERS = 20;
@@ -46,16 +46,18 @@ class CommandOrderTest {
   record Added(int number) implements CborSerializable {}
 
   /**
-   * @param overtaken the number of commands that arrived after one with a higher number
+   * The state of the entity.
+   *
+   * @param outOfOrder the number of commands that arrived after one with a higher number
    */
-  record Sequence(int highest, int count, int overtaken) implements CborSerializable {
+  record Sequence(int highest, int count, int outOfOrder) implements CborSerializable {
     Sequence with(int number) {
       return new Sequence(
-          Math.max(highest, number), count + 1, overtaken + (number < highest ? 1 : 0));
+          Math.max(highest, number), count + 1, outOfOrder + (number < highest ? 1 : 0));
     }
   }
 
-  private static final class Numbers extends RaftEntity<Command, Added, Sequence> {
+  private static final class SequenceEntity extends RaftEntity<Command, Added, Sequence> {
     @Override
     public Sequence emptyState() {
       return new Sequence(0, 0, 0);
@@ -67,11 +69,11 @@ class CommandOrderTest {
           .forAnyState()
           .onCommand(
               Add.class,
-              (all, add) ->
+              (sequence, add) ->
                   Effect()
                       .persist(new Added(add.number()))
                       .thenReply(add.replyTo(), after -> Done.done()))
-          .onCommand(Get.class, (all, get) -> Effect().reply(get.replyTo(), all))
+          .onCommand(Get.class, (sequence, get) -> Effect().reply(get.replyTo(), sequence))
           .build();
     }
 
@@ -79,7 +81,7 @@ class CommandOrderTest {
     public EventHandler<Sequence, Added> eventHandler() {
       return newEventHandlerBuilder()
           .forAnyState()
-          .onEvent(Added.class, (all, added) -> all.with(added.number()))
+          .onEvent(Added.class, (sequence, added) -> sequence.with(added.number()))
           .build();
     }
   }
@@ -88,7 +90,7 @@ class CommandOrderTest {
     var system = nodes.system(id);
     return RaftSharding.get(system)
         .init(
-            Entity.of(KEY, context -> new Numbers()),
+            Entity.of(KEY, context -> new SequenceEntity()),
             ShardingSettings.create(system),
             RaftSettings.create(system));
   }
@@ -122,13 +124,13 @@ class CommandOrderTest {
 
   @Test
   @DisplayName("commands of one sender to an entity keep their order during leadership transfers")
-  void keepTheirOrder() throws Exception {
+  void commandsKeepTheirOrder() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
-      for (var ready : IDS.stream().map(id -> init(nodes, id)).toList()) {
+      for (var ready : NODE_IDS.stream().map(id -> init(nodes, id)).toList()) {
         await(ready);
       }
-      var senders = IDS.stream().map(id -> new Sender(nodes, id)).toList();
+      var senders = NODE_IDS.stream().map(id -> new Sender(nodes, id)).toList();
       var group = RaftSharding.get(nodes.system("n1")).group(KEY, 0);
 
       for (var i = 0; i < TRANSFERS; i++) {

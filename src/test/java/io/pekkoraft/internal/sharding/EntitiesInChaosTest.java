@@ -13,8 +13,8 @@ class EntitiesInChaosTest {
   private static final int SEEDS = Integer.getInteger("sim.entities.seeds", 8);
 
   private static LongStream seeds() {
-    var only = Long.getLong("sim.seed");
-    return only == null ? LongStream.rangeClosed(1, SEEDS) : LongStream.of(only);
+    var singleSeed = Long.getLong("sim.seed");
+    return singleSeed == null ? LongStream.rangeClosed(1, SEEDS) : LongStream.of(singleSeed);
   }
 
   @Test

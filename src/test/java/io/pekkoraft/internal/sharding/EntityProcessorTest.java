@@ -55,7 +55,7 @@ class EntityProcessorTest {
   }
 
   @BeforeEach
-  void begin() {
+  void setUp() {
     group = new ManualGroup();
     writerEpochs = 0;
     failures.getAllReceived();
@@ -82,23 +82,23 @@ class EntityProcessorTest {
         MAX_COMMAND_BYTES);
   }
 
-  private void deposit(EntityProcessor<?, ?, ?> at, long amount) {
-    deliver(at, new Deposit(amount, replies.getRef()));
+  private void deposit(EntityProcessor<?, ?, ?> target, long amount) {
+    deliver(target, new Deposit(amount, replies.getRef()));
   }
 
-  private void deliver(EntityProcessor<?, ?, ?> at, Account.Command command) {
-    at.deliver(delivery(command, Duration.ofSeconds(5)));
+  private void deliver(EntityProcessor<?, ?, ?> target, Account.Command command) {
+    target.deliver(delivery(command, Duration.ofSeconds(5)));
   }
 
   private CommandDelivery delivery(Account.Command command, Duration timeout) {
     return CommandDelivery.of("a", command, DeliveryListener.of(failures.getRef()), timeout);
   }
 
-  private List<Balance> replied() {
+  private List<Balance> repliedBalances() {
     return replies.getAllReceived().stream().map(StatusReply::getValue).toList();
   }
 
-  private List<Class<?>> failed() {
+  private List<Class<?>> failureTypes() {
     return failures.getAllReceived().stream()
         .<Class<?>>map(failure -> ((Status.Failure) failure).cause().getClass())
         .toList();
@@ -106,56 +106,55 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "when another node leads, waiting commands are sent there and pending ones are answered here")
+      "after a loss of leadership, waiting commands are returned and pending ones are still answered")
   void leaderChange() {
-    var forwarded = new ArrayList<CommandDelivery>();
+    var returned = new ArrayList<CommandDelivery>();
     deposit(processor, 1);
     group.answerAll(); // The state is loaded, and one deposit has completed.
     for (var i = 0; i < 12; i++) {
       deposit(processor, 1); // Ten commands have been decided, and two wait.
     }
 
-    processor.moveTo(forwarded::add);
-    assertThat(forwarded).hasSize(2);
-    assertThat(processor.isMoved()).isFalse();
+    processor.stopDeciding(returned::add);
+    assertThat(returned).hasSize(2);
+    assertThat(processor.isStoppedAndIdle()).isFalse();
     assertThat(processor.isReleased()).isFalse();
 
     group.answerAll();
     assertThat(processor.isReleased()).isTrue();
-    assertThat(forwarded).hasSize(2);
-    assertThat(processor.isMoved()).isTrue();
+    assertThat(returned).hasSize(2);
+    assertThat(processor.isStoppedAndIdle()).isTrue();
     assertThat(replies.getAllReceived()).hasSize(11);
   }
 
   @Test
   @DisplayName(
-      "commands without effect during a leader change are decided again on the new leader, in"
-          + " order")
+      "after a loss of leadership, pending commands that had no effect are returned in order")
   void commandsWithoutEffect() {
-    var forwarded = new ArrayList<CommandDelivery>();
+    var returned = new ArrayList<CommandDelivery>();
     deposit(processor, 1);
     group.answerAll();
     deposit(processor, 2);
     deposit(processor, 3);
 
-    processor.moveTo(forwarded::add);
+    processor.stopDeciding(returned::add);
     group.failNext(new NotLeader(Optional.empty()));
-    assertThat(forwarded).isEmpty();
+    assertThat(returned).isEmpty();
     group.requests().remove(0).answered(new Mismatch(EntityVersion.NONE));
-    assertThat(forwarded)
+    assertThat(returned)
         .extracting(delivery -> ((Deposit) delivery.command()).amount())
         .containsExactly(2L, 3L);
-    assertThat(processor.isMoved()).isTrue();
+    assertThat(processor.isStoppedAndIdle()).isTrue();
   }
 
   @Test
   @DisplayName("a processor that gets commands after a leader change accepts them again")
-  void usedAgain() {
-    var forwarded = new ArrayList<CommandDelivery>();
-    processor.moveTo(forwarded::add);
+  void decidesAgainAfterLeaderChange() {
+    var returned = new ArrayList<CommandDelivery>();
+    processor.stopDeciding(returned::add);
     deposit(processor, 1);
     group.answerAll();
-    assertThat(forwarded).isEmpty();
+    assertThat(returned).isEmpty();
     assertThat(replies.receiveMessage().getValue()).isEqualTo(new Balance(1, 1));
   }
 
@@ -166,13 +165,13 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.answerNext(); // Answers the request that loads the entity.
     assertThat(group.requests()).hasSize(2);
-    assertThat(replied()).isEmpty();
+    assertThat(repliedBalances()).isEmpty();
     assertThat(group.answerNext())
         .isEqualTo(new Persisted(new EntityVersion(1, new WriterEpoch(1))));
-    assertThat(replied()).containsExactly(new Balance(1, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
     assertThat(group.answerNext())
         .isEqualTo(new Persisted(new EntityVersion(2, new WriterEpoch(1))));
-    assertThat(replied()).containsExactly(new Balance(3, 2));
+    assertThat(repliedBalances()).containsExactly(new Balance(3, 2));
     assertThat(processor.isIdle()).isTrue();
   }
 
@@ -185,9 +184,9 @@ class EntityProcessorTest {
     assertThat(group.requests()).hasSize(2);
     var read = group.requests().remove(1);
     read.answered(group.apply(read.command()));
-    assertThat(replied()).isEmpty();
+    assertThat(repliedBalances()).isEmpty();
     group.answerNext();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
 
   @Test
@@ -204,8 +203,8 @@ class EntityProcessorTest {
     assertThat(group.answerNext())
         .isInstanceOf(Mismatch.class); // The event of the other processor.
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
-    assertThat(failed()).isEmpty();
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
+    assertThat(failureTypes()).isEmpty();
   }
 
   @Test
@@ -216,12 +215,12 @@ class EntityProcessorTest {
     group.apply(new GroupCommand.Delete("a", group.version("a")));
     deliver(processor, new Get(replies.getRef()));
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(0, 0));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(0, 0));
   }
 
   @Test
   @DisplayName(
-      "an event that follows lost events is never applied after the events that replaced them")
+      "a write that is based on a lost write is refused, even if another write has led to the same version number")
   void eventsAfterLostOnes() {
     deposit(processor, 1);
     deposit(processor, 2);
@@ -245,10 +244,10 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.answerNext();
     group.failNext(new OutcomeUnknown("the leader left"));
-    assertThat(failed()).isEmpty(); // The reply to the second write may still show the outcome.
+    assertThat(failureTypes()).isEmpty(); // The reply to the second write may still show the outcome.
     group.answerAll();
-    assertThat(failed()).containsExactly(OutcomeUnknown.class);
-    assertThat(replied()).containsExactly(new Balance(2, 1));
+    assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
+    assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
   }
 
   @Test
@@ -261,8 +260,8 @@ class EntityProcessorTest {
     group.apply(first.command());
     first.failed(new OutcomeUnknown("no answer in time"));
     group.answerAll();
-    assertThat(failed()).isEmpty();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(3, 2));
+    assertThat(failureTypes()).isEmpty();
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
   }
 
   @Test
@@ -275,11 +274,11 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(1, 1), new Balance(3, 2));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1), new Balance(3, 2));
   }
 
   @Test
-  @DisplayName("reads that are decided again keep their order with later ones")
+  @DisplayName("a read that is decided again is not overtaken by a later read")
   void readBeforeRead() {
     deposit(processor, 1);
     group.answerAll();
@@ -287,9 +286,9 @@ class EntityProcessorTest {
     deliver(processor, new Get(replies.getRef()));
     group.failNext(new NotLeader(Optional.empty()));
     group.answerNext();
-    assertThat(replied()).containsExactly(new Balance(1, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
 
   @Test
@@ -300,8 +299,8 @@ class EntityProcessorTest {
     deliver(processor, new Get(replies.getRef()));
     group.failNext(new OutcomeUnknown("the leader left"));
     group.answerAll();
-    assertThat(failed()).containsExactly(OutcomeUnknown.class);
-    assertThat(replied()).containsExactly(new Balance(0, 0));
+    assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
+    assertThat(repliedBalances()).containsExactly(new Balance(0, 0));
   }
 
   @Test
@@ -313,12 +312,12 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
-    assertThat(failed()).isEmpty();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(3, 2));
+    assertThat(failureTypes()).isEmpty();
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
 
     processor.deliver(delivery(new Deposit(4, replies.getRef()), Duration.ofNanos(-1)));
     group.failNext(new NotLeader(Optional.empty()));
-    assertThat(failed()).containsExactly(NotLeader.class);
+    assertThat(failureTypes()).containsExactly(NotLeader.class);
     assertThat(group.requests()).isEmpty();
   }
 
@@ -332,11 +331,11 @@ class EntityProcessorTest {
     deliver(processor, new Get(replies.getRef()));
     group.failNext(new OutcomeUnknown("no reply"));
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
 
     processor.deliver(delivery(new Get(replies.getRef()), Duration.ofNanos(-1)));
     group.failNext(new OutcomeUnknown("no reply"));
-    assertThat(failed()).containsExactly(NotLeader.class);
+    assertThat(failureTypes()).containsExactly(NotLeader.class);
   }
 
   @Test
@@ -345,7 +344,7 @@ class EntityProcessorTest {
     useReplyThatThrows(List.of(new Changed(1, 0)));
     deposit(processor, 1);
     group.answerAll();
-    assertThat(failed()).containsExactly(ResultLost.class);
+    assertThat(failureTypes()).containsExactly(ResultLost.class);
   }
 
   @Test
@@ -354,7 +353,7 @@ class EntityProcessorTest {
     useReplyThatThrows(List.of());
     deposit(processor, 1);
     group.answerAll();
-    assertThat(failed()).containsExactly(CommandFailed.class);
+    assertThat(failureTypes()).containsExactly(CommandFailed.class);
   }
 
   private void useReplyThatThrows(List<Account.Event> events) {
@@ -380,7 +379,7 @@ class EntityProcessorTest {
     assertThat(late.cancel()).containsInstanceOf(NotLeader.class);
     assertThat(late.cancel()).as("cancelled again").containsInstanceOf(NotLeader.class);
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(1, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
   }
 
   @Test
@@ -391,7 +390,7 @@ class EntityProcessorTest {
     group.answerNext();
     assertThat(late.cancel()).isEmpty();
     group.answerAll();
-    assertThat(replied()).containsExactly(new Balance(2, 1));
+    assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
   }
 
   @Test
@@ -402,17 +401,17 @@ class EntityProcessorTest {
     for (var i = 0; i < 100 && !group.requests().isEmpty(); i++) {
       if (group.requests().get(0).command() instanceof Write) {
         var version = group.version("a");
-        var packed = new PayloadCodec(serialization).encode(new Changed(1, version.number()));
-        group.apply(new Persist("a", version, new WriterEpoch(-1 - i), List.of(packed)));
+        var event = new PayloadCodec(serialization).encode(new Changed(1, version.number()));
+        group.apply(new Persist("a", version, new WriterEpoch(-1 - i), List.of(event)));
       }
       group.answerNext();
     }
     assertThat(group.requests()).isEmpty();
-    assertThat(failed()).containsExactly(Overloaded.class);
+    assertThat(failureTypes()).containsExactly(Overloaded.class);
   }
 
   @Test
-  @DisplayName("refusals of earlier commands do not count as attempts of a later one")
+  @DisplayName("a retry after the refusal of an earlier command does not count towards max-retries")
   void earlierCommandsRefused() {
     deposit(processor, 1);
     group.answerAll();
@@ -427,8 +426,8 @@ class EntityProcessorTest {
       }
     }
     group.answerNext();
-    assertThat(failed()).hasSize(6).containsOnly(CommandRefused.class);
-    assertThat(replied()).containsExactly(new Balance(1, 1), new Balance(2, 2));
+    assertThat(failureTypes()).hasSize(6).containsOnly(CommandRefused.class);
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(2, 2));
   }
 
   @Test
@@ -437,7 +436,7 @@ class EntityProcessorTest {
     for (var i = 0; i < 4; i++) {
       deposit(processor, 1);
     }
-    assertThat(failed()).containsExactly(Overloaded.class);
+    assertThat(failureTypes()).containsExactly(Overloaded.class);
   }
 
   @Test
@@ -447,12 +446,12 @@ class EntityProcessorTest {
       deposit(processor, 1);
     }
     group.failNext(new Overloaded("The log is full."));
-    assertThat(failed()).containsExactly(Overloaded.class, Overloaded.class, Overloaded.class);
+    assertThat(failureTypes()).containsExactly(Overloaded.class, Overloaded.class, Overloaded.class);
     assertThat(processor.isIdle()).isTrue();
   }
 
   @Test
-  @DisplayName("the refusal of events that are too large for the group names the entity")
+  @DisplayName("if a write is too large, the error names the entity")
   void tooLarge() {
     deposit(processor, 1);
     group.answerNext();

@@ -38,30 +38,30 @@ class EntityRegionTest {
   private static final PeerId R1 = PeerId.of("r1");
   private static final PeerId R2 = PeerId.of("r2");
   private static final PeerId R3 = PeerId.of("r3");
-  private static final CommandStream FIRST = new CommandStream(7, true);
-  private static final CommandStream NEXT = new CommandStream(7, false);
+  private static final CommandStream STREAM_OPENING = new CommandStream(7, true);
+  private static final CommandStream STREAM_CONTINUATION = new CommandStream(7, false);
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
   private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
   private TestProbe<GroupProcessor.Message> processor;
   private ActorRef<EntityRegion.Message> region;
   private ManualRouter router;
-  private int groups;
+  private int regionCount;
 
   @BeforeEach
-  void begin() throws InterruptedException {
+  void setUp() throws InterruptedException {
     failures.clear();
     processor = kit.createTestProbe(GroupProcessor.Message.class);
     spawnRegion();
     region.tell(new EntityRegion.Started(Optional.empty()));
   }
 
-  /** Spawns a region with a group of its own, which has not started yet. */
+  /** Spawns a region for one group with a new name. The region has not received {@code Started} yet. */
   private void spawnRegion() throws InterruptedException {
     router = new ManualRouter(R1, R2, R3);
     router.disconnect(R1); // R1 runs on this node.
-    region = kit.spawn(EntityRegion.create(prefix(++groups), List.of(processor.getRef()), router));
-    router.awaitBegin();
+    region = kit.spawn(EntityRegion.create(prefix(++regionCount), List.of(processor.getRef()), router));
+    router.awaitStart();
   }
 
   @AfterAll
@@ -75,22 +75,22 @@ class EntityRegionTest {
 
   private void reportLeader(long term, PeerId leader) {
     var role = R1.equals(leader) ? Role.LEADER : Role.FOLLOWER;
-    var event = new RoleChanged(prefix(groups) + 0, R1, role, Term.of(term), Optional.of(leader));
+    var event = new RoleChanged(prefix(regionCount) + 0, R1, role, Term.of(term), Optional.of(leader));
     kit.system().eventStream().tell(new EventStream.Publish<>(event));
   }
 
-  /** This node's peer becomes leader, and the region informs the group's processor. */
+  /** Reports that this node's peer leads, and requires that the region informs the group's processor. */
   private void becomeLeader(long term) {
     reportLeader(term, R1);
     assertThat(processor.receiveMessage()).isEqualTo(new GroupProcessor.LeadershipGained(R1));
   }
 
-  /** This node's peer reports another leader. Returns when the region knows it. */
+  /** Reports that another peer leads, and waits until the region names that leader in its refusal of a probe command. */
   private void learnLeader(long term, PeerId leader) throws Exception {
     reportLeader(term, leader);
     var reported = Optional.<PeerId>empty();
     for (var tries = 0; tries < 10_000 && !reported.equals(Optional.of(leader)); tries++) {
-      arriveFromOtherNode("?", FIRST);
+      arriveFromOtherNode("probe", STREAM_OPENING);
       reported = ((NotLeader) nextFailure()).leader();
     }
     assertThat(reported).contains(leader);
@@ -98,13 +98,13 @@ class EntityRegionTest {
 
   private void arriveFromOtherNode(String command, CommandStream stream) {
     var delivery = CommandDelivery.of("a", command, failures::add, Duration.ofSeconds(10));
-    region.tell(new EntityRegion.Arrived(delivery, stream));
+    region.tell(new EntityRegion.FromOtherNode(delivery, stream));
   }
 
-  /** The group's processor has passed all its commands on. */
+  /** Expects that the processor is told of the lost leadership, and replies in its place that all commands are returned. */
   private void finishLeaderChange() {
     assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
-    region.tell(new EntityRegion.CommandsPassedOn(0, Set.of()));
+    region.tell(new EntityRegion.CommandsReturned(0, Set.of()));
   }
 
   /** Waits for the next command that fails, and returns the reason. */
@@ -124,7 +124,7 @@ class EntityRegionTest {
    * This node must not lead the group.
    */
   private void requireNothingSent() throws InterruptedException {
-    arriveFromOtherNode("?", FIRST);
+    arriveFromOtherNode("probe", STREAM_OPENING);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
     assertThat(router.sent()).isEmpty();
   }
@@ -152,7 +152,7 @@ class EntityRegionTest {
 
   @Test
   @DisplayName("a new leader that does not know of its election yet gets the command again")
-  void leaderThatDoesNotKnow() throws Exception {
+  void leaderUnawareOfElection() throws Exception {
     learnLeader(1, R2);
     route("a", Duration.ofSeconds(10));
     router.next().refused(null);
@@ -174,8 +174,8 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "without a known leader, one command searches for it and all commands keep their order")
-  void oneSearches() throws Exception {
+      "without a known leader, only one command is sent to find the leader, and all commands keep their order")
+  void oneCommandSearchesForLeader() throws Exception {
     router.disconnect(R2, R3);
     for (var i = 0; i < 5; i++) {
       route("c" + i, Duration.ofSeconds(20));
@@ -242,8 +242,8 @@ class EntityRegionTest {
   }
 
   @Test
-  @DisplayName("the region does not check all waiting commands for each command that is returned")
-  void manyReturned() throws Exception {
+  @DisplayName("when a former leader refuses many commands, the region does not scan its buffer for each one")
+  void manyRefusedCommands() throws Exception {
     var count = 3000;
     var clockReads = new AtomicLong(); // The region reads the clock for each command it checks.
     LongSupplier clock =
@@ -297,12 +297,12 @@ class EntityRegionTest {
     router.next().handled();
     route("c1", Duration.ofSeconds(20));
     var first = router.next();
-    router.hasRoom(false);
+    router.setHasRoom(false);
     for (var i = 2; i < 5; i++) {
       route("c" + i, Duration.ofSeconds(20));
     }
     requireNothingSent();
-    router.hasRoom(true);
+    router.setHasRoom(true);
     first.handled();
     for (var i = 2; i < 5; i++) {
       assertThat(router.next().command()).isEqualTo("c" + i);
@@ -312,7 +312,7 @@ class EntityRegionTest {
   @Test
   @DisplayName(
       "a command that can't be sent to a node that was just lost is not overtaken by later ones")
-  void justLost() throws Exception {
+  void nodeLostWhileSending() throws Exception {
     learnLeader(1, R2);
     route("c0", Duration.ofSeconds(20));
     router.next().handled();
@@ -353,7 +353,7 @@ class EntityRegionTest {
     assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
     route("new", Duration.ofSeconds(20));
     requireNothingSent();
-    region.tell(new EntityRegion.CommandsPassedOn(0, Set.of("a")));
+    region.tell(new EntityRegion.CommandsReturned(0, Set.of("a")));
     requireNothingSent();
     region.tell(new EntityRegion.Route(old));
     requireNothingSent();
@@ -370,15 +370,15 @@ class EntityRegionTest {
           + " again")
   void refusesEarlierStreams() throws Exception {
     becomeLeader(1);
-    arriveFromOtherNode("c1", FIRST);
+    arriveFromOtherNode("c1", STREAM_OPENING);
     requireDecidedHere("c1");
-    arriveFromOtherNode("c2", NEXT);
+    arriveFromOtherNode("c2", STREAM_CONTINUATION);
     requireDecidedHere("c2");
     reportLeader(2, R3);
     finishLeaderChange();
     reportLeader(3, R1);
     assertThat(processor.receiveMessage()).isEqualTo(new GroupProcessor.LeadershipGained(R1));
-    arriveFromOtherNode("c3", NEXT);
+    arriveFromOtherNode("c3", STREAM_CONTINUATION);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
     arriveFromOtherNode("c3", new CommandStream(8, true));
     requireDecidedHere("c3");
@@ -387,7 +387,7 @@ class EntityRegionTest {
   @Test
   @DisplayName(
       "a hint that this node's peer leads is ignored while that peer reports another leader")
-  void hintAtTheOwnPeer() throws Exception {
+  void hintToLocalPeer() throws Exception {
     learnLeader(1, R2);
     route("a", Duration.ofSeconds(10));
     router.next().refused(R1);
@@ -409,9 +409,9 @@ class EntityRegionTest {
 
   @Test
   @DisplayName("a peer that has failed no longer counts as leader")
-  void ownPeerFails() throws Exception {
+  void localPeerFails() throws Exception {
     becomeLeader(1);
-    var failed = new PeerFailed(prefix(groups) + 0, R1, "its disk", Optional.empty());
+    var failed = new PeerFailed(prefix(regionCount) + 0, R1, "its disk", Optional.empty());
     kit.system().eventStream().tell(new EventStream.Publish<>(failed));
     finishLeaderChange();
     route("a", Duration.ofSeconds(10));
@@ -420,7 +420,7 @@ class EntityRegionTest {
 
   @Test
   @DisplayName("a command that timed out before the groups started is not executed later")
-  void lateWhenItBegins() throws Exception {
+  void timeoutBeforeStart() throws Exception {
     spawnRegion();
     route("late", Duration.ofNanos(-1));
     route("in time", Duration.ofSeconds(20));
@@ -430,7 +430,7 @@ class EntityRegionTest {
 
   @Test
   @DisplayName("when the number of groups differs, waiting and later commands fail")
-  void otherNumberOfGroups() throws Exception {
+  void groupCountMismatch() throws Exception {
     spawnRegion();
     var refused = new GroupCountMismatchException("Show", 2, 4);
     route("waiting", Duration.ofSeconds(20));
@@ -443,7 +443,7 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "a timeout without a leader means no effect; without a reply, the outcome is unknown")
+      "a command that times out fails with NotLeader if it was not sent, and with OutcomeUnknown if it was")
   void timeouts() throws Exception {
     router.disconnect(R2, R3);
     route("never", Duration.ofMillis(1));
@@ -460,11 +460,11 @@ class EntityRegionTest {
           + " otherwise")
   void commandsFromOtherNodes() throws Exception {
     becomeLeader(1);
-    arriveFromOtherNode("x", FIRST);
+    arriveFromOtherNode("x", STREAM_OPENING);
     requireDecidedHere("x");
     reportLeader(2, R3);
     finishLeaderChange();
-    arriveFromOtherNode("y", NEXT);
+    arriveFromOtherNode("y", STREAM_CONTINUATION);
     assertThat(nextFailure())
         .isInstanceOfSatisfying(NotLeader.class, it -> assertThat(it.leader()).contains(R3));
   }

@@ -49,7 +49,7 @@ class EntityStateMachineTest {
 
   @Test
   @DisplayName("events are stored after the state; a newer state replaces both")
-  void stores() {
+  void storesStateAndEvents() {
     var table = persist(persist(machine.emptyState(), "a", EVENT), "a", new byte[] {4});
     assertThat(load(table, "a").events()).containsExactly(EVENT, new byte[] {4});
     assertThat(table.find("a").version()).isEqualTo(new EntityVersion(2, new WriterEpoch(1)));
@@ -108,7 +108,7 @@ class EntityStateMachineTest {
   }
 
   @Test
-  @DisplayName("the digest of entities is equal after a snapshot, and differs if an event differs")
+  @DisplayName("a table restored from a snapshot has the same digest, and a different event changes the digest")
   void digest() throws IOException {
     var digests = new ArrayList<OptionalLong>();
     for (var event : List.of(EVENT, new byte[] {1, 2, 4})) {
@@ -124,24 +124,24 @@ class EntityStateMachineTest {
   @DisplayName(
       "an operator's replacement or deletion is only applied to the version that was exported")
   void repairs() {
-    var all = persist(machine.emptyState(), "a", EVENT);
+    var table = persist(machine.emptyState(), "a", EVENT);
     var state = new byte[] {7};
-    var late = new Replace("a", EntityVersion.NONE, new WriterEpoch(9), state, List.of());
+    var outdatedReplace = new Replace("a", EntityVersion.NONE, new WriterEpoch(9), state, List.of());
     var context = new CommandContext(LogIndex.of(1), Term.of(1));
     var handler = machine.commandHandler();
-    assertThat(handler.handle(context, all, late).result()).isInstanceOf(Mismatch.class);
+    assertThat(handler.handle(context, table, outdatedReplace).result()).isInstanceOf(Mismatch.class);
 
-    var setAside = new SetAside("a", all.find("a").version(), "unreadable");
-    all = handler.handle(context, all, setAside).newState().orElseThrow();
-    assertThat(machine.unavailableParts(all)).containsOnlyKeys("a");
-    var replace = new Replace("a", all.find("a").version(), new WriterEpoch(9), state, List.of());
-    all = handler.handle(context, all, replace).newState().orElseThrow();
-    assertThat(machine.unavailableParts(all)).isEmpty();
-    assertThat(load(all, "a").state()).isEqualTo(state);
-    var lateDelete = new Delete("a", EntityVersion.NONE);
-    assertThat(handler.handle(context, all, lateDelete).result()).isInstanceOf(Mismatch.class);
-    var delete = new Delete("a", all.find("a").version());
-    all = handler.handle(context, all, delete).newState().orElseThrow();
-    assertThat(all).isEqualTo(machine.emptyState());
+    var setAside = new SetAside("a", table.find("a").version(), "unreadable");
+    table = handler.handle(context, table, setAside).newState().orElseThrow();
+    assertThat(machine.unavailableParts(table)).containsOnlyKeys("a");
+    var replace = new Replace("a", table.find("a").version(), new WriterEpoch(9), state, List.of());
+    table = handler.handle(context, table, replace).newState().orElseThrow();
+    assertThat(machine.unavailableParts(table)).isEmpty();
+    assertThat(load(table, "a").state()).isEqualTo(state);
+    var outdatedDelete = new Delete("a", EntityVersion.NONE);
+    assertThat(handler.handle(context, table, outdatedDelete).result()).isInstanceOf(Mismatch.class);
+    var delete = new Delete("a", table.find("a").version());
+    table = handler.handle(context, table, delete).newState().orElseThrow();
+    assertThat(table).isEqualTo(machine.emptyState());
   }
 }

@@ -8,7 +8,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Changed;
-import io.pekkoraft.internal.sharding.Account.Strange;
+import io.pekkoraft.internal.sharding.Account.UnserializableEvent;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupCommand.Write;
@@ -50,9 +50,9 @@ class EntityWriterTest {
   }
 
   @BeforeEach
-  void begin() {
+  void setUp() {
     writer = new EntityWriter("a", payloadCodec, MAX_COMMAND_BYTES);
-    writer.begin(new EntityLoaded(EntityVersion.NONE, new byte[0], List.of(), ""));
+    writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], List.of(), ""));
   }
 
   private Write write(Object event, Object after) {
@@ -89,10 +89,10 @@ class EntityWriterTest {
 
   @Test
   @DisplayName(
-      "events that were stored before a leader change count towards the next written state")
+      "events that were loaded with the entity count when the writer compares events with the state")
   void loadedEvents() {
     var events = List.of(new byte[3_000]);
-    writer.begin(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
+    writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
     assertThat(write(EVENT, Text.ofSize(2_000))).isInstanceOf(Replace.class);
   }
 
@@ -102,24 +102,24 @@ class EntityWriterTest {
     var state = Text.ofSize(10 * EntityWriter.BYTES_PER_COMMAND);
     write(EVENT, state);
     for (var i = 0; i < 10; i++) {
-      assertThat(write(EVENT, new Strange()))
+      assertThat(write(EVENT, new UnserializableEvent()))
           .as("the state is not serialized")
           .isInstanceOf(Persist.class);
     }
-    assertThatThrownBy(() -> write(EVENT, new Strange())).isInstanceOf(ApplicationFailure.class);
+    assertThatThrownBy(() -> write(EVENT, new UnserializableEvent())).isInstanceOf(ApplicationFailure.class);
   }
 
   @Test
   @DisplayName("a state that can't be serialized is refused")
   void unserializableState() {
-    assertThatThrownBy(() -> write(EVENT, new Strange())).isInstanceOf(ApplicationFailure.class);
+    assertThatThrownBy(() -> write(EVENT, new UnserializableEvent())).isInstanceOf(ApplicationFailure.class);
   }
 
   @Test
   @DisplayName("an event that can't be serialized is refused, even while only states are written")
   void unserializableEvent() {
     for (var attempt = 1; attempt <= 2; attempt++) {
-      assertThatThrownBy(() -> write(new Strange(), new Balance(1, 1)))
+      assertThatThrownBy(() -> write(new UnserializableEvent(), new Balance(1, 1)))
           .isInstanceOf(ApplicationFailure.class);
     }
   }
@@ -129,14 +129,14 @@ class EntityWriterTest {
       "if a state exceeds max-command-size, only commands that make it smaller are accepted")
   void tooLargeState() {
     var state = Text.ofSize(MAX_COMMAND_BYTES);
-    for (var larger : List.of(0, 1)) {
-      assertThatThrownBy(() -> write(EVENT, state, Text.ofSize(MAX_COMMAND_BYTES + larger)))
+    for (var growth : List.of(0, 1)) {
+      assertThatThrownBy(() -> write(EVENT, state, Text.ofSize(MAX_COMMAND_BYTES + growth)))
           .isInstanceOf(CommandRefused.class)
           .hasMessageContainingAll("entity a", "max-command-size");
     }
     assertThat(write(EVENT, state, Text.ofSize(MAX_COMMAND_BYTES - 1))).isInstanceOf(Persist.class);
     var events = List.of(new byte[MAX_COMMAND_BYTES]);
-    writer.begin(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
+    writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
     assertThat(write(EVENT, state, Text.ofSize(MAX_COMMAND_BYTES / 2))).isInstanceOf(Replace.class);
   }
 
@@ -146,7 +146,7 @@ class EntityWriterTest {
     var maxCommandBytes = 1000;
     writer = new EntityWriter("ä".repeat(100), payloadCodec, maxCommandBytes);
     var events = List.of(new byte[maxCommandBytes]);
-    writer.begin(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
+    writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
     var largest =
         IntStream.iterate(maxCommandBytes, size -> size - 1)
             .mapToObj(size -> writeUnlessRefused(Text.ofSize(size)))

@@ -55,7 +55,7 @@ class GroupCommandSerializerTest {
 
   @Test
   @DisplayName("serialized commands and results can be read back")
-  void writesAndReads() throws Exception {
+  void roundTrip() throws Exception {
     var entityLoaded = new EntityLoaded(VERSION, new byte[] {5}, List.of(new byte[] {6}), "why");
     for (var object :
         new Object[] {
@@ -85,7 +85,7 @@ class GroupCommandSerializerTest {
 
   @Test
   @DisplayName("the serialized form of Persist does not change, because it is stored on disk")
-  void staysAsItIs() throws Exception {
+  void persistFormatIsUnchanged() throws Exception {
     var bytes =
         HexFormat.of()
             .parseHex(
@@ -108,7 +108,7 @@ class GroupCommandSerializerTest {
   @DisplayName(
       "a batch is stored as the number of its writes, followed by the kind and the bytes of each"
           + " write")
-  void batchStaysAsItIs() throws Exception {
+  void batchFormatIsUnchanged() throws Exception {
     var serializer = serializer(PERSIST);
     var batch = new WriteBatch(List.of(PERSIST, REPLACE));
     var hex = HexFormat.of();
@@ -134,12 +134,12 @@ class GroupCommandSerializerTest {
 
   @Test
   @DisplayName("truncated data, trailing bytes and data of a newer version are rejected")
-  void refuses() throws Exception {
+  void rejectsMalformedData() throws Exception {
     var serializer = serializer(PERSIST);
     var bytes = serializer.toBinary(PERSIST);
     for (var size = 0; size < bytes.length; size++) {
-      var cut = Arrays.copyOf(bytes, size);
-      assertThatThrownBy(() -> serializer.fromBinary(cut, "persist/1"), "%s bytes", size)
+      var truncated = Arrays.copyOf(bytes, size);
+      assertThatThrownBy(() -> serializer.fromBinary(truncated, "persist/1"), "%s bytes", size)
           .isInstanceOf(NotSerializableException.class);
     }
     var longer = Arrays.copyOf(bytes, bytes.length + 1);

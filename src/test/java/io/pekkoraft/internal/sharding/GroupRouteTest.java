@@ -14,22 +14,22 @@ class GroupRouteTest {
   @DisplayName("if other nodes open too many command streams, the oldest one is no longer accepted")
   void tooManyStreams() {
     for (var id = 1; id <= 1001; id++) {
-      assertThat(route.accepts(new CommandStream(id, true))).isTrue();
+      assertThat(route.admit(new CommandStream(id, true))).isTrue();
     }
-    assertThat(route.accepts(new CommandStream(1, false))).isFalse();
-    assertThat(route.accepts(new CommandStream(2, false))).isTrue();
+    assertThat(route.admit(new CommandStream(1, false))).isFalse();
+    assertThat(route.admit(new CommandStream(2, false))).isTrue();
   }
 
   @Test
   @DisplayName(
-      "a leader change lasts until the processor has passed its commands on once for each loss of"
-          + " leadership")
-  void lostTwice() {
+      "after two losses of leadership, the leader change ends only when the processor has returned"
+          + " its commands twice")
+  void leadershipLostTwice() {
     route.leadershipLost();
     route.leadershipLost();
-    route.commandsPassedOn(Set.of("a"));
+    route.commandsReturned(Set.of("a"));
     assertThat(route.isChangingLeader()).isTrue();
-    route.commandsPassedOn(Set.of("b"));
+    route.commandsReturned(Set.of("b"));
     assertThat(route.isChangingLeader()).isFalse();
     assertThat(route.isBusy("a")).isFalse();
     assertThat(route.isBusy("b")).isTrue();

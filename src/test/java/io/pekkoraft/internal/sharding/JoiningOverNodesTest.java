@@ -16,7 +16,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes that join or rejoin the cluster while other nodes are unreachable. */
+/** Tests that nodes can join or rejoin the cluster while other nodes are unreachable. */
 class JoiningOverNodesTest {
   private static final String SETTINGS =
       """
@@ -56,7 +56,7 @@ class JoiningOverNodesTest {
       nodes.start("n3");
       await(nodes.init("n3"));
       nodes.depositInEachAccount("n3", 4);
-      nodes.kill("n1"); // The others are a majority.
+      nodes.kill("n1"); // n2 and n3 are a majority.
       nodes.depositInEachAccount("n3", 5);
     }
   }
@@ -104,8 +104,8 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName(
-      "a node that was disconnected while another one wanted to join is downed, and can rejoin")
-  void disconnected() throws Exception {
+      "a disconnected node is downed when another node waits to join, and can rejoin after a restart")
+  void downedForJoiner() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
       setNetwork(nodes, "n3", DISCONNECTED);
@@ -125,13 +125,13 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName(
-      "a node that was disconnected while no other wanted to join continues after reconnection")
-  void noNodeWaits() throws Exception {
+      "a disconnected node is not downed if no node waits to join, and continues after reconnection")
+  void notDownedWithoutJoiner() throws Exception {
     try (var nodes = startThree()) {
       setNetwork(nodes, "n3", DISCONNECTED);
       awaitUnreachable(nodes, "n1", 1);
       nodes.depositInEachAccount("n1", 1);
-      // Longer than down-unreachable-after.
+      // Keeps n3 disconnected for longer than down-unreachable-after.
       var begin = System.nanoTime();
       while (System.nanoTime() - begin < Duration.ofSeconds(3).toNanos()) {
         nodes.deposit("n1", "e0");
@@ -150,16 +150,16 @@ class JoiningOverNodesTest {
   private static void awaitUnreachable(ClusterNodes nodes, String node, int count)
       throws Exception {
     var cluster = Cluster.get(nodes.system(node));
-    awaitValue(() -> cluster.state().getUnreachable(), missing -> missing.size() == count);
+    awaitValue(() -> cluster.state().getUnreachable(), unreachable -> unreachable.size() == count);
   }
 
   /** Cuts or restores the network between a node and all others. */
   @SuppressWarnings("deprecation") // The commands to the transport are in a deprecated API.
   private static void setNetwork(ClusterNodes nodes, String node, String mode) throws Exception {
     var transport = ((RARP) RARP.get(nodes.system(node))).provider().transport();
-    var names = ThrottlerTransportAdapter.class.getName();
-    var direction = (ThrottlerTransportAdapter.Direction) object(names + "$Direction$Both$");
-    var throttle = (ThrottlerTransportAdapter.ThrottleMode) object(names + "$" + mode);
+    var adapterClassName = ThrottlerTransportAdapter.class.getName();
+    var direction = (ThrottlerTransportAdapter.Direction) scalaObject(adapterClassName + "$Direction$Both$");
+    var throttle = (ThrottlerTransportAdapter.ThrottleMode) scalaObject(adapterClassName + "$" + mode);
     for (var other : List.of("n1", "n2", "n3")) {
       if (!other.equals(node)) {
         transport.managementCommand(
@@ -168,8 +168,8 @@ class JoiningOverNodesTest {
     }
   }
 
-  /** A singleton object of Scala, which Java can't name. */
-  private static Object object(String name) throws ReflectiveOperationException {
+  /** Looks up a nested Scala {@code object} by reflection, because Java source can't refer to it. */
+  private static Object scalaObject(String name) throws ReflectiveOperationException {
     return Class.forName(name).getField("MODULE$").get(null);
   }
 }

@@ -40,10 +40,10 @@ import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LinearizableEntitiesTest {
-  private static final int ROUNDS = 8;
+  private static final int MIN_ROUNDS = 8;
   private static final int MAX_ROUNDS = 40;
   private static final int CLIENTS = 4;
-  private static final int OPERATIONS = 30;
+  private static final int OPERATIONS_PER_CLIENT = 30;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final EntityTypeKey<Account.Command> KEY =
       EntityTypeKey.create(Account.Command.class, "Account");
@@ -52,7 +52,7 @@ class LinearizableEntitiesTest {
   private final RaftSharding sharding = RaftSharding.get(kit.system());
   private final History history = new History();
   private final TestProbe<RoleChanged> roles = kit.createTestProbe(RoleChanged.class);
-  private final AtomicInteger unknown = new AtomicInteger();
+  private final AtomicInteger unknownOutcomes = new AtomicInteger();
 
   @AfterAll
   void shutdown() {
@@ -67,7 +67,8 @@ class LinearizableEntitiesTest {
 
   record Operation(String account, Kind kind, long amount) implements Command<String> {}
 
-  static final class OneAccount extends StateMachine<Balance> {
+  /** The sequential specification of one account, against which the history is checked. */
+  static final class AccountModel extends StateMachine<Balance> {
     @Override
     public Balance emptyState() {
       return new Balance(0, 0);
@@ -82,12 +83,12 @@ class LinearizableEntitiesTest {
                 if (operation.kind() == Kind.GET) {
                   return Effect().reply(balance.toString());
                 }
-                var by =
+                var delta =
                     operation.kind() == Kind.DEPOSIT ? operation.amount() : -operation.amount();
-                if (balance.amount() + by < 0) {
+                if (balance.amount() + delta < 0) {
                   return Effect().reply("refused");
                 }
-                var after = new Balance(balance.amount() + by, balance.changes() + 1);
+                var after = new Balance(balance.amount() + delta, balance.changes() + 1);
                 return Effect().persist(after).thenReply(after.toString());
               })
           .build();
@@ -114,8 +115,8 @@ class LinearizableEntitiesTest {
    *
    * @return the number of operations with a result
    */
-  private CompletableFuture<Integer> run(String client, SplittableRandom random, int left) {
-    if (left == 0) {
+  private CompletableFuture<Integer> runClient(String client, SplittableRandom random, int operationsLeft) {
+    if (operationsLeft == 0) {
       return CompletableFuture.completedFuture(0);
     }
     var kinds = Kind.values();
@@ -134,7 +135,7 @@ class LinearizableEntitiesTest {
               assertThat(cause).isInstanceOf(RaftException.class);
               if (cause instanceof RaftException.OutcomeUnknown) {
                 call.unknown();
-                unknown.incrementAndGet();
+                unknownOutcomes.incrementAndGet();
               } else {
                 call.refused();
               }
@@ -142,7 +143,7 @@ class LinearizableEntitiesTest {
             })
         .thenCompose(
             done ->
-                run(done == 1 ? client : client + "'", random, left - 1)
+                runClient(done == 1 ? client : client + "'", random, operationsLeft - 1)
                     .thenApply(others -> others + done));
   }
 
@@ -159,37 +160,36 @@ class LinearizableEntitiesTest {
         .get(20, TimeUnit.SECONDS);
     var group = sharding.groups(KEY).get(0);
     var done = 0;
-    var old = leaderAfter(Term.ZERO);
-    for (var round = 0; round < ROUNDS || (hasNoUnknownOutcome() && round < MAX_ROUNDS); round++) {
+    var leader = leaderAfter(Term.ZERO);
+    for (var round = 0; round < MIN_ROUNDS || (hasNoUnknownOutcome() && round < MAX_ROUNDS); round++) {
       var clients = new ArrayList<CompletableFuture<Integer>>();
       for (var i = 0; i < CLIENTS; i++) {
-        clients.add(run("c" + round + "-" + i, new SplittableRandom(round * 10 + i), OPERATIONS));
+        clients.add(runClient("c" + round + "-" + i, new SplittableRandom(round * 10 + i), OPERATIONS_PER_CLIENT));
       }
       if (round % 2 == 0) {
-        FaultInjection.get(kit.system()).isolate("Account-0", old.peer());
+        FaultInjection.get(kit.system()).isolate("Account-0", leader.peer());
       } else {
-        group.admin().restartPeer(old.peer()).toCompletableFuture().get(40, TimeUnit.SECONDS);
+        group.admin().restartPeer(leader.peer()).toCompletableFuture().get(40, TimeUnit.SECONDS);
       }
-      var next = leaderAfter(old.term());
-      FaultInjection.get(kit.system()).heal("Account-0", old.peer());
+      var newLeader = leaderAfter(leader.term());
+      FaultInjection.get(kit.system()).heal("Account-0", leader.peer());
       for (var client : clients) {
         done += client.get(60, TimeUnit.SECONDS);
       }
-      old = next;
+      leader = newLeader;
     }
-    assertThat(done).isGreaterThan(ROUNDS * CLIENTS * OPERATIONS / 2);
-    Linearizability.of(new OneAccount())
+    assertThat(done).isGreaterThan(MIN_ROUNDS * CLIENTS * OPERATIONS_PER_CLIENT / 2);
+    Linearizability.of(new AccountModel())
         .perKey(Operation.class, Operation::account)
         .requireLinearizable(history);
-    assertThat(unknown).as("unknown outcomes").hasPositiveValue();
+    assertThat(unknownOutcomes).as("unknown outcomes").hasPositiveValue();
   }
 
   /**
-   * Whether no operation has had an unknown outcome so far. It depends on chance whether a leader
-   * is isolated while it handles a command, so the test may need extra rounds.
+   * Whether no operation has had an unknown outcome so far. Such an outcome needs a leader that happens to be isolated while it handles a command, so the test may need extra rounds.
    */
   private boolean hasNoUnknownOutcome() {
-    return unknown.get() == 0;
+    return unknownOutcomes.get() == 0;
   }
 
   /** Waits for a leader in a newer term than {@code before}. */

@@ -19,13 +19,13 @@ import org.apache.pekko.pattern.StatusReply;
 /** Lets a test receive and answer the commands that a region sends to other nodes. */
 final class ManualRouter implements CommandRouter {
   private final List<PeerId> peers;
-  private final CountDownLatch begun = new CountDownLatch(1);
+  private final CountDownLatch started = new CountDownLatch(1);
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
   private final Set<PeerId> unreachable = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean failsNext = new AtomicBoolean();
   private volatile boolean hasRoom = true;
 
-  /** A command to the node of a peer. */
+  /** A command that the region has sent to the node of the peer {@code to}. */
   record Sent(
       PeerId to,
       CommandStream stream,
@@ -54,9 +54,9 @@ final class ManualRouter implements CommandRouter {
 
   // Methods that the test calls.
 
-  void awaitBegin() throws InterruptedException {
-    if (!begun.await(10, TimeUnit.SECONDS)) {
-      throw new AssertionError("The region has not called begin within 10 s.");
+  void awaitStart() throws InterruptedException {
+    if (!started.await(10, TimeUnit.SECONDS)) {
+      throw new AssertionError("The region has not started the router within 10 s.");
     }
   }
 
@@ -69,17 +69,17 @@ final class ManualRouter implements CommandRouter {
     return next;
   }
 
-  /** The commands that were sent and not returned by {@link #next}. */
+  /** The commands that the region has sent and the test has not taken with {@link #next} yet. */
   List<Sent> sent() {
     return List.copyOf(sent);
   }
 
-  void disconnect(PeerId... all) {
-    unreachable.addAll(Set.of(all));
+  void disconnect(PeerId... targets) {
+    unreachable.addAll(Set.of(targets));
   }
 
-  void reconnect(PeerId... all) {
-    unreachable.removeAll(Set.of(all));
+  void reconnect(PeerId... targets) {
+    unreachable.removeAll(Set.of(targets));
   }
 
   /** Makes the sending of the next command fail, although its receiver seems reachable. */
@@ -87,15 +87,15 @@ final class ManualRouter implements CommandRouter {
     failsNext.set(true);
   }
 
-  void hasRoom(boolean value) {
+  void setHasRoom(boolean value) {
     hasRoom = value;
   }
 
   // Methods that the region calls.
 
   @Override
-  public void begin(ActorRef<EntityRegion.Message> region) {
-    begun.countDown();
+  public void start(ActorRef<EntityRegion.Message> region) {
+    started.countDown();
   }
 
   @Override

@@ -26,7 +26,7 @@ class NodesWithoutPeersTest {
 
   @TempDir private Path directory;
 
-  /** Makes a deposit in accounts of all groups, and requires {@code changes} deposits in each. */
+  /** Makes a deposit in at least one account of each group, and requires that each of these accounts then has received {@code changes} deposits. */
   private static void depositInEachGroup(ClusterNodes nodes, String node, long changes)
       throws Exception {
     for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
@@ -36,10 +36,10 @@ class NodesWithoutPeersTest {
     }
   }
 
-  private static void awaitReadiness(ClusterNodes nodes, String node, Predicate<String> problems)
+  private static void awaitReadinessProblems(ClusterNodes nodes, String node, Predicate<String> condition)
       throws Exception {
     var health = Health.get(nodes.system(node));
-    awaitValue(() -> await(health.ready()).problems().toString(), problems);
+    awaitValue(() -> await(health.ready()).problems().toString(), condition);
   }
 
   @Test
@@ -49,7 +49,7 @@ class NodesWithoutPeersTest {
       nodes.startThree();
       nodes.startWithoutStore("web");
       var started = nodes.init("web");
-      awaitReadiness(nodes, "web", why -> why.contains("nodes with a store are present"));
+      awaitReadinessProblems(nodes, "web", problems -> problems.contains("nodes with a store are present"));
       assertThat(started.toCompletableFuture()).as("there is no placement yet").isNotDone();
 
       nodes.initAll();
@@ -60,9 +60,9 @@ class NodesWithoutPeersTest {
       // After an orderly stop of a node, no command fails.
       nodes.stop("n1");
       depositInEachGroup(nodes, "web", 2);
-      awaitReadiness(nodes, "web", "[]"::equals);
+      awaitReadinessProblems(nodes, "web", "[]"::equals);
       nodes.kill("n2");
-      awaitReadiness(nodes, "web", why -> why.contains("can't reach a majority"));
+      awaitReadinessProblems(nodes, "web", problems -> problems.contains("can't reach a majority"));
       assertThat(await(Health.get(nodes.system("web")).started()).isHealthy())
           .as("the node still counts as started, because a restart would not help")
           .isTrue();
@@ -70,7 +70,7 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node without a store finds the entities of nodes that start again without data")
+  @DisplayName("a node without a store still reaches entities after all other nodes have restarted with empty disks")
   void emptiedStores() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
@@ -90,7 +90,7 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node without a store can join and send while another node is unreachable")
+  @DisplayName("a node without a store can join and send commands while another node is unreachable")
   void joinsWhileOneIsUnreachable() throws Exception {
     var noDowning = FOUR_GROUPS + ", pekko-raft.sharding.down-unreachable-after = 1h";
     try (var nodes = new ClusterNodes(directory, noDowning)) {
@@ -100,7 +100,7 @@ class NodesWithoutPeersTest {
       nodes.startWithoutStore("web");
       await(nodes.init("web"));
       depositInEachGroup(nodes, "web", 1);
-      awaitReadiness(nodes, "web", "[]"::equals);
+      awaitReadinessProblems(nodes, "web", "[]"::equals);
     }
   }
 
@@ -108,7 +108,7 @@ class NodesWithoutPeersTest {
   @DisplayName(
       "a node without a store and with another number of groups is refused, because it"
           + " would look for entities in the wrong groups")
-  void otherNumberOfGroups() throws Exception {
+  void groupCountMismatch() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
@@ -121,7 +121,7 @@ class NodesWithoutPeersTest {
                   RaftSettings.create(web));
       assertThatThrownBy(() -> await(started))
           .hasMessageContaining("pekko-raft.sharding.groups = 4");
-      awaitReadiness(nodes, "web", why -> why.contains("pekko-raft.sharding.groups = 4"));
+      awaitReadinessProblems(nodes, "web", problems -> problems.contains("pekko-raft.sharding.groups = 4"));
     }
   }
 

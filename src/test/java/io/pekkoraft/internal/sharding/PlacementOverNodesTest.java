@@ -33,7 +33,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas follow the nodes of the cluster, and no acknowledged command is lost. */
+/** Tests that replicas move when nodes join, are drained or are lost, and that no acknowledged command is lost. */
 class PlacementOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 8;
@@ -78,8 +78,8 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "new nodes take their share, replace the first nodes, and keep the data after a full stop")
-  void grows() throws Exception {
+      "new nodes get an equal share of the replicas, can replace all original nodes, and keep the data across a full restart")
+  void replacesAllNodes() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
       nodes.initAll();
@@ -93,7 +93,7 @@ class PlacementOverNodesTest {
           awaitPlacement(
               nodes,
               "n4",
-              now -> replicas(now).size() == 6 && now.balanced() && hasEvenLeaders(now));
+              status -> replicas(status).size() == 6 && status.balanced() && hasEvenLeaders(status));
       assertThat(replicas(grown).values()).containsOnly(GROUPS / 2);
 
       for (var id : List.of("n1", "n2", "n3")) {
@@ -102,8 +102,8 @@ class PlacementOverNodesTest {
       awaitPlacement(
           nodes,
           "n5",
-          now ->
-              now.stores().stream().filter(store -> store.state() == State.DRAINED).count() == 3);
+          status ->
+              status.stores().stream().filter(store -> store.state() == State.DRAINED).count() == 3);
       nodes.depositInEachAccount("n1", 3);
       for (var id : List.of("n1", "n2", "n3")) {
         awaitUntil(() -> peersOn(nodes, id) == 0);
@@ -123,7 +123,7 @@ class PlacementOverNodesTest {
   }
 
   @Test
-  @DisplayName("the replicas of a lost store are created anew, and the store can return")
+  @DisplayName("the replicas of a lost store are recreated on other stores, and the store can rejoin later")
   void lostStore() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
@@ -136,7 +136,7 @@ class PlacementOverNodesTest {
           awaitPlacement(
               nodes,
               "n2",
-              now -> now.moves().isEmpty() && replicas(now).getOrDefault("n1", 0) == 0);
+              status -> status.moves().isEmpty() && replicas(status).getOrDefault("n1", 0) == 0);
       assertThat(replicas(repaired)).containsEntry("n2", GROUPS).containsEntry("n4", GROUPS);
       nodes.kill("n3");
       nodes.depositInEachAccount("n2", 2);
@@ -148,13 +148,13 @@ class PlacementOverNodesTest {
       awaitPlacement(
           nodes,
           "n2",
-          now -> now.balanced() && replicas(now).getOrDefault("n1", 0) == GROUPS * 3 / 4);
+          status -> status.balanced() && replicas(status).getOrDefault("n1", 0) == GROUPS * 3 / 4);
       nodes.depositInEachAccount("n1", 3);
     }
   }
 
   @Test
-  @DisplayName("an entity type can start for the first time although a node is lost meanwhile")
+  @DisplayName("a new entity type becomes available even if a node is lost during group formation")
   void lostAtTheFirstStart() throws Exception {
     var settings = "pekko-raft.election-timeout { min = 300ms, max = 400ms }\n" + SETTINGS;
     try (var nodes = new ClusterNodes(directory, settings)) {
@@ -175,7 +175,7 @@ class PlacementOverNodesTest {
                 ShardingSettings.create(system),
                 RaftSettings.create(system));
       }
-      awaitPlacement(nodes, "n1", now -> replicas(now).getOrDefault("n4", 0) > 0);
+      awaitPlacement(nodes, "n1", status -> replicas(status).getOrDefault("n4", 0) > 0);
       nodes.kill("n4");
       await(RaftSharding.get(nodes.system("n1")).placement().resume());
       for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
@@ -184,7 +184,7 @@ class PlacementOverNodesTest {
                 .entityRefFor(key, "e" + i)
                 .<Balance>askWithStatus(replyTo -> new Deposit(1, replyTo), TIMEOUT));
       }
-      awaitPlacement(nodes, "n1", now -> replicas(now).getOrDefault("n4", 0) == 0);
+      awaitPlacement(nodes, "n1", status -> replicas(status).getOrDefault("n4", 0) == 0);
     }
   }
 
@@ -200,7 +200,7 @@ class PlacementOverNodesTest {
   }
 
   @Test
-  @DisplayName("a callback of init or of the placement may block on a further request")
+  @DisplayName("a callback on the result of init or of a placement request may block on another request")
   void blockingCallbacks() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n1");
@@ -231,10 +231,10 @@ class PlacementOverNodesTest {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n1");
       nodes.initAll();
-      awaitPlacement(nodes, "n1", now -> now.stores().get(0).leaders() == 2);
+      awaitPlacement(nodes, "n1", status -> status.stores().get(0).leaders() == 2);
       var failed = new PeerFailed("Account-0", PeerId.of("s1"), "test", Optional.empty());
       nodes.system("n1").eventStream().tell(new EventStream.Publish<>(failed));
-      awaitPlacement(nodes, "n1", now -> now.stores().get(0).leaders() == 1);
+      awaitPlacement(nodes, "n1", status -> status.stores().get(0).leaders() == 1);
     }
   }
 
@@ -265,7 +265,7 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "a node that was a cluster by itself is refused, and does not stop the others or new nodes")
+      "a node with the data of a one-node cluster is refused, and other nodes can still work and join")
   void otherClusterOfOneNode() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n4");

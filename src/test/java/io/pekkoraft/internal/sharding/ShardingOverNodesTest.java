@@ -30,17 +30,17 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entities on the nodes of a cluster, which communicate over the loopback interface. */
+/** Tests entities on a cluster of three nodes, which communicate over the loopback interface. */
 class ShardingOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final List<String> IDS = List.of("n1", "n2", "n3");
+  private static final List<String> NODE_IDS = List.of("n1", "n2", "n3");
   private static final String FOUR_GROUPS =
       "pekko-raft.sharding { groups = 4, max-active-entities = 100, max-in-flight = 32,"
           + " max-retries = 100, balance-leaders = off }";
 
   @TempDir private Path directory;
 
-  private ClusterNodes three(String settings) throws Exception {
+  private ClusterNodes startThreeNodes(String settings) throws Exception {
     var nodes = new ClusterNodes(directory, settings);
     nodes.startThree();
     nodes.initAll();
@@ -79,16 +79,16 @@ class ShardingOverNodesTest {
     return outcomes.stream().filter(each -> each.join() == outcome).count();
   }
 
-  private static void requireAll(Balance balance, List<CompletableFuture<Outcome>> outcomes) {
+  private static void requireBalanceMatchesOutcomes(Balance balance, List<CompletableFuture<Outcome>> outcomes) {
     var done = count(outcomes, Outcome.DONE);
     assertThat(balance.amount()).isEqualTo(balance.changes());
     assertThat(balance.amount()).isBetween(done, done + count(outcomes, Outcome.UNKNOWN));
   }
 
   @Test
-  @DisplayName("while a node stops in an orderly way, each command succeeds and takes effect once")
-  void stopsInOrder() throws Exception {
-    try (var nodes = three(FOUR_GROUPS)) {
+  @DisplayName("while a node stops gracefully, each command succeeds and takes effect once")
+  void gracefulStop() throws Exception {
+    try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       var outcomes = new ArrayList<CompletableFuture<Outcome>>();
       var stopping = CompletableFuture.runAsync(() -> {});
       for (var round = 0; round < 60 || !stopping.isDone(); round++) {
@@ -124,18 +124,18 @@ class ShardingOverNodesTest {
   @DisplayName("after a restart of a node, the leaders are evenly distributed again")
   void spreadsLeaders() throws Exception {
     var settings = "pekko-raft.sharding { groups = 6, warm-up = 500ms }";
-    try (var nodes = three(settings)) {
-      untilSpread(nodes);
+    try (var nodes = startThreeNodes(settings)) {
+      awaitEvenLeaders(nodes);
       nodes.stop("n1");
       assertThat(deposit(nodes.account("n2", "a")).get(40, TimeUnit.SECONDS))
           .isEqualTo(Outcome.DONE);
       nodes.start("n1");
       await(nodes.init("n1"));
-      untilSpread(nodes);
+      awaitEvenLeaders(nodes);
     }
   }
 
-  private static void untilSpread(ClusterNodes nodes) throws Exception {
+  private static void awaitEvenLeaders(ClusterNodes nodes) throws Exception {
     awaitValue(
         () -> leaders(nodes), leaders -> List.copyOf(leaders.values()).equals(List.of(2, 2, 2)));
   }
@@ -152,13 +152,13 @@ class ShardingOverNodesTest {
   }
 
   @Test
-  @DisplayName("a command that can't be sent to the leader's node is refused, and others continue")
+  @DisplayName("a command that can't be sent to the leader's node is refused, and later commands succeed")
   void notSerializable() throws Exception {
-    try (var nodes = three(FOUR_GROUPS)) {
+    try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       assertThat(deposit(nodes.account("n1", "a")).get(40, TimeUnit.SECONDS))
           .isEqualTo(Outcome.DONE);
       var problems = new ArrayList<String>();
-      for (var id : IDS) {
+      for (var id : NODE_IDS) {
         // On the leader's node, the command is not serialized, and the command handler refuses it.
         var account = nodes.account(id, "a");
         assertThatThrownBy(
@@ -172,9 +172,9 @@ class ShardingOverNodesTest {
   }
 
   @Test
-  @DisplayName("a burst of 8000 commands from one node is executed completely")
+  @DisplayName("all commands of a burst of 8000 from one node succeed")
   void burst() throws Exception {
-    try (var nodes = three(FOUR_GROUPS)) {
+    try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       assertThat(deposit(nodes.account("n1", "a")).get(40, TimeUnit.SECONDS))
           .isEqualTo(Outcome.DONE);
       var outcomes = new ArrayList<CompletableFuture<Outcome>>();
@@ -191,7 +191,7 @@ class ShardingOverNodesTest {
   @Test
   @DisplayName("while no leader can be elected, each sender learns that its command had no effect")
   void noLeader() throws Exception {
-    try (var nodes = three(FOUR_GROUPS)) {
+    try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       for (var i = 0; i < 8; i++) {
         assertThat(deposit(nodes.account("n1", "e" + i)).get(40, TimeUnit.SECONDS))
             .isEqualTo(Outcome.DONE);
@@ -225,11 +225,11 @@ class ShardingOverNodesTest {
   @Test
   @DisplayName(
       "with writes from all nodes and one node killed and restarted, each event is applied once")
-  void anyNode() throws Exception {
-    try (var nodes = three(FOUR_GROUPS)) {
+  void writesFromAllNodes() throws Exception {
+    try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       var outcomes = new ArrayList<CompletableFuture<Outcome>>();
       for (var round = 0; round < 10; round++) {
-        for (var id : IDS) {
+        for (var id : NODE_IDS) {
           outcomes.add(deposit(nodes.account(id, "a")));
         }
       }
@@ -238,10 +238,10 @@ class ShardingOverNodesTest {
       }
       assertThat(count(outcomes, Outcome.DONE)).isEqualTo(30);
       // Commands from all nodes are decided on one node, whose peer leads the group.
-      assertThat(IDS.stream().filter(id -> nodes.decided(id) > 0)).hasSize(1);
-      assertThat(IDS.stream().mapToInt(nodes::decided).sum()).isEqualTo(30);
-      for (var id : IDS) {
-        requireAll(balance(nodes.account(id, "a")), outcomes);
+      assertThat(NODE_IDS.stream().filter(id -> nodes.decided(id) > 0)).hasSize(1);
+      assertThat(NODE_IDS.stream().mapToInt(nodes::decided).sum()).isEqualTo(30);
+      for (var id : NODE_IDS) {
+        requireBalanceMatchesOutcomes(balance(nodes.account(id, "a")), outcomes);
       }
       nodes.kill("n1");
       // Until the failure is detected, the outcome of commands may be unknown.
@@ -250,10 +250,10 @@ class ShardingOverNodesTest {
         outcomes.add(deposit(nodes.account(i % 2 == 0 ? "n2" : "n3", "a")));
         outcomes.get(outcomes.size() - 1).get(40, TimeUnit.SECONDS);
       }
-      requireAll(balance(nodes.account("n2", "a")), outcomes);
+      requireBalanceMatchesOutcomes(balance(nodes.account("n2", "a")), outcomes);
       nodes.start("n1");
       await(nodes.init("n1"));
-      requireAll(balance(nodes.account("n1", "a")), outcomes);
+      requireBalanceMatchesOutcomes(balance(nodes.account("n1", "a")), outcomes);
     }
   }
 }

@@ -37,26 +37,17 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Entities in the simulator. The process of each peer runs the production {@link EntityRegion} and
- * {@link GroupProcessor}.
+ * Runs entities in the simulator, and checks that they are linearizable and keep the order of each sender's commands. The process of each peer runs the production {@link EntityRegion} and {@link GroupProcessor}.
  */
 public final class SimulatedEntities {
   private static final int ENTITIES = 3;
-  private static final Duration CHAOS = Duration.ofSeconds(10);
+  private static final Duration CHAOS_DURATION = Duration.ofSeconds(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final int TRANSFERS = 10;
 
   private static final Duration CRASH_CHECK_INTERVAL = Duration.ofMillis(300);
 
   private static final int MAX_IN_FLIGHT = 8;
-
-  private static final EntityHandlers<NumberedCommand, Added, Numbers> HANDLERS =
-      new EntityHandlers<>(
-          new Numbers(List.of()),
-          (numbers, command) -> {
-            throw new IllegalStateException("Commands are decided by processors.");
-          },
-          Numbers::with);
 
   private final Cluster cluster;
   private final SplittableRandom random;
@@ -67,7 +58,7 @@ public final class SimulatedEntities {
 
   private final List<Request> requests = new ArrayList<>();
 
-  /** Orders requests and replies. */
+  /** Increases with each request and each reply, to record their real-time order. */
   private int logicalClock;
 
   private SimulatedEntities(Cluster cluster) {
@@ -95,7 +86,7 @@ public final class SimulatedEntities {
   /**
    * A command that adds its number to the entity, or only reads the entity.
    *
-   * @param isLarge whether later commands may overtake this one on the way to another node
+   * @param isLarge whether the network treats the command as a large message, which later commands may overtake
    */
   record NumberedCommand(int number, boolean isRead, boolean isLarge) implements CborSerializable {}
 
@@ -122,10 +113,10 @@ public final class SimulatedEntities {
     private final String entity;
     private final NumberedCommand command;
     private final CommandDelivery delivery;
-    private final int began = ++logicalClock;
-    private int ended = Integer.MAX_VALUE;
+    private final int sentAt = ++logicalClock;
+    private int repliedAt = Integer.MAX_VALUE;
     private Outcome outcome = Outcome.PENDING;
-    private List<Integer> seen = List.of();
+    private List<Integer> seenChanges = List.of();
 
     private Request(EntityNode sender, String entity, boolean isRead) {
       this.sender = sender;
@@ -138,9 +129,9 @@ public final class SimulatedEntities {
 
     private void replied(Numbers state) {
       if (outcome == Outcome.PENDING) {
-        ended = ++logicalClock;
-        seen = state.all();
-        end(Outcome.DONE, seen);
+        repliedAt = ++logicalClock;
+        seenChanges = state.all();
+        end(Outcome.DONE, seenChanges);
       }
     }
 
@@ -153,9 +144,9 @@ public final class SimulatedEntities {
       end(delivery.cancel().isPresent() ? Outcome.REFUSED : Outcome.UNKNOWN, "timeout");
     }
 
-    private void end(Outcome how, Object reason) {
+    private void end(Outcome result, Object reason) {
       if (outcome == Outcome.PENDING) {
-        outcome = how;
+        outcome = result;
         sender.process.record(this + ": " + reason);
       }
     }
@@ -164,25 +155,24 @@ public final class SimulatedEntities {
       return outcome == Outcome.DONE;
     }
 
-    /** The number of changes to the entity up to this command, if it is known. */
-    private OptionalInt place(List<Integer> changes) {
-      var own = changes.indexOf(command.number()) + 1;
-      return own > 0
-          ? OptionalInt.of(own)
-          : isDone() ? OptionalInt.of(seen.size()) : OptionalInt.empty();
+    /** The position of this command in the entity's history: the number of changes up to and including it. Empty if the position is unknown. */
+    private OptionalInt position(List<Integer> changes) {
+      var positionOfChange = changes.indexOf(command.number()) + 1;
+      return positionOfChange > 0
+          ? OptionalInt.of(positionOfChange)
+          : isDone() ? OptionalInt.of(seenChanges.size()) : OptionalInt.empty();
     }
 
     /**
-     * Whether the other command must not overtake this one. There is an exception for reads: a read
-     * that is decided again may see a later command whose outcome is unknown.
+     * Whether this command must take effect before {@code other}: it was answered before {@code other} was sent, or the same node sent it first and neither command is large. A read is exempt from the second rule if the outcome of {@code other} is unknown, because the read may be decided again and then see that command.
      */
-    private boolean isBefore(Request other) {
+    private boolean mustPrecede(Request other) {
       var isInOrder =
           sender == other.sender
               && !command.isLarge()
               && !other.command.isLarge()
               && !(command.isRead() && other.outcome == Outcome.UNKNOWN);
-      return ended < other.began || isInOrder && began < other.began;
+      return repliedAt < other.sentAt || isInOrder && sentAt < other.sentAt;
     }
 
     @Override
@@ -194,13 +184,13 @@ public final class SimulatedEntities {
 
   private final class EntityNode {
     private final PeerProcess process;
-    private final CommandEnvelopes envelopes;
+    private final CommandEnvelopeCodec envelopeCodec;
     private final ActorRef<EntityRegion.Message> region;
 
     private EntityNode(PeerProcess process) {
       this.process = process;
-      this.envelopes =
-          new CommandEnvelopes((ExtendedActorSystem) Adapter.toClassic(process.system()));
+      this.envelopeCodec =
+          new CommandEnvelopeCodec((ExtendedActorSystem) Adapter.toClassic(process.system()));
       var peers = new GroupPeers(process.system(), process.group(), PeerId.sorted(cluster.peers()));
       var raft = RaftSettings.create(process.system());
       var router = new LeaderRouter(peers, raft.withClient(raft.client().withTimeout(TIMEOUT)));
@@ -226,7 +216,7 @@ public final class SimulatedEntities {
     }
 
     private EntityHandlers<NumberedCommand, Added, Numbers> handlers() {
-      return new EntityHandlers<>(HANDLERS.emptyState(), this::decide, HANDLERS.eventHandler());
+      return new EntityHandlers<>(new Numbers(List.of()), this::decide, Numbers::with);
     }
 
     private ReplyEffect<Added, Numbers> decide(Numbers numbers, NumberedCommand command) {
@@ -255,7 +245,7 @@ public final class SimulatedEntities {
     }
 
     @Override
-    public void begin(ActorRef<EntityRegion.Message> region) {}
+    public void start(ActorRef<EntityRegion.Message> region) {}
 
     @Override
     public boolean spansNodes() {
@@ -288,19 +278,19 @@ public final class SimulatedEntities {
       var receiver = nodes.get(leader);
       var reply = new CompletableFuture<StatusReply<PeerId>>();
       reply.whenComplete((status, failure) -> inFlight--);
-      var content = sender.envelopes.encode(stream, delivery.entityId(), delivery.command());
+      var content = sender.envelopeCodec.encode(stream, delivery.entityId(), delivery.command());
       var inOrder = !((NumberedCommand) delivery.command()).isLarge();
       sender.process.send(
-          receiver.process, inOrder, () -> arrives(receiver, content, timeout, reply));
+          receiver.process, inOrder, () -> receive(receiver, content, timeout, reply));
       cluster.later(
           timeout,
           () -> sender.process.run(() -> reply.completeExceptionally(new TimeoutException())));
-      watch(receiver, reply);
+      failOnReceiverCrash(receiver, reply);
       return Optional.of(reply);
     }
 
-    /** Ends the request when the other process has crashed. */
-    private void watch(EntityNode receiver, CompletableFuture<StatusReply<PeerId>> reply) {
+    /** Checks periodically whether the receiver has crashed, and then fails the request. */
+    private void failOnReceiverCrash(EntityNode receiver, CompletableFuture<StatusReply<PeerId>> reply) {
       cluster.later(
           CRASH_CHECK_INTERVAL,
           () -> {
@@ -310,17 +300,17 @@ public final class SimulatedEntities {
                       reply.complete(
                           StatusReply.error(new OutcomeUnknown("The process has crashed."))));
             } else if (!reply.isDone()) {
-              watch(receiver, reply);
+              failOnReceiverCrash(receiver, reply);
             }
           });
     }
 
-    private void arrives(
+    private void receive(
         EntityNode receiver,
         byte[] content,
         Duration timeout,
         CompletableFuture<StatusReply<PeerId>> reply) {
-      var envelope = receiver.envelopes.decode(content);
+      var envelope = receiver.envelopeCodec.decode(content);
       var listener =
           new DeliveryListener() {
             @Override
@@ -344,14 +334,14 @@ public final class SimulatedEntities {
               envelope.command(),
               listener,
               timeout);
-      receiver.region.tell(new EntityRegion.Arrived(delivery, envelope.stream()));
+      receiver.region.tell(new EntityRegion.FromOtherNode(delivery, envelope.stream()));
     }
   }
 
   private void chaos() {
-    sendRequests(cluster.time().plus(CHAOS));
-    // Chaos sends commands of its own; these affect no entity.
-    Chaos.run(cluster, CHAOS, number -> new FixGroupCount(number + 1));
+    sendRequests(cluster.time().plus(CHAOS_DURATION));
+    // Chaos.run proposes commands of its own. FixGroupCount is used for them, because it affects no entity.
+    Chaos.run(cluster, CHAOS_DURATION, number -> new FixGroupCount(number + 1));
     if (!cluster.isLost()) {
       cluster.recover();
       cluster.runFor(TIMEOUT);
@@ -375,7 +365,7 @@ public final class SimulatedEntities {
         cluster.runFor(Duration.ofMillis(random.nextInt(1, 10)));
       }
     }
-    cluster.await("replies to all", TIMEOUT, () -> requests.stream().allMatch(Request::isDone));
+    cluster.await("replies to all commands", TIMEOUT, () -> requests.stream().allMatch(Request::isDone));
     check();
   }
 
@@ -404,7 +394,7 @@ public final class SimulatedEntities {
     node.ask("e" + random.nextInt(ENTITIES), random.nextInt(3) == 0);
   }
 
-  /** Without faults, each node gets a reply from each entity. */
+  /** Requires that each node gets a reply from each entity, now that the faults have ended. */
   private void requireReplies() {
     for (var node : nodes.values()) {
       for (var i = 0; i < ENTITIES; i++) {
@@ -414,14 +404,14 @@ public final class SimulatedEntities {
     }
   }
 
-  /** Requires that the changes of each entity have one order, which explains all replies. */
+  /** Requires that the changes of each entity have one order that is consistent with all replies. */
   private void check() {
     requests.stream().collect(groupingBy(request -> request.entity)).values().forEach(this::check);
   }
 
   private void check(List<Request> all) {
     var changes =
-        all.stream().map(request -> request.seen).max(comparingInt(List::size)).orElseThrow();
+        all.stream().map(request -> request.seenChanges).max(comparingInt(List::size)).orElseThrow();
     for (var request : all) {
       var times = Collections.frequency(changes, request.command.number());
       require(
@@ -430,18 +420,18 @@ public final class SimulatedEntities {
           request,
           changes);
       require(
-          request.seen.equals(changes.subList(0, request.seen.size())),
+          request.seenChanges.equals(changes.subList(0, request.seenChanges.size())),
           "sees the same order of changes as all other commands",
           request,
           changes);
     }
     for (var later : all) {
       for (var earlier : all) {
-        if (earlier.isBefore(later)) {
-          var place = earlier.place(changes).orElse(0);
-          var own = later.command.isRead() ? 0 : 1;
+        if (earlier.mustPrecede(later)) {
+          var position = earlier.position(changes).orElse(0);
+          var ownChanges = later.command.isRead() ? 0 : 1;
           require(
-              later.place(changes).orElse(place + own) >= place + own,
+              later.position(changes).orElse(position + ownChanges) >= position + ownChanges,
               "does not overtake " + earlier,
               later,
               changes);
@@ -458,7 +448,7 @@ public final class SimulatedEntities {
               + ": "
               + request
               + " saw "
-              + request.seen
+              + request.seenChanges
               + ", and the changes are "
               + changes);
     }

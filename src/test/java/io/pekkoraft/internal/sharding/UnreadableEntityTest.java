@@ -34,7 +34,7 @@ import org.junit.jupiter.api.TestInstance;
 class UnreadableEntityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /** Whether this version of the application knows the books called "new". */
+  /** Simulates the deployed version of the application. The old version's event handler throws for a book with the name "new". */
   private static volatile boolean isNewVersion = true;
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
@@ -55,8 +55,7 @@ class UnreadableEntityTest {
   record AddedUnreadable() implements Event {}
 
   /**
-   * Jackson can write a list of these but not read it, because it does not know the class of the
-   * items.
+   * Jackson can serialize a list of items but can't deserialize it, because this interface has no type information.
    */
   interface Item {}
 
@@ -68,7 +67,7 @@ class UnreadableEntityTest {
     }
   }
 
-  private static final class Shop extends RaftEntity<Command, Event, Cart> {
+  private static final class CartEntity extends RaftEntity<Command, Event, Cart> {
     @Override
     public Cart emptyState() {
       return new Cart(List.of(), List.of());
@@ -98,7 +97,7 @@ class UnreadableEntityTest {
               Added.class,
               (cart, added) -> {
                 if (added.name().equals("new") && !isNewVersion) {
-                  throw new IllegalArgumentException("This version knows no new books.");
+                  throw new IllegalArgumentException("The old version can't handle this event.");
                 }
                 var names = new ArrayList<>(cart.names());
                 names.add(added.name());
@@ -121,12 +120,12 @@ class UnreadableEntityTest {
    * Starts one group that keeps only one entity in memory, so that any other entity has to be
    * loaded.
    */
-  private EntityTypeKey<Command> begin(String name) throws Exception {
+  private EntityTypeKey<Command> startEntityType(String name) throws Exception {
     var key = EntityTypeKey.create(Command.class, name);
     var settings = ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1);
     await(
         sharding.init(
-            Entity.of(key, context -> new Shop()), settings, RaftSettings.create(kit.system())));
+            Entity.of(key, context -> new CartEntity()), settings, RaftSettings.create(kit.system())));
     return key;
   }
 
@@ -143,7 +142,7 @@ class UnreadableEntityTest {
   @Test
   @DisplayName("a command whose new state can't be read back is refused and changes nothing")
   void refusesAnUnreadableState() throws Exception {
-    var key = begin("Refuses");
+    var key = startEntityType("Refuses");
     assertThat(add(key, "x", "Persuasion")).isEqualTo(1);
     assertThat(add(key, "x", "Sanditon")).isEqualTo(2);
     assertThatThrownBy(() -> ask(key, "x", AddUnreadable::new))
@@ -154,7 +153,7 @@ class UnreadableEntityTest {
     assertThat(add(key, "x", "Lady Susan")).isEqualTo(3);
   }
 
-  private void untilSetAside(EntityTypeKey<Command> key, List<String> ids) throws Exception {
+  private void awaitSetAside(EntityTypeKey<Command> key, List<String> ids) throws Exception {
     awaitValue(() -> await(sharding.setAside(key)).keySet(), new TreeSet<>(ids)::equals);
   }
 
@@ -162,8 +161,8 @@ class UnreadableEntityTest {
   @DisplayName(
       "an entity that can't be loaded is set aside until it is repaired or new code is deployed")
   void setsAside() throws Exception {
-    var key = begin("Aside");
-    // After a large state, the next command stores only its event.
+    var key = startEntityType("Aside");
+    // The first command makes the state large, so the second one is stored as an event.
     assertThat(add(key, "x", "x".repeat(2 * EntityWriter.BYTES_PER_COMMAND))).isEqualTo(1);
     assertThat(add(key, "x", "new")).isEqualTo(2);
     assertThat(add(key, "other", "Sanditon")).isEqualTo(1);
@@ -173,8 +172,8 @@ class UnreadableEntityTest {
     assertThatThrownBy(() -> ask(key, "x", Count::new))
         .hasCauseInstanceOf(CommandRefused.class)
         .hasMessageContaining("Entity x can't be loaded")
-        .hasMessageContaining("This version knows no new books.");
-    untilSetAside(key, List.of("x"));
+        .hasMessageContaining("The old version can't handle this event.");
+    awaitSetAside(key, List.of("x"));
     assertThat(add(key, "other", "Lady Susan")).as("another entity is not affected").isEqualTo(2);
     assertThat(await(sharding.group(key, 0).admin().explain()).values())
         .hasSize(3)
@@ -186,23 +185,23 @@ class UnreadableEntityTest {
     // New code is deployed.
     isNewVersion = true;
     assertThat(ask(key, "x", Count::new)).as("with new code").isEqualTo(2);
-    untilSetAside(key, List.of());
+    awaitSetAside(key, List.of());
 
     assertThat(add(key, "other", "Emma")).isEqualTo(3);
     isNewVersion = false;
     assertThatThrownBy(() -> ask(key, "x", Count::new)).hasCauseInstanceOf(CommandRefused.class);
 
     // An operator removes the last event, and later deletes the entity.
-    var raw = await(sharding.serializedEntity(key, "x"));
-    assertThatThrownBy(() -> sharding.replaceEntity(key, raw))
+    var exported = await(sharding.serializedEntity(key, "x"));
+    assertThatThrownBy(() -> sharding.replaceEntity(key, exported))
         .hasMessageContaining("the replacement can't be loaded");
-    var without = raw.events().subList(0, raw.events().size() - 1);
+    var withoutLastEvent = exported.events().subList(0, exported.events().size() - 1);
     await(
         sharding.replaceEntity(
-            key, new SerializedEntity("x", raw.version(), raw.state(), without, "")));
+            key, new SerializedEntity("x", exported.version(), exported.state(), withoutLastEvent, "")));
     assertThat(ask(key, "x", Count::new)).as("without the last event").isEqualTo(1);
-    untilSetAside(key, List.of());
-    assertThatThrownBy(() -> await(sharding.deleteEntity(key, raw)))
+    awaitSetAside(key, List.of());
+    assertThatThrownBy(() -> await(sharding.deleteEntity(key, exported)))
         .hasMessageContaining("has changed since");
     await(sharding.deleteEntity(key, await(sharding.serializedEntity(key, "x"))));
     assertThat(add(key, "other", "Emma")).isEqualTo(4);

@@ -33,7 +33,7 @@ class WriteBatcherTest {
 
   @Test
   @DisplayName("writes wait for the flush, and are proposed once and in order")
-  void collects() {
+  void collectsUntilFlush() {
     add("a", 1);
     add("b", 1);
     assertThat(proposed).isEmpty();
@@ -43,7 +43,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  @DisplayName("a batch fits into a command, and a write that is too large is proposed alone")
+  @DisplayName("writes are split into batches within max-command-size, and a larger write is proposed alone")
   void limitsBytes() {
     batcher = batcher(1000);
     add("a", 400);
@@ -57,7 +57,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  @DisplayName("a batch stays small although commands may be much larger")
+  @DisplayName("a batch is limited to MAX_BYTES, even if max-command-size is much larger")
   void staysSmall() {
     add("a", WriteBatcher.MAX_BYTES / 3);
     add("b", WriteBatcher.MAX_BYTES / 3);

@@ -14,7 +14,7 @@ import io.pekkoraft.internal.sharding.Account;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
 import io.pekkoraft.internal.sharding.Account.Get;
-import io.pekkoraft.internal.sharding.Account.Nonsense;
+import io.pekkoraft.internal.sharding.Account.Throw;
 import io.pekkoraft.internal.sharding.Account.Unserializable;
 import io.pekkoraft.internal.sharding.Account.Withdraw;
 import io.pekkoraft.internal.sharding.GroupCommand;
@@ -123,9 +123,9 @@ class RaftShardingTest {
   void handlerThrows() throws Exception {
     var account = sharding.entityRefFor(start("Throwing", oneGroup), "a");
     await(deposit(account, 1));
-    assertThatThrownBy(() -> await(account.<Balance>askWithStatus(Nonsense::new, TIMEOUT)))
+    assertThatThrownBy(() -> await(account.<Balance>askWithStatus(Throw::new, TIMEOUT)))
         .hasCauseInstanceOf(RaftException.CommandFailed.class)
-        .hasMessageContaining("Nonsense");
+        .hasMessageContaining("fails on purpose");
     assertThat(await(deposit(account, 1))).isEqualTo(new Balance(2, 2));
   }
 

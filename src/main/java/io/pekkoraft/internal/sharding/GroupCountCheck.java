@@ -13,10 +13,9 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Checks the number of groups of an entity type whose peers all run in one actor system. The first
- * group stores the number. The check is retried until the group answers.
+ * Checks that an entity type is configured with the same number of groups as at its first start. The type's first group stores that number, and the check is retried until this group answers. Used only for entity types whose peers all run in one actor system.
  */
-public final class GroupCount {
+public final class GroupCountCheck {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
 
   private final ActorSystem<?> system;
@@ -25,7 +24,7 @@ public final class GroupCount {
   private final int configured;
   private final CompletableFuture<Done> checked = new CompletableFuture<>();
 
-  private GroupCount(ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
+  private GroupCountCheck(ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
     this.system = system;
     this.type = type;
     this.firstGroup = firstGroup;
@@ -33,26 +32,25 @@ public final class GroupCount {
   }
 
   /**
-   * Stores the configured number of groups, unless a number is stored already.
+   * Stores the configured number of groups if no number is stored yet, and compares the two.
    *
-   * @return completes when the stored number is the configured one; fails with {@link
-   *     GroupCountMismatchException} if it is another one
+   * @return a stage that completes if the stored number equals the configured one, and otherwise fails with {@link GroupCountMismatchException}
    */
-  public static CompletionStage<Done> fix(
+  public static CompletionStage<Done> run(
       ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
-    var count = new GroupCount(system, type, firstGroup, configured);
-    count.ask();
-    return count.checked;
+    var check = new GroupCountCheck(system, type, firstGroup, configured);
+    check.propose();
+    return check.checked;
   }
 
-  private void ask() {
-    firstGroup.propose(new FixGroupCount(configured)).whenComplete(this::answered);
+  private void propose() {
+    firstGroup.propose(new FixGroupCount(configured)).whenComplete(this::onResult);
   }
 
-  private void answered(GroupCountFixed result, Throwable failure) {
+  private void onResult(GroupCountFixed result, Throwable failure) {
     if (failure instanceof RaftException
         && !system.getWhenTerminated().toCompletableFuture().isDone()) {
-      system.scheduler().scheduleOnce(RETRY_INTERVAL, this::ask, RaftDispatchers.clients(system));
+      system.scheduler().scheduleOnce(RETRY_INTERVAL, this::propose, RaftDispatchers.clients(system));
     } else if (failure != null) {
       checked.completeExceptionally(failure);
     } else if (result.groups() == configured) {

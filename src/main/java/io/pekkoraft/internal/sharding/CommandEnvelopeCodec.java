@@ -16,15 +16,19 @@ import org.apache.pekko.serialization.SerializationExtension;
  * Serializes commands that are sent to the node of their group's leader. Actor references in a
  * command, such as {@code replyTo}, stay valid on that node. Thread-safe.
  *
+ * <p>An envelope has these fields:
+ *
  * <pre>
- *   envelope := stream id (8 bytes) whether the command opens the stream (1)
- *               entity id (modified UTF-8 after its size in 2 bytes) command (as a Raft command)
+ *   stream id      8 bytes
+ *   opens stream   1 byte: whether this is the first command of the stream
+ *   entity id      size in 2 bytes, then modified UTF-8
+ *   command        the remaining bytes, written by PekkoCommandCodec
  * </pre>
  */
-final class CommandEnvelopes {
+final class CommandEnvelopeCodec {
   private final ExtendedActorSystem system;
 
-  CommandEnvelopes(ExtendedActorSystem system) {
+  CommandEnvelopeCodec(ExtendedActorSystem system) {
     this.system = system;
   }
 

@@ -8,10 +8,10 @@ import java.util.Map;
  * would use a different {@link CommandStream} could overtake these commands, so it has to wait
  * until they are answered. Not thread-safe.
  */
-final class RemoteCommands {
+final class InFlightCommands {
   private final Map<String, Sent> entities = new HashMap<>();
 
-  private record Sent(long stream, int commands) {}
+  private record Sent(long stream, int count) {}
 
   /**
    * Whether a command to the entity can be sent on this stream without overtaking an earlier one.
@@ -23,13 +23,13 @@ final class RemoteCommands {
 
   void sent(String entityId, long stream) {
     entities.merge(
-        entityId, new Sent(stream, 1), (sent, one) -> new Sent(stream, sent.commands() + 1));
+        entityId, new Sent(stream, 1), (sent, ignored) -> new Sent(stream, sent.count() + 1));
   }
 
-  /** Records that a command was answered, or that its outcome is unknown for good. */
-  void returned(String entityId) {
+  /** Records that a command was answered, or that no answer will come. */
+  void finished(String entityId) {
     entities.computeIfPresent(
         entityId,
-        (id, sent) -> sent.commands() == 1 ? null : new Sent(sent.stream(), sent.commands() - 1));
+        (id, sent) -> sent.count() == 1 ? null : new Sent(sent.stream(), sent.count() - 1));
   }
 }
