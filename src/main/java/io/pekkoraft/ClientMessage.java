@@ -15,7 +15,8 @@ import org.apache.pekko.pattern.StatusReply;
  */
 public sealed interface ClientMessage extends RaftMessage {
   /**
-   * A request whose reply is a result or an error. If only the leader can serve the request, any other peer replies with {@link RaftException.NotLeader}.
+   * A request whose reply is a result or an error. If only the leader can serve the request, any
+   * other peer replies with {@link RaftException.NotLeader}.
    */
   sealed interface Request<R> extends ClientMessage {
     ActorRef<StatusReply<R>> replyTo();
@@ -135,7 +136,8 @@ public sealed interface ClientMessage extends RaftMessage {
    * Prevents the session of an idle client from expiring. The reply is {@link
    * RaftException.SessionExpired} if it has expired already.
    *
-   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply, at least 1. The group may discard the cached replies to all earlier commands
+   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
+   *     at least 1. The group may discard the cached replies to all earlier commands
    */
   record KeepAlive(
       SessionId session, long lowestUnanswered, ActorRef<StatusReply<SessionId>> replyTo)
@@ -174,7 +176,8 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does
-   * not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If the peer is still running after that time, it takes part in elections again.
+   * not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If the peer
+   * is still running after that time, it takes part in elections again.
    *
    * @param leaving the peers that will be stopped at the same time; leadership is not transferred
    *     to them
@@ -251,8 +254,8 @@ public sealed interface ClientMessage extends RaftMessage {
   }
 
   /**
-   * Asks any peer for its status and its last log entries. Works only within an actor system, because
-   * the reply cannot be serialized.
+   * Asks any peer for its status and its last log entries. Works only within an actor system,
+   * because the reply cannot be serialized.
    *
    * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
    */

@@ -7,7 +7,9 @@ package io.pekkoraft;
  * record Add(long amount) implements Command<Long>, CborSerializable {}
  * }</pre>
  *
- * <p>Pekko Serialization must support the command and its result. If a class can't implement this interface, for example because it is generated, wrap it in a record that implements the interface.
+ * <p>Pekko Serialization must support the command and its result. If a class can't implement this
+ * interface, for example because it is generated, wrap it in a record that implements the
+ * interface.
  *
  * @param <Result> the type of the result
  */

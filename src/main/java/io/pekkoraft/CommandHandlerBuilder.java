@@ -55,7 +55,8 @@ public final class CommandHandlerBuilder<State> {
     return this;
   }
 
-  /** Builds the command handler from the handlers added so far.
+  /**
+   * Builds the command handler from the handlers added so far.
    *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler supports
    *     the type of a command. The caller then gets {@link RaftException.CommandFailed}

@@ -24,8 +24,10 @@ import java.util.function.Predicate;
  * @param learners the peers that receive the log and do not vote (thesis §4.2.1). An outgoing voter
  *     may be among them: it votes until the joint configuration is left, and is a learner
  *     afterwards
- * @param incarnations the incarnation that the group has recorded for each peer; a peer whose incarnation is not known yet is missing. A recorded incarnation does not change while the peer belongs to the group; votes and
- *     acknowledgements from another incarnation of the peer do not count
+ * @param incarnations the incarnation that the group has recorded for each peer; a peer whose
+ *     incarnation is not known yet is missing. A recorded incarnation does not change while the
+ *     peer belongs to the group; votes and acknowledgements from another incarnation of the peer do
+ *     not count
  */
 public record Configuration(
     SortedSet<PeerId> voters,
@@ -135,7 +137,9 @@ public record Configuration(
     return voters.contains(peer) || outgoing.contains(peer);
   }
 
-  /** Whether {@code peer} is a member that does not vote. An outgoing voter is not a learner yet. */
+  /**
+   * Whether {@code peer} is a member that does not vote. An outgoing voter is not a learner yet.
+   */
   public boolean isLearner(PeerId peer) {
     return learners.contains(peer) && !outgoing.contains(peer);
   }
@@ -159,15 +163,16 @@ public record Configuration(
   }
 
   /**
-   * Whether {@code incarnation} is the recorded incarnation of {@code peer}, or no incarnation of that
-   * peer is known yet.
+   * Whether {@code incarnation} is the recorded incarnation of {@code peer}, or no incarnation of
+   * that peer is known yet.
    */
   public boolean allows(PeerId peer, Incarnation incarnation) {
     return incarnationOf(peer).map(incarnation::equals).orElse(true);
   }
 
   /**
-   * This configuration with the incarnations in {@code additional} added. Incarnations that are already recorded are kept, and those of peers outside the configuration are ignored.
+   * This configuration with the incarnations in {@code additional} added. Incarnations that are
+   * already recorded are kept, and those of peers outside the configuration are ignored.
    */
   public Configuration withIncarnations(Map<PeerId, Incarnation> additional) {
     var all = new TreeMap<>(additional);
@@ -210,12 +215,14 @@ public record Configuration(
    * configuration if the voters change. If only learners change, it is already the final
    * configuration, because the quorums stay the same.
    *
-   * @throws ChangeRefused if the change is not possible. The version of {@code change} is not checked here
+   * @throws ChangeRefused if the change is not possible. The version of {@code change} is not
+   *     checked here
    * @throws IllegalStateException if this configuration is {@link #NONE}
    */
   public Configuration changedBy(MembershipChange change) {
     if (equals(NONE)) {
-      throw new IllegalStateException("The membership cannot be changed, because the group has no members yet.");
+      throw new IllegalStateException(
+          "The membership cannot be changed, because the group has no members yet.");
     }
     if (isJoint()) {
       throw new ChangeRefused(
@@ -270,7 +277,9 @@ public record Configuration(
   public Configuration leaveJoint() {
     if (!isJoint()) {
       throw new IllegalStateException(
-          "Only a joint configuration can be left, but the configuration with " + description() + " is not joint.");
+          "Only a joint configuration can be left, but the configuration with "
+              + description()
+              + " is not joint.");
     }
     return new Configuration(
         voters, PeerId.setOf(), learners, incarnationsOf(union(voters, learners)));
@@ -278,7 +287,8 @@ public record Configuration(
 
   /**
    * Whether this configuration may directly follow {@code previous} in a log. The rule ensures that
-   * each quorum of one configuration overlaps with each quorum of the other (§6), and that recorded incarnations do not change.
+   * each quorum of one configuration overlaps with each quorum of the other (§6), and that recorded
+   * incarnations do not change.
    */
   public boolean mayFollow(Configuration previous) {
     if (previous.equals(NONE)) {

@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One finding of an {@link Explanation}, available as record components and as a text. New
- * versions may add subtypes and record components: code that distinguishes the subtypes needs a
- * default branch.
+ * One finding of an {@link Explanation}, available as record components and as a text. New versions
+ * may add subtypes and record components: code that distinguishes the subtypes needs a default
+ * branch.
  */
 public sealed interface Diagnostic {
   /**
@@ -183,7 +183,8 @@ public sealed interface Diagnostic {
   }
 
   /**
-   * The peer cannot apply a committed entry, because the application's code failed with an error that other peers might not have, such as an {@code OutOfMemoryError}. The peer applies no
+   * The peer cannot apply a committed entry, because the application's code failed with an error
+   * that other peers might not have, such as an {@code OutOfMemoryError}. The peer applies no
    * further entries and tries again from time to time.
    *
    * @param index the committed entry that the peer cannot apply

@@ -51,16 +51,19 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * How long a peer waits before it becomes a candidate, after it was told that its group has no
-   * leader. If the leader is in fact still running, its next message can arrive during this wait. The peers that become candidates earlier can also win an election in this time.
+   * leader. If the leader is in fact still running, its next message can arrive during this wait.
+   * The peers that become candidates earlier can also win an election in this time.
    *
-   * <p>The wait is half of {@code min}, plus a quarter of {@code current.min} for each earlier candidate, plus a random time of up to an eighth of {@code min}.
+   * <p>The wait is half of {@code min}, plus a quarter of {@code current.min} for each earlier
+   * candidate, plus a random time of up to an eighth of {@code min}.
    *
    * @param place the number of peers that become candidates before this one
    * @param current the timeout in use, which may be extended on a busy machine
    */
   public Duration staggeredDelay(int place, ElectionTimeout current, RandomGenerator random) {
     var quarter = min.dividedBy(4);
-    return quarter.multipliedBy(2)
+    return quarter
+        .multipliedBy(2)
         .plus(current.min.dividedBy(4).multipliedBy(place))
         .plusNanos(random.nextLong(quarter.toNanos() / 2 + 1));
   }
@@ -93,7 +96,8 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /**
-   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code lowerBound}.
+   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
+   * lowerBound}.
    */
   public ElectionTimeout atLeast(Duration lowerBound) {
     if (lowerBound.compareTo(min) <= 0) {

@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
  *
  * @param role empty if the peer did not answer
  * @param term the current term of the peer; 0 if it is unknown
- * @param findings the peer's diagnostics; the {@linkplain Diagnostic#isObstacle obstacles} come first
+ * @param findings the peer's diagnostics; the {@linkplain Diagnostic#isObstacle obstacles} come
+ *     first
  */
 public record Explanation(
     PeerId peer,
@@ -26,9 +27,9 @@ public record Explanation(
 
   /**
    * Whether the peer works correctly: no finding {@linkplain Diagnostic#isObstacle is an obstacle}.
-   * The group may continue to commit even if this is false. For example, a group whose peers' {@linkplain
-   * Diagnostic.StateDiverged states have diverged} still commits, although its results may be
-   * wrong.
+   * The group may continue to commit even if this is false. For example, a group whose peers'
+   * {@linkplain Diagnostic.StateDiverged states have diverged} still commits, although its results
+   * may be wrong.
    */
   public boolean isProgressing() {
     return findings.stream().noneMatch(Diagnostic::isObstacle);

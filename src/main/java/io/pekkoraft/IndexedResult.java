@@ -4,7 +4,8 @@ import java.util.Objects;
 
 /**
  * A result together with the log index of the state that it comes from. A client that passes the
- * highest index it has seen to {@link ReadConsistency#atLeast} never reads a state from before that index, whichever peer answers.
+ * highest index it has seen to {@link ReadConsistency#atLeast} never reads a state from before that
+ * index, whichever peer answers.
  *
  * @param index the index of the last log entry that the state includes
  */

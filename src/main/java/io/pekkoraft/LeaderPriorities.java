@@ -11,7 +11,8 @@ import java.util.TreeMap;
  * a leader can transfer leadership to a peer with a higher priority. Priorities do not affect how a
  * peer votes.
  *
- * @param byPeer the priorities: a higher number is preferred; a peer that is not listed has the priority 0
+ * @param byPeer the priorities: a higher number is preferred; a peer that is not listed has the
+ *     priority 0
  */
 public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
   public LeaderPriorities {
@@ -37,7 +38,10 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
     return rank;
   }
 
-  /** The voter with the highest priority; empty if no voter has a higher priority than {@code leader}. */
+  /**
+   * The voter with the highest priority; empty if no voter has a higher priority than {@code
+   * leader}.
+   */
   public Optional<PeerId> preferredTo(PeerId leader, Set<PeerId> voters) {
     var best = leader;
     for (var voter : voters) {

@@ -41,7 +41,8 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     /** Closes a client session (thesis §6.3). */
     CLOSE_SESSION(6),
     /**
-     * Makes every peer skip an earlier command. The payload is the index of that command; see {@link #skip}.
+     * Makes every peer skip an earlier command. The payload is the index of that command; see
+     * {@link #skip}.
      */
     SKIP(7);
 

@@ -3,7 +3,8 @@ package io.pekkoraft;
 /**
  * The index of an entry in the log.
  *
- * @param value 1 for the first entry (Figure 2 of the Raft paper); 0 stands for "before the first entry". Never negative
+ * @param value 1 for the first entry (Figure 2 of the Raft paper); 0 stands for "before the first
+ *     entry". Never negative
  */
 public record LogIndex(long value) implements Comparable<LogIndex> {
   public static final LogIndex ZERO = new LogIndex(0);

@@ -13,7 +13,9 @@ public record LogPosition(Term term, LogIndex index) {
   }
 
   /**
-   * Whether a log that ends here is at least as up-to-date as one that ends at {@code other}. The log whose last term is later is more up-to-date. If the terms are equal, the longer log is more up-to-date (§5.4.1).
+   * Whether a log that ends here is at least as up-to-date as one that ends at {@code other}. The
+   * log whose last term is later is more up-to-date. If the terms are equal, the longer log is more
+   * up-to-date (§5.4.1).
    */
   public boolean isAtLeastAsUpToDateAs(LogPosition other) {
     return term.equals(other.term) ? index.isAtLeast(other.index) : term.isNewerThan(other.term);

@@ -1,7 +1,8 @@
 package io.pekkoraft;
 
 /**
- * A request that is answered from the state of a {@link StateMachine} and can't change it. A query is answered by a single peer and is not written to the log.
+ * A request that is answered from the state of a {@link StateMachine} and can't change it. A query
+ * is answered by a single peer and is not written to the log.
  *
  * <pre>{@code
  * record Get() implements Query<Long>, CborSerializable {}

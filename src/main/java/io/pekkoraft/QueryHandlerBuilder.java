@@ -16,7 +16,8 @@ public final class QueryHandlerBuilder<State> {
   QueryHandlerBuilder() {}
 
   /**
-   * Answers queries of this type and its subtypes. A handler for the exact class of a query takes precedence. Otherwise, the matching handler that was added first is used.
+   * Answers queries of this type and its subtypes. A handler for the exact class of a query takes
+   * precedence. Otherwise, the matching handler that was added first is used.
    *
    * @throws IllegalArgumentException if the type has a handler already
    */
@@ -26,7 +27,8 @@ public final class QueryHandlerBuilder<State> {
     return this;
   }
 
-  /** Builds the query handler from the handlers added so far.
+  /**
+   * Builds the query handler from the handlers added so far.
    *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler supports
    *     the type of a query. The caller then gets {@link RaftException.CommandFailed}

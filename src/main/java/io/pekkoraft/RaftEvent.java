@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * An event of a peer, such as a change of its role. These events are published on the
- * actor system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
+ * An event of a peer, such as a change of its role. These events are published on the actor
+ * system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
  * EventStream.Subscribe<>(RaftEvent.class, subscriber))}.
  *
  * <p>New versions may add events and record components: code that distinguishes the event types
@@ -74,7 +74,8 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          "steps down in term %s: no quorum has answered for %d ms; no reply from %s. Check that these peers are running and reachable",
+          "steps down in term %s: no quorum has answered for %d ms; no reply from %s. Check that"
+              + " these peers are running and reachable",
           term,
           since.toMillis(),
           silent);
@@ -388,7 +389,8 @@ public sealed interface RaftEvent {
   record DiskStalled(String group, PeerId peer, Duration since) implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.DiskStalled(since).description() + ". Check the disk for other load and for errors";
+      return new Diagnostic.DiskStalled(since).description()
+          + ". Check the disk for other load and for errors";
     }
 
     @Override
@@ -413,7 +415,9 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The leader has refused commands. For each reason, the first refusal is published at once. Further refusals within {@code pekko-raft.monitoring.refusals-interval} are only counted. Their number is published with the first refusal after that interval.
+   * The leader has refused commands. For each reason, the first refusal is published at once.
+   * Further refusals within {@code pekko-raft.monitoring.refusals-interval} are only counted. Their
+   * number is published with the first refusal after that interval.
    *
    * @param count the number of refused commands since the last such event
    */
@@ -443,7 +447,9 @@ public sealed interface RaftEvent {
     private static String remedy(Reason reason) {
       return switch (reason) {
         case TRANSFERRING_LEADERSHIP -> "they can be sent again";
-        case OVERLOADED -> "they can be sent again later; if this continues, see the section Overload of docs/operations/failures.md";
+        case OVERLOADED ->
+            "they can be sent again later; if this continues, see the section Overload of"
+                + " docs/operations/failures.md";
         case TOO_LARGE -> "send smaller commands, or raise pekko-raft.proposals.max-command-size";
         case NOT_SERIALIZABLE -> "make them CborSerializable, or bind a serializer to their class";
       };

@@ -156,7 +156,10 @@ public abstract sealed class RaftException extends RuntimeException {
     }
   }
 
-  /** It is unknown whether the request has taken effect. If it has not, it may still take effect later. */
+  /**
+   * It is unknown whether the request has taken effect. If it has not, it may still take effect
+   * later.
+   */
   public static final class OutcomeUnknown extends RaftException {
     private static final long serialVersionUID = 1L;
 

@@ -46,7 +46,9 @@ public interface RaftMetrics {
   /** This peer has appended entries to its log. They are not on disk yet. */
   default void appended(int entries, long bytes) {}
 
-  /** A write to this peer's journal has become durable. The write took {@code nanos} nanoseconds. */
+  /**
+   * A write to this peer's journal has become durable. The write took {@code nanos} nanoseconds.
+   */
   default void written(long nanos) {}
 
   /** This peer has answered a read. */

@@ -213,7 +213,8 @@ public record RaftSettings(
    * @param maxBatchBytes the maximum size of the entries in one message; a larger entry is sent
    *     alone
    * @param maxInFlightMessages the maximum number of unacknowledged messages
-   * @param maxInFlightBytes the number of unacknowledged bytes at which the leader stops sending entries
+   * @param maxInFlightBytes the number of unacknowledged bytes at which the leader stops sending
+   *     entries
    */
   public record Replication(int maxBatchBytes, int maxInFlightMessages, long maxInFlightBytes) {
     public Replication {
@@ -273,13 +274,15 @@ public record RaftSettings(
    *
    * @param maxPending the maximum number of reads without a reply, at each peer
    * @param lease whether a leader may answer reads while it holds a lease
-   * @param maxClockDrift the maximum clock drift of any peer as a fraction (0.01 is 1 %), at least 0 and less than 1
+   * @param maxClockDrift the maximum clock drift of any peer as a fraction (0.01 is 1 %), at least
+   *     0 and less than 1
    */
   public record Reads(int maxPending, boolean lease, double maxClockDrift) {
     public Reads {
       requirePositive("reads.max-pending", maxPending);
       if (!(maxClockDrift >= 0 && maxClockDrift < 1)) {
-        throw outOfRange("reads.max-clock-drift", maxClockDrift, "must be at least 0 and less than 1");
+        throw outOfRange(
+            "reads.max-clock-drift", maxClockDrift, "must be at least 0 and less than 1");
       }
     }
 
@@ -307,9 +310,11 @@ public record RaftSettings(
   /**
    * Settings of membership changes.
    *
-   * @param maxCatchUpRounds the number of slow catch-up rounds of a new voter after which the change is refused. A round is slow if it takes longer than the shortest election timeout
+   * @param maxCatchUpRounds the number of slow catch-up rounds of a new voter after which the
+   *     change is refused. A round is slow if it takes longer than the shortest election timeout
    * @param catchUpTimeout how long a new voter may make no progress before the change is refused
-   * @param removalNoticeHeartbeats the maximum number of heartbeats with which the leader informs a peer of its removal
+   * @param removalNoticeHeartbeats the maximum number of heartbeats with which the leader informs a
+   *     peer of its removal
    */
   public record Membership(
       int maxCatchUpRounds, Duration catchUpTimeout, int removalNoticeHeartbeats) {
@@ -343,7 +348,9 @@ public record RaftSettings(
    *     SnapshotPolicy#minEntries} more entries are applied
    * @param transferLimits limits for sending a snapshot to a follower
    * @param syncBytes the number of bytes after which a snapshot file is synced
-   * @param pauseFactor throttles the writing of a snapshot; from 0 to 100. After writing {@code syncBytes} bytes, the peer pauses for the duration of that write multiplied by this factor, but at most for 100 ms
+   * @param pauseFactor throttles the writing of a snapshot; from 0 to 100. After writing {@code
+   *     syncBytes} bytes, the peer pauses for the duration of that write multiplied by this factor,
+   *     but at most for 100 ms
    * @param dispatcherId the id of the dispatcher for the blocking reads and writes of snapshots
    */
   public record Snapshots(

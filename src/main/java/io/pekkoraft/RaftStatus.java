@@ -12,8 +12,8 @@ import org.apache.pekko.annotation.InternalApi;
  * application's tests should create a status with {@link #recovering} and the {@code with} methods,
  * not with the constructor.
  *
- * @param firstIndex the index of the first entry in the peer's log; {@code lastIndex} + 1 when the log is
- *     empty
+ * @param firstIndex the index of the first entry in the peer's log; {@code lastIndex} + 1 when the
+ *     log is empty
  * @param followers the progress of each follower; empty unless this peer leads
  * @param configuration the latest configuration that this peer knows; it is committed if its
  *     version is not after {@code commitIndex}
@@ -21,8 +21,8 @@ import org.apache.pekko.annotation.InternalApi;
  *     Such a peer neither votes nor leads
  * @param quiescent whether the group is idle, so that its leader sends heartbeats only every {@code
  *     pekko-raft.quiescence.heartbeat-interval}
- * @param catchUpTarget the index that the peer must have applied to count as caught up. The target is
- *     set after the peer starts, and again when the peer falls behind by more than {@code
+ * @param catchUpTarget the index that the peer must have applied to count as caught up. The target
+ *     is set after the peer starts, and again when the peer falls behind by more than {@code
  *     pekko-raft.monitoring.lag-threshold}
  * @param groupId identifies the group independently of its name; {@link GroupId#NONE} if the peer
  *     does not belong to a group yet
@@ -80,7 +80,8 @@ public record RaftStatus(
     /** How the leader replicates to the follower. */
     public enum State {
       /**
-       * The leader sends one message at a time, until it has found the last index at which the follower's log matches its own.
+       * The leader sends one message at a time, until it has found the last index at which the
+       * follower's log matches its own.
        */
       PROBE,
       /** The leader sends entries as fast as the in-flight window allows. */

@@ -18,8 +18,9 @@ public sealed interface ReadConsistency {
 
   /**
    * Sees every write that was acknowledged before the read was sent, without asking a quorum while
-   * the leader holds a lease (thesis §6.4.1). This guarantee requires that no clock drifts more than {@code
-   * pekko-raft.reads.max-clock-drift}. Unless {@code pekko-raft.reads.lease} is on, the read is the same as {@link Linearizable}.
+   * the leader holds a lease (thesis §6.4.1). This guarantee requires that no clock drifts more
+   * than {@code pekko-raft.reads.max-clock-drift}. Unless {@code pekko-raft.reads.lease} is on, the
+   * read is the same as {@link Linearizable}.
    */
   record Lease() implements ReadConsistency {}
 
@@ -31,7 +32,9 @@ public sealed interface ReadConsistency {
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; if its state may be older than {@code atMost}, the peer first asks its leader for the commit index.
+   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; if
+   * its state may be older than {@code atMost}, the peer first asks its leader for the commit
+   * index.
    *
    * @param atMost from 0 to 36500 days
    */
@@ -57,7 +60,8 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least all writes up to {@code index}. Any peer can answer. A client usually takes the index from an earlier {@link IndexedResult}.
+   * Sees at least all writes up to {@code index}. Any peer can answer. A client usually takes the
+   * index from an earlier {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
     public AtLeast {

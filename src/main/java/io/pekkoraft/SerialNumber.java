@@ -3,10 +3,13 @@ package io.pekkoraft;
 import java.util.Objects;
 
 /**
- * Identifies a command within a session (thesis §6.3). It is written to the log with the command. The session and the sequence number stay the same when the client sends the command again.
+ * Identifies a command within a session (thesis §6.3). It is written to the log with the command.
+ * The session and the sequence number stay the same when the client sends the command again.
  *
  * @param sequence 1, 2, 3, ... within the session; a number is never used for another command
- * @param lowestUnanswered the lowest sequence number for which the client may still need a reply, from 1 to {@code sequence}. The client will not send any earlier command again, because it has received the reply or has stopped waiting for it
+ * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
+ *     from 1 to {@code sequence}. The client will not send any earlier command again, because it
+ *     has received the reply or has stopped waiting for it
  */
 public record SerialNumber(SessionId session, long sequence, long lowestUnanswered) {
   public SerialNumber {

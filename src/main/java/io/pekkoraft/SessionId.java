@@ -1,7 +1,8 @@
 package io.pekkoraft;
 
 /**
- * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an expired session is not mistaken for a message of an open session.
+ * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an
+ * expired session is not mistaken for a message of an open session.
  *
  * @param value at least 1
  */

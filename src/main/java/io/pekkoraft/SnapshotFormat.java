@@ -31,8 +31,9 @@ public interface SnapshotFormat<State> {
    * each snapshot of its own state before it discards the entries that the snapshot includes.
    *
    * <p>The default implementation reads a whole state and discards it, which needs as much memory
-   * as a restart. Override this method if a state does not fit into memory twice, or if reading a state has side effects, such as creating a file. An implementation can then read the stream piece by
-   * piece and compare a checksum.
+   * as a restart. Override this method if a state does not fit into memory twice, or if reading a
+   * state has side effects, such as creating a file. An implementation can then read the stream
+   * piece by piece and compare a checksum.
    *
    * @throws IOException if the bytes are not a valid state
    */
@@ -41,9 +42,10 @@ public interface SnapshotFormat<State> {
   }
 
   /**
-   * Captures the state for a snapshot. The result is passed to {@link #write} later, on another thread, while the peer applies further commands. The peer is blocked only during this call. The default returns the immutable
-   * {@code state} itself. For a state that is stored off-heap, return a view of its current content
-   * that later commands do not change.
+   * Captures the state for a snapshot. The result is passed to {@link #write} later, on another
+   * thread, while the peer applies further commands. The peer is blocked only during this call. The
+   * default returns the immutable {@code state} itself. For a state that is stored off-heap, return
+   * a view of its current content that later commands do not change.
    */
   default State freeze(State state) {
     return state;
@@ -62,7 +64,8 @@ public interface SnapshotFormat<State> {
    * with the object that {@link #freeze} has returned.
    *
    * <p>An implementation whose output depends only on the content of the state can return {@link
-   * #digestOfBytes}. Do not use that method if {@link #write} iterates over a {@code HashMap} or a {@code Set.of}, because the iteration order can differ between peers.
+   * #digestOfBytes}. Do not use that method if {@link #write} iterates over a {@code HashMap} or a
+   * {@code Set.of}, because the iteration order can differ between peers.
    *
    * @param maxSize the maximum number of bytes of the state to read
    * @return the digest; empty if the state is larger than {@code maxSize}, or if the format does

@@ -8,10 +8,13 @@ import org.apache.pekko.annotation.InternalApi;
 /**
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
  *
- * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code minEntries}
+ * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
+ *     minEntries}
  * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. The
  *     threshold rises to a quarter of the last snapshot's size if that is larger
- * @param minEntries the minimum number of applied entries between two snapshots; at least 1. This minimum does not apply when the peer has to free memory, because its log or the memory budget of its node is full
+ * @param minEntries the minimum number of applied entries between two snapshots; at least 1. This
+ *     minimum does not apply when the peer has to free memory, because its log or the memory budget
+ *     of its node is full
  * @param keepEntries the number of entries before the snapshot that stay in the log, so that
  *     followers that are slightly behind do not need the snapshot. A peer that has to free memory
  *     keeps none of these entries
@@ -62,7 +65,9 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * The last entry that can be discarded from the log.
    *
    * @param snapshotIndex the last entry that a durable snapshot includes
-   * @param neededAfter for each follower that is installing a snapshot or has just installed one, the index after which the follower still needs the log. Later entries are kept, so that the follower does not need another snapshot
+   * @param neededAfter for each follower that is installing a snapshot or has just installed one,
+   *     the index after which the follower still needs the log. Later entries are kept, so that the
+   *     follower does not need another snapshot
    */
   @InternalApi
   public LogIndex lastDiscardable(LogIndex snapshotIndex, Collection<LogIndex> neededAfter) {

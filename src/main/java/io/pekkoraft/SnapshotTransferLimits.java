@@ -7,8 +7,10 @@ import static io.pekkoraft.internal.util.Records.with;
  *
  * @param chunkBytes the maximum size of one chunk in bytes; must be smaller than the maximum frame
  *     size of the transport
- * @param windowBytes the maximum number of bytes that have been sent and that the follower has not written yet; at least {@code chunkBytes}
- * @param resendAfterHeartbeats the number of heartbeats without a reply after which the leader asks the follower how much of the snapshot it has received; at least 1
+ * @param windowBytes the maximum number of bytes that have been sent and that the follower has not
+ *     written yet; at least {@code chunkBytes}
+ * @param resendAfterHeartbeats the number of heartbeats without a reply after which the leader asks
+ *     the follower how much of the snapshot it has received; at least 1
  */
 public record SnapshotTransferLimits(int chunkBytes, long windowBytes, int resendAfterHeartbeats) {
   public SnapshotTransferLimits {

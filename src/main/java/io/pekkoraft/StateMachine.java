@@ -7,7 +7,8 @@ import org.apache.pekko.serialization.Serialization;
 
 /**
  * The replicated state machine of a group: a state, how each {@link Command} changes it, and how
- * each {@link Query} is answered from it. Applications extend this class. It resembles Pekko's {@code EventSourcedBehavior}, but the log contains commands instead of events.
+ * each {@link Query} is answered from it. Applications extend this class. It resembles Pekko's
+ * {@code EventSourcedBehavior}, but the log contains commands instead of events.
  *
  * <p>Every peer applies the same commands in the same order and must arrive at the same state. The
  * command handler must therefore be <em>deterministic</em>: no clock, no randomness, no I/O, no
@@ -36,7 +37,8 @@ public abstract class StateMachine<State> {
   /**
    * The handler of the queries. Called once. By default, every query is refused.
    *
-   * <p>The handler must not modify the state: a query runs on one peer only, so a modification would make the states of the peers diverge.
+   * <p>The handler must not modify the state: a query runs on one peer only, so a modification
+   * would make the states of the peers diverge.
    */
   public QueryHandler<State> queryHandler() {
     return newQueryHandlerBuilder().build();
@@ -57,9 +59,9 @@ public abstract class StateMachine<State> {
 
   /**
    * The unavailable parts of the state, by name, each with the reason. {@link RaftAdmin#explain}
-   * reports them, and a {@link RaftEvent.PartUnavailable} is published when a part becomes unavailable. This
-   * method is called after each batch of commands, so it must be fast, and it must return the same
-   * object while nothing has changed.
+   * reports them, and a {@link RaftEvent.PartUnavailable} is published when a part becomes
+   * unavailable. This method is called after each batch of commands, so it must be fast, and it
+   * must return the same object while nothing has changed.
    */
   public SortedMap<String, String> unavailableParts(State state) {
     return Collections.emptySortedMap();

@@ -1,12 +1,17 @@
 package io.pekkoraft;
 
 /**
- * A configuration together with its version. A snapshot stores the version as well, because the log entry of the configuration is discarded when the log is compacted.
+ * A configuration together with its version. A snapshot stores the version as well, because the log
+ * entry of the configuration is discarded when the log is compacted.
  *
- * @param version the log index from which the configuration applies; {@link LogIndex#ZERO} for the initial configuration
+ * @param version the log index from which the configuration applies; {@link LogIndex#ZERO} for the
+ *     initial configuration
  */
 public record VersionedConfiguration(LogIndex version, Configuration configuration) {
-  /** The initial configuration, which a peer uses until its log or its snapshot contains a configuration. */
+  /**
+   * The initial configuration, which a peer uses until its log or its snapshot contains a
+   * configuration.
+   */
   public static VersionedConfiguration bootstrap(Configuration configuration) {
     return new VersionedConfiguration(LogIndex.ZERO, configuration);
   }

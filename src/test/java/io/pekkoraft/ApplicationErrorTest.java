@@ -144,7 +144,8 @@ class ApplicationErrorTest {
   @DisplayName(
       "a snapshot that fails for lack of memory is reported, and the peer continues with its log")
   void outOfMemory() throws Exception {
-    var group = RaftGroup.spawn(kit.system(), "large", PeerId.setOf("p1"), OutOfMemoryOnSnapshot::new);
+    var group =
+        RaftGroup.spawn(kit.system(), "large", PeerId.setOf("p1"), OutOfMemoryOnSnapshot::new);
     assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
     assertThatThrownBy(
             () -> await(group.admin().takeSnapshot(PeerId.of("p1"), Duration.ofSeconds(30))))

@@ -76,7 +76,10 @@ class ArchitectureTest {
     "io.pekkoraft.internal.snapshot"
   };
 
-  /** Packages that are not part of the deterministic code of a peer. They may use threads, clocks and unordered collections. */
+  /**
+   * Packages that are not part of the deterministic code of a peer. They may use threads, clocks
+   * and unordered collections.
+   */
   private static final String[] NONDETERMINISTIC_PACKAGES = {
     "io.pekkoraft",
     "io.pekkoraft.cli",
@@ -476,7 +479,8 @@ class ArchitectureTest {
   }
 
   @Test
-  @DisplayName("the architecture rules and the main classes are found, so that the checks are not vacuous")
+  @DisplayName(
+      "the architecture rules and the main classes are found, so that the checks are not vacuous")
   void notEmpty() {
     assertThat(rules()).hasSizeGreaterThan(8);
     assertThat(MAIN_CLASSES.contain(Raft.class)).isTrue();

@@ -37,7 +37,8 @@ class ConfigurationTest {
 
   @Test
   @DisplayName(
-      "the log is replicated to all voters, including those that are being removed, and to learners")
+      "the log is replicated to all voters, including those that are being removed, and to"
+          + " learners")
   void replicationTargets() {
     assertThat(JOINT.peers()).containsExactlyElementsOf(setOf("a", "b", "c", "d", "e", "x"));
     assertThat(JOINT.peersExcept(C)).containsExactlyElementsOf(setOf("a", "b", "d", "e", "x"));
@@ -56,7 +57,9 @@ class ConfigurationTest {
   }
 
   @Test
-  @DisplayName("§6 a joint configuration needs a majority of the old voters and a majority of the new voters")
+  @DisplayName(
+      "§6 a joint configuration needs a majority of the old voters and a majority of the new"
+          + " voters")
   void jointMajority() {
     assertThat(JOINT.isMajority(setOf("a", "c", "d"))).isFalse();
     assertThat(JOINT.isMajority(setOf("a", "b"))).isFalse();
@@ -117,7 +120,8 @@ class ConfigurationTest {
 
   @Test
   @DisplayName(
-      "a group without a voter, with a peer that is both voter and learner, or with more than 64 peers is refused")
+      "a group without a voter, with a peer that is both voter and learner, or with more than 64"
+          + " peers is refused")
   void invalidConfigurations() {
     assertThatThrownBy(() -> Configuration.of(List.of()))
         .isInstanceOf(IllegalArgumentException.class)
@@ -135,7 +139,8 @@ class ConfigurationTest {
   @DisplayName("the known incarnation of a member does not change")
   void incarnations() {
     var abc = Configuration.of(setOf("a", "b", "c"));
-    var known = abc.withIncarnations(Map.of(A, FIRST_INCARNATION, PeerId.of("z"), FIRST_INCARNATION));
+    var known =
+        abc.withIncarnations(Map.of(A, FIRST_INCARNATION, PeerId.of("z"), FIRST_INCARNATION));
     assertThat(known.incarnationOf(A)).contains(FIRST_INCARNATION);
     assertThat(known.incarnations()).doesNotContainKey(PeerId.of("z"));
     assertThat(known.allows(A, SECOND_INCARNATION)).isFalse();
@@ -150,7 +155,8 @@ class ConfigurationTest {
   @DisplayName(
       "the incarnation of a removed peer is forgotten when the joint configuration is left")
   void removedIncarnation() {
-    var known = Configuration.of(setOf("a", "b", "c")).withIncarnations(Map.of(A, FIRST_INCARNATION));
+    var known =
+        Configuration.of(setOf("a", "b", "c")).withIncarnations(Map.of(A, FIRST_INCARNATION));
     var joint = known.changedBy(VersionedConfiguration.bootstrap(known).change().remove(A));
     assertThat(joint.incarnationOf(A)).contains(FIRST_INCARNATION);
     assertThat(joint.mayFollow(known)).isTrue();

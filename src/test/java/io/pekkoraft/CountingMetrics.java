@@ -5,7 +5,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Adds up the metrics of the peers of each group. A test enables it with {@code pekko-raft.monitoring.metrics}. */
+/**
+ * Adds up the metrics of the peers of each group. A test enables it with {@code
+ * pekko-raft.monitoring.metrics}.
+ */
 public final class CountingMetrics implements RaftMetrics.Factory {
   private static final Map<String, Counters> GROUPS = new ConcurrentHashMap<>();
 

@@ -18,7 +18,8 @@ public final class Futures {
   }
 
   /**
-   * The name of the thread that completes the future of a request. The request may be sent more than once.
+   * The name of the thread that completes the future of a request. The request may be sent more
+   * than once.
    */
   public static String callbackThread(Supplier<CompletionStage<?>> request) throws Exception {
     var callingThread = Thread.currentThread().getName();

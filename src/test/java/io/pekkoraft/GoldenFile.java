@@ -7,16 +7,19 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * Reads golden files: serialized data, stored as hexadecimal text, that every later version of the library must be able to read. With {@code -Dgolden=write}, missing files are created.
+ * Reads golden files: serialized data, stored as hexadecimal text, that every later version of the
+ * library must be able to read. With {@code -Dgolden=write}, missing files are created.
  */
 public final class GoldenFile {
   private static final Path DIRECTORY = Path.of("src/test/resources/golden");
 
   private GoldenFile() {}
 
-  /** Returns the bytes of the golden file {@code name}.
+  /**
+   * Returns the bytes of the golden file {@code name}.
    *
-   * @param current the data as this version of the library serializes it; used only to create a missing file
+   * @param current the data as this version of the library serializes it; used only to create a
+   *     missing file
    */
   public static byte[] of(String name, byte[] current) {
     var file = DIRECTORY.resolve(name.replace('/', '.') + ".hex");

@@ -86,7 +86,9 @@ class HeartbeatsOverNodesTest {
   }
 
   @Test
-  @DisplayName("the heartbeats of many groups are coalesced into few messages between nodes, and no leader changes")
+  @DisplayName(
+      "the heartbeats of many groups are coalesced into few messages between nodes, and no leader"
+          + " changes")
   void coalesced() throws Exception {
     try (var nodes =
         new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = 100ms", "p1", "p2", "p3")) {

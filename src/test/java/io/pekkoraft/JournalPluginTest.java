@@ -45,8 +45,12 @@ class JournalPluginTest {
     }
   }
 
-  /** Checks that a group keeps its state across a restart, after snapshots have compacted most of its journal (§7). */
-  private void assertGroupSurvivesRestart(Config journal, Preparation preparation) throws Exception {
+  /**
+   * Checks that a group keeps its state across a restart, after snapshots have compacted most of
+   * its journal (§7).
+   */
+  private void assertGroupSurvivesRestart(Config journal, Preparation preparation)
+      throws Exception {
     var config =
         ConfigFactory.parseString(
                 """

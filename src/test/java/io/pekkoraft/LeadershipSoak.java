@@ -26,19 +26,19 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Detects leaders that step down or are replaced although they and their followers are running. Three
- * processes with journals on disk send commands as fast as possible, so that processor time is
- * scarce. From time to time one of the processes is killed or paused.
+ * Detects leaders that step down or are replaced although they and their followers are running.
+ * Three processes with journals on disk send commands as fast as possible, so that processor time
+ * is scarce. From time to time one of the processes is killed or paused.
  *
  * <pre>
  *   mvn -q test-compile exec:exec -Dexec.classpathScope=test -Dexec.executable=java \
  *     -Dexec.args="-cp %classpath io.pekkoraft.LeadershipSoak 600"
  * </pre>
  *
- * <p>Arguments: the duration in seconds; optionally a seed; optionally {@code false} to run the load without kills and pauses.
- * The exit code is 1 if a leader lost its quorum while a follower ran, if two running peers did not
- * reach each other, or if no command succeeded. The events and the data of each peer are in {@code
- * target/soak*}.
+ * <p>Arguments: the duration in seconds; optionally a seed; optionally {@code false} to run the
+ * load without kills and pauses. The exit code is 1 if a leader lost its quorum while a follower
+ * ran, if two running peers did not reach each other, or if no command succeeded. The events and
+ * the data of each peer are in {@code target/soak*}.
  */
 public final class LeadershipSoak {
   private static final List<String> IDS = List.of("p1", "p2", "p3");
@@ -46,7 +46,10 @@ public final class LeadershipSoak {
 
   private static final int IN_FLIGHT = Integer.getInteger("soak.in-flight", 64);
 
-  /** A change of leader within this time after a kill, a pause or a start is expected, and is not reported. */
+  /**
+   * A change of leader within this time after a kill, a pause or a start is expected, and is not
+   * reported.
+   */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
@@ -213,7 +216,8 @@ public final class LeadershipSoak {
         if (!words[1].equals("0")) {
           var now = System.nanoTime();
           var gap = Duration.ofNanos(succeeded.get() == 0 ? 0 : now - lastSuccess);
-          longestTimeWithoutSuccess = gap.compareTo(longestTimeWithoutSuccess) > 0 ? gap : longestTimeWithoutSuccess;
+          longestTimeWithoutSuccess =
+              gap.compareTo(longestTimeWithoutSuccess) > 0 ? gap : longestTimeWithoutSuccess;
           lastSuccess = now;
         }
         succeeded.addAndGet(Long.parseLong(words[1]));
@@ -347,7 +351,8 @@ public final class LeadershipSoak {
                   permits.release();
                 });
       }
-      if (System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS && succeeded.get() + failed.get() > 0) {
+      if (System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS
+          && succeeded.get() + failed.get() > 0) {
         lastReport = System.nanoTime();
         System.out.println("done " + succeeded.getAndSet(0) + " " + failed.getAndSet(0));
       }

@@ -32,7 +32,9 @@ class LogContextTest {
     void run(ActorTestKit kit) throws Exception;
   }
 
-  /** Runs a scenario and returns the lines that this library has logged. The lines are not printed. */
+  /**
+   * Runs a scenario and returns the lines that this library has logged. The lines are not printed.
+   */
   private static List<ILoggingEvent> linesOf(Level level, Scenario scenario) throws Exception {
     var lines = new CapturingAppender();
     lines.start();
@@ -102,7 +104,9 @@ class LogContextTest {
   }
 
   @Test
-  @DisplayName("a peer logs under the name PeerEventLog, even if the application used the actor's logger first")
+  @DisplayName(
+      "a peer logs under the name PeerEventLog, even if the application used the actor's logger"
+          + " first")
   void loggerName() throws Exception {
     var lines =
         linesOf(

@@ -14,9 +14,11 @@ class MembershipChangeTest {
   private static final Configuration VOTERS_ABC_LEARNER_D =
       Configuration.of(setOf("a", "b", "c")).withLearners(setOf("d"));
 
-  private static final MembershipChange EMPTY_CHANGE = VersionedConfiguration.bootstrap(VOTERS_ABC_LEARNER_D).change();
+  private static final MembershipChange EMPTY_CHANGE =
+      VersionedConfiguration.bootstrap(VOTERS_ABC_LEARNER_D).change();
 
-  private static void assertRefused(Configuration configuration, MembershipChange change, Reason reason) {
+  private static void assertRefused(
+      Configuration configuration, MembershipChange change, Reason reason) {
     assertThatThrownBy(() -> configuration.changedBy(change))
         .isInstanceOfSatisfying(
             ChangeRefused.class, refused -> assertThat(refused.reason()).isEqualTo(reason));
@@ -35,7 +37,8 @@ class MembershipChangeTest {
   @DisplayName("§6 a change of voters goes through a joint configuration")
   void votersChange() {
     var joint =
-        VOTERS_ABC_LEARNER_D.changedBy(EMPTY_CHANGE.add("d").add("e").remove("a").addLearner("b").addLearner("f"));
+        VOTERS_ABC_LEARNER_D.changedBy(
+            EMPTY_CHANGE.add("d").add("e").remove("a").addLearner("b").addLearner("f"));
     assertThat(joint)
         .isEqualTo(
             Configuration.of(setOf("c", "d", "e"))
@@ -68,7 +71,10 @@ class MembershipChangeTest {
     assertRefused(VOTERS_ABC_LEARNER_D, EMPTY_CHANGE.remove("e"), Reason.NO_SUCH_PEER);
     assertRefused(VOTERS_ABC_LEARNER_D, EMPTY_CHANGE.add("e").add("a"), Reason.ALREADY_MEMBER);
     assertRefused(VOTERS_ABC_LEARNER_D, EMPTY_CHANGE.addLearner("d"), Reason.ALREADY_MEMBER);
-    assertRefused(VOTERS_ABC_LEARNER_D, EMPTY_CHANGE.remove("a").remove("b").addLearner("c"), Reason.NO_VOTER_LEFT);
+    assertRefused(
+        VOTERS_ABC_LEARNER_D,
+        EMPTY_CHANGE.remove("a").remove("b").addLearner("c"),
+        Reason.NO_VOTER_LEFT);
     assertThatThrownBy(() -> VOTERS_ABC_LEARNER_D.changedBy(EMPTY_CHANGE.remove("e")))
         .hasMessage("Peer e is not a member of the group.");
   }

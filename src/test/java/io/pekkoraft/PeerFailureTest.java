@@ -121,7 +121,8 @@ class PeerFailureTest {
 
   @Test
   @DisplayName(
-      "an Error thrown by the state machine leaves the command unapplied, and its client gets the reason")
+      "an Error thrown by the state machine leaves the command unapplied, and its client gets the"
+          + " reason")
   void errorOfTheStateMachine() {
     var peer = spawnLeader("throwing", ErrorThrowingMachine::new);
     var reply = kit.<StatusReply<Long>>createTestProbe();
@@ -182,7 +183,8 @@ class PeerFailureTest {
   }
 
   @Test
-  @DisplayName("a group resumes soon after an outage of its journal, although many operations have failed")
+  @DisplayName(
+      "a group resumes soon after an outage of its journal, although many operations have failed")
   void journalOutage() throws Exception {
     var settings =
         TestSettings.of(
@@ -219,8 +221,10 @@ class PeerFailureTest {
           .expect(
               kitWithCircuitBreaker.system(),
               () -> {
-                RaftGroup.spawn(kitWithCircuitBreaker.system(), "g", PeerId.setOf("p1"), SumMachine::new);
-                return RaftGroup.spawn(kitWithCircuitBreaker.system(), "h", PeerId.setOf("p1"), SumMachine::new);
+                RaftGroup.spawn(
+                    kitWithCircuitBreaker.system(), "g", PeerId.setOf("p1"), SumMachine::new);
+                return RaftGroup.spawn(
+                    kitWithCircuitBreaker.system(), "h", PeerId.setOf("p1"), SumMachine::new);
               });
     } finally {
       kitWithCircuitBreaker.shutdownTestKit();
@@ -272,7 +276,9 @@ class PeerFailureTest {
                 .withFallback(ConfigFactory.load()));
     try {
       assertThatThrownBy(
-              () -> RaftGroup.spawn(kitWithDefaultFilter.system(), "g", PeerId.setOf("p1"), SumMachine::new))
+              () ->
+                  RaftGroup.spawn(
+                      kitWithDefaultFilter.system(), "g", PeerId.setOf("p1"), SumMachine::new))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("replay-filter.mode")
           .hasMessageContaining("fail");

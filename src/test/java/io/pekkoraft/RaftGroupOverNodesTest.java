@@ -28,7 +28,8 @@ class RaftGroupOverNodesTest {
   private static final PeerId P4 = PeerId.of("p4");
 
   /**
-   * Long timeouts, because nodes need time to connect, and a leadership transfer must end within an election timeout.
+   * Long timeouts, because nodes need time to connect, and a leadership transfer must end within an
+   * election timeout.
    */
   private static final String SETTINGS =
       """
@@ -228,7 +229,9 @@ class RaftGroupOverNodesTest {
     await(firstGroup.propose(new Add(1)));
     awaitUntil(
         () ->
-            await(firstGroup.admin().status()).values().stream().filter(RaftStatus::quiescent).count()
+            await(firstGroup.admin().status()).values().stream()
+                    .filter(RaftStatus::quiescent)
+                    .count()
                 == 3);
 
     var leader = await(firstGroup.admin().leader()).orElseThrow().id();
@@ -290,7 +293,9 @@ class RaftGroupOverNodesTest {
         .hasMessage("nodes must contain self (p4), but contains only [p1, p2, p3].");
     var oversizedCommands = TestSettings.of(system, "proposals.max-command-size = 17 MiB");
     assertThatThrownBy(
-            () -> RaftGroup.spawn(system, "sum", P1, nodes.addresses(), SumMachine::new, oversizedCommands))
+            () ->
+                RaftGroup.spawn(
+                    system, "sum", P1, nodes.addresses(), SumMachine::new, oversizedCommands))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("max-frame-size");
   }

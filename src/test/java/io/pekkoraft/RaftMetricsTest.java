@@ -20,7 +20,9 @@ class RaftMetricsTest {
   }
 
   @Test
-  @DisplayName("the metrics of the configured factory count the commands, reads, writes and elections of a group")
+  @DisplayName(
+      "the metrics of the configured factory count the commands, reads, writes and elections of a"
+          + " group")
   void counts() throws Exception {
     var kit = kitWithMetrics(CountingMetrics.class.getName());
     try {

@@ -28,7 +28,9 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A group of peers that run as actors with real timers, not in the simulator. Tests can crash and isolate the peers. {@link #close} fails if two peers have applied different commands at the same index.
+ * A group of peers that run as actors with real timers, not in the simulator. Tests can crash and
+ * isolate the peers. {@link #close} fails if two peers have applied different commands at the same
+ * index.
  */
 final class RealTimeCluster {
   private static final AtomicLong GROUP_COUNTER = new AtomicLong();
@@ -84,7 +86,13 @@ final class RealTimeCluster {
         var other = commandsByIndex.putIfAbsent(index, name);
         if (other != null && !other.equals(name)) {
           violations.add(
-              peer + " applied " + name + " at index " + index + ", but another peer applied " + other);
+              peer
+                  + " applied "
+                  + name
+                  + " at index "
+                  + index
+                  + ", but another peer applied "
+                  + other);
         }
         if (index <= lastApplied) {
           violations.add(peer + " applied index " + index + " after index " + lastApplied);
@@ -135,7 +143,12 @@ final class RealTimeCluster {
     var peer =
         kit.<RaftMessage>spawn(
             PeerFactory.create(
-                group, id, Configuration.of(ids), new RecordingStateMachine(id), settings, environment),
+                group,
+                id,
+                Configuration.of(ids),
+                new RecordingStateMachine(id),
+                settings,
+                environment),
             DispatcherSelector.fromConfig(settings.dispatcherId()));
     running.put(id, peer);
   }

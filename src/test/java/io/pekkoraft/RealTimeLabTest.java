@@ -13,7 +13,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Some tests of the Raft lab of MIT 6.824, run with real timers instead of the simulator. Each test name begins with the part of the lab (2A to 2C) and the name of the original test. */
+/**
+ * Some tests of the Raft lab of MIT 6.824, run with real timers instead of the simulator. Each test
+ * name begins with the part of the lab (2A to 2C) and the name of the original test.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RealTimeLabTest {
   private final ActorTestKit kit = ActorTestKit.create("lab", ConfigFactory.load("in-memory.conf"));

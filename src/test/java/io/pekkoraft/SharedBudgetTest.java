@@ -90,7 +90,8 @@ class SharedBudgetTest {
         var replies = new ArrayList<CompletableFuture<Long>>();
         for (var i = 0; i < IN_FLIGHT; i++) {
           clients.forEach(
-              client -> replies.add(client.propose(new AddLength(LARGE_TEXT)).toCompletableFuture()));
+              client ->
+                  replies.add(client.propose(new AddLength(LARGE_TEXT)).toCompletableFuture()));
         }
         for (var reply : replies) {
           await(reply);

@@ -26,7 +26,10 @@ class StalledDiskTest {
 
   @TempDir Path directory;
 
-  /** Simulates a stalled disk: blocks the journal's thread after a sync until {@code stallEnded} is counted down. */
+  /**
+   * Simulates a stalled disk: blocks the journal's thread after a sync until {@code stallEnded} is
+   * counted down.
+   */
   public static final class StallingMetrics implements JournalMetrics.Factory {
     private static volatile CountDownLatch stallEnded = new CountDownLatch(0);
 
@@ -36,7 +39,9 @@ class StalledDiskTest {
         @Override
         public void synced(int writes, long bytes, long nanos) {
           try {
-            assertThat(stallEnded.await(60, TimeUnit.SECONDS)).as("stall ended within 60 s").isTrue();
+            assertThat(stallEnded.await(60, TimeUnit.SECONDS))
+                .as("stall ended within 60 s")
+                .isTrue();
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that a group syncs the disk before it acknowledges a command, using Linux's count of disk flushes.
+ * Checks that a group syncs the disk before it acknowledges a command, using Linux's count of disk
+ * flushes.
  */
 class SyncedAcknowledgementTest {
   private static final Path DISK_STATS = Path.of("/proc/diskstats");
@@ -59,7 +60,8 @@ class SyncedAcknowledgementTest {
   @ValueSource(ints = {1, 3})
   @DisplayName("between a command and its acknowledgement, the disk is synced at least once")
   void everyCommandIsSynced(int peers, @TempDir Path directory) throws Exception {
-    assumeTrue(Files.exists(DISK_STATS) && areSyncsCounted(directory), "Linux does not count these syncs");
+    assumeTrue(
+        Files.exists(DISK_STATS) && areSyncsCounted(directory), "Linux does not count these syncs");
     var kit =
         ActorTestKit.create(
             ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.resolve("data") + ""))

@@ -7,7 +7,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class TestSettings {
   private TestSettings() {}
 
-  /** Returns the settings of {@code system}, overridden by {@code overrides}.
+  /**
+   * Returns the settings of {@code system}, overridden by {@code overrides}.
    *
    * @param overrides settings in HOCON, without the prefix {@code pekko-raft}
    */

@@ -27,7 +27,8 @@ class WrongDirectoryTest {
 
   @Test
   @DisplayName(
-      "a peer refuses the data directory of another peer of its group, and the owner can still use the directory afterwards")
+      "a peer refuses the data directory of another peer of its group, and the owner can still use"
+          + " the directory afterwards")
   void refused() throws Exception {
     var settings =
         """

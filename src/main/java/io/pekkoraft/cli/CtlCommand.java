@@ -128,9 +128,7 @@ final class CtlCommand implements Runnable {
     return spec.commandLine().getOut();
   }
 
-  /**
-   * Prints a line with its control characters escaped, because the text may come from a server.
-   */
+  /** Prints a line with its control characters escaped, because the text may come from a server. */
   void println(String line) {
     out().println(PrintableText.line(line));
   }
@@ -178,7 +176,8 @@ final class CtlCommand implements Runnable {
    * @param requiredField a field that the JSON of a node's response must contain
    */
   JsonNode post(Duration defaultTimeout, String path, JsonNode body, String requiredField) {
-    return Endpoints.requireOk(endpoints(defaultTimeout).post(path, body, done -> done.has(requiredField)))
+    return Endpoints.requireOk(
+            endpoints(defaultTimeout).post(path, body, done -> done.has(requiredField)))
         .json();
   }
 

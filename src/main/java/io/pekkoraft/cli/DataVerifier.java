@@ -61,8 +61,8 @@ final class DataVerifier {
 
   /**
    * @param snapshots the directory with the peers' snapshot directories
-   * @param onReport receives the report while the directory is still locked, so that no node can start
-     *     in it
+   * @param onReport receives the report while the directory is still locked, so that no node can
+   *     start in it
    * @return the result of {@code onReport}
    * @throws JournalException.NotOpened when {@code directory} is not a data directory, or is in use
    */
@@ -141,7 +141,11 @@ final class DataVerifier {
       case RECEIVING ->
           currentSnapshot.isPresent()
               && item.id().isPresent()
-              && !item.id().get().position().index().isAfter(currentSnapshot.get().position().index());
+              && !item.id()
+                  .get()
+                  .position()
+                  .index()
+                  .isAfter(currentSnapshot.get().position().index());
       case LOCK, OTHER -> false;
     };
   }

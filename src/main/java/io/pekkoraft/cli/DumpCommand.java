@@ -47,7 +47,11 @@ final class DumpCommand implements Callable<Integer> {
   @Option(names = "--peer", paramLabel = "PEER", description = "Prints only this peer.")
   private String peer;
 
-  @Option(names = "--from", paramLabel = "INDEX", defaultValue = "0", description = "First log index to print.")
+  @Option(
+      names = "--from",
+      paramLabel = "INDEX",
+      defaultValue = "0",
+      description = "First log index to print.")
   private long from;
 
   @Option(
@@ -237,8 +241,8 @@ final class DumpCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the manifest of a command, and its content as JSON. A serialized command begins with the id of its serializer (4 bytes), the size of the manifest
-   * (2 bytes) and the manifest.
+   * Returns the manifest of a command, and its content as JSON. A serialized command begins with
+   * the id of its serializer (4 bytes), the size of the manifest (2 bytes) and the manifest.
    */
   private static String commandAsText(Bytes command) {
     var in = command.buffer();

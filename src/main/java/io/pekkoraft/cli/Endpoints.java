@@ -27,8 +27,9 @@ import java.util.function.Predicate;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Sends requests to the nodes of a group, trying the nodes in order until one serves the request. If
- * a node may have executed a request, the request is sent to the next node only if it is idempotent.
+ * Sends requests to the nodes of a group, trying the nodes in order until one serves the request.
+ * If a node may have executed a request, the request is sent to the next node only if it is
+ * idempotent.
  */
 final class Endpoints {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -91,8 +92,8 @@ final class Endpoints {
   }
 
   /**
-   * @param requiredField a JSON field that a successful response must contain to count as coming from a
-   *     Pekko Raft node
+   * @param requiredField a JSON field that a successful response must contain to count as coming
+   *     from a Pekko Raft node
    */
   Response get(String path, String requiredField) {
     return ask(
@@ -122,8 +123,8 @@ final class Endpoints {
 
   /**
    * @param headers the values of the HTTP headers, by name
-   * @param isFromNode tests whether a successful response comes from a Pekko Raft node, and not from
-   *     another server or a proxy
+   * @param isFromNode tests whether a successful response comes from a Pekko Raft node, and not
+   *     from another server or a proxy
    */
   record EndpointRequest(
       Method method,

@@ -45,8 +45,8 @@ final class EntityCommands {
   @Command(
       name = "export-entity",
       description = {
-        "Prints the state of an entity and the events after it as JSON, with the serialized bytes in"
-            + " base64.",
+        "Prints the state of an entity and the events after it as JSON, with the serialized bytes"
+            + " in base64.",
         "Save the output before you repair or delete the entity."
       })
   static final class Export extends CtlCommand.Subcommand {
@@ -84,7 +84,8 @@ final class EntityCommands {
             ExitCode.FAILED,
             "["
                 + file
-                + "] can't be read as JSON. Specify a file with the edited output of export-entity.\n"
+                + "] can't be read as JSON. Specify a file with the edited output of"
+                + " export-entity.\n"
                 + e);
       }
     }

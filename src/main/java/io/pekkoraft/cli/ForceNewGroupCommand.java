@@ -37,7 +37,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "force-new-group",
     description = {
-      "Makes each peer in a data directory the only member of a new group. The peer keeps its data.",
+      "Makes each peer in a data directory the only member of a new group. The peer keeps its"
+          + " data.",
       "Use it when so many disks are permanently lost that no majority is left. Writes that this"
           + " node does not have are lost, including acknowledged ones. Without --yes it only"
           + " prints what it would do."
@@ -156,7 +157,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     }
     journal
         .out()
-        .println("Start the node, and then add the other nodes, each with an empty data directory.");
+        .println(
+            "Start the node, and then add the other nodes, each with an empty data directory.");
   }
 
   private static GroupId force(ActorSystem<?> system, Peer peer) {
@@ -166,7 +168,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     return forced.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
-  private static Behavior<SelfMessage> groupForcedWriter(PeerName peer, CompletableFuture<GroupId> forced) {
+  private static Behavior<SelfMessage> groupForcedWriter(
+      PeerName peer, CompletableFuture<GroupId> forced) {
     return Behaviors.setup(
         context -> {
           // Setting the lowest bit avoids 0, which is GroupId.NONE.

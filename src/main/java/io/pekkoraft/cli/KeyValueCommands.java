@@ -23,8 +23,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Commands that read and write the key-value store. Each write has an idempotency key, so it can
- * be sent to several nodes until one answers.
+ * Commands that read and write the key-value store. Each write has an idempotency key, so it can be
+ * sent to several nodes until one answers.
  */
 final class KeyValueCommands {
   private static final int MAX_RETRIES = 3;
@@ -37,8 +37,8 @@ final class KeyValueCommands {
 
   /**
    * The maximum number of bytes that are read from a file or from standard input. It exceeds the
-   * maximum size of a value, so that the node rejects an oversized value instead of
-   * storing a truncated one.
+   * maximum size of a value, so that the node rejects an oversized value instead of storing a
+   * truncated one.
    */
   private static final int MAX_INPUT_BYTES = 2 * 1024 * 1024;
 
@@ -90,8 +90,8 @@ final class KeyValueCommands {
 
   /**
    * Repeats the request while there is no leader or the outcome is unknown. The idempotency key
-   * prevents a second execution. An unknown outcome remains unknown if the retries find no leader or
-   * no node.
+   * prevents a second execution. An unknown outcome remains unknown if the retries find no leader
+   * or no node.
    */
   private static Endpoints.Response askWithRetries(
       Endpoints endpoints, EndpointRequest endpointRequest) {

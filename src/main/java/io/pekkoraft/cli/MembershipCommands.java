@@ -14,7 +14,9 @@ import picocli.CommandLine.Parameters;
  * send it with the change, so that a concurrent change is not undone.
  */
 final class MembershipCommands {
-  /** Longer than the node's default {@code change-timeout} of 60 s, so that the node replies first. */
+  /**
+   * Longer than the node's default {@code change-timeout} of 60 s, so that the node replies first.
+   */
   private static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   private static final int CONFLICT = 409;
@@ -63,7 +65,9 @@ final class MembershipCommands {
     }
   }
 
-  @Command(name = "remove", description = "Removes peers from the group, even if they are unreachable.")
+  @Command(
+      name = "remove",
+      description = "Removes peers from the group, even if they are unreachable.")
   static final class Remove extends CtlCommand.Subcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p1.")
     private List<String> peers;
@@ -74,7 +78,9 @@ final class MembershipCommands {
     }
   }
 
-  @Command(name = "promote", description = "Promotes learners to voters, after they have caught up.")
+  @Command(
+      name = "promote",
+      description = "Promotes learners to voters, after they have caught up.")
   static final class Promote extends CtlCommand.Subcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids of learners.")
     private List<String> peers;

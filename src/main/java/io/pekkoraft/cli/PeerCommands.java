@@ -30,7 +30,8 @@ final class PeerCommands {
       }
       var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/transfer", body, "to");
       return ctl.show(
-          response, () -> ctl.println("Leadership transferred to " + response.path("to").asText() + "."));
+          response,
+          () -> ctl.println("Leadership transferred to " + response.path("to").asText() + "."));
     }
   }
 
@@ -59,10 +60,12 @@ final class PeerCommands {
       }
       var response =
           Endpoints.requireOk(
-                  ctl.endpoints(TIMEOUT).post("/raft/snapshot", body, TakeSnapshot::hasIndexForEachPeer))
+                  ctl.endpoints(TIMEOUT)
+                      .post("/raft/snapshot", body, TakeSnapshot::hasIndexForEachPeer))
               .json();
       var table = new Table("PEER", "INDEX", "TERM");
-      response.properties()
+      response
+          .properties()
           .forEach(
               each ->
                   table.row(
@@ -94,9 +97,9 @@ final class PeerCommands {
         paramLabel = "PEER",
         split = ",",
         description =
-            "Peers that are permanently lost. All other peers must confirm that they have not applied"
-                + " the command."
-                + " If a lost peer has applied it and replied to the client, that write is lost.")
+            "Peers that are permanently lost. All other peers must confirm that they have not"
+                + " applied the command. If a lost peer has applied it and replied to the client,"
+                + " that write is lost.")
     private List<String> without = new ArrayList<>();
 
     @Option(names = "--yes", description = "Makes the change.")

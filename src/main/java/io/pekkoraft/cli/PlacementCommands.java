@@ -35,7 +35,8 @@ final class PlacementCommands {
           ExitCode.FAILED,
           "The node at "
               + response.http().uri().getAuthority()
-              + " does not report the placement of entities. Use --endpoint to select a node that runs entities.");
+              + " does not report the placement of entities. Use --endpoint to select a node that"
+              + " runs entities.");
     }
     return Endpoints.requireOk(response).json();
   }
@@ -103,7 +104,9 @@ final class PlacementCommands {
     var bar = new ProgressBar(ctl);
     var placement = first;
     var idlePolls = 0;
-    for (var remaining = left.applyAsInt(placement); remaining > 0; remaining = left.applyAsInt(placement)) {
+    for (var remaining = left.applyAsInt(placement);
+        remaining > 0;
+        remaining = left.applyAsInt(placement)) {
       bar.show(remaining);
       idlePolls = placement.path("moves").isEmpty() ? idlePolls + 1 : 0;
       if (idlePolls == IDLE_POLLS_BEFORE_HINT) {

@@ -20,8 +20,9 @@ import picocli.CommandLine.Option;
     name = "repair",
     description = {
       "Removes unused files from a sound directory.",
-      "Unused files are incomplete or superseded snapshots. If the directory is damaged, the command"
-          + " changes nothing and prints how to recover. Without --yes it only prints what it would do."
+      "Unused files are incomplete or superseded snapshots. If the directory is damaged, the"
+          + " command changes nothing and prints how to recover. Without --yes it only prints what"
+          + " it would do."
     })
 final class RepairCommand extends JournalCommand.DirectoryCommand {
   static final String DAMAGE_ADVICE =

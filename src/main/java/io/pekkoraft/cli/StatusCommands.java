@@ -26,7 +26,9 @@ final class StatusCommands {
       return ctl.show(report, () -> print(ctl, report));
     }
 
-    /** Fetches the status of each member. The status of a member that does not answer is JSON null. */
+    /**
+     * Fetches the status of each member. The status of a member that does not answer is JSON null.
+     */
     static ObjectNode fetch(Endpoints endpoints) {
       var leader = Endpoints.requireOk(endpoints.get("/raft/status", "configuration")).json();
       var report =
@@ -70,7 +72,10 @@ final class StatusCommands {
               + ".");
       var table =
           new Table("PEER", "ROLE", "TERM", "VOTE", "COMMIT", "APPLIED", "FIRST", "LAST", "MATCH");
-      report.path("peers").properties().forEach(peer -> addRow(table, peer.getKey(), peer.getValue()));
+      report
+          .path("peers")
+          .properties()
+          .forEach(peer -> addRow(table, peer.getKey(), peer.getValue()));
       table.print(ctl.out());
     }
 

@@ -18,7 +18,9 @@ final class DashboardMessages {
 
   private DashboardMessages() {}
 
-  /** The first message to a page: the group name, the features and the settings that the page needs. */
+  /**
+   * The first message to a page: the group name, the features and the settings that the page needs.
+   */
   static ServerSentEvent hello(
       String group, Dashboard.Features features, RaftSettings raft, DashboardSettings settings) {
     var json =
@@ -45,7 +47,8 @@ final class DashboardMessages {
     return message("full", JSON.objectNode());
   }
 
-  static ServerSentEvent messageSamples(MessageSampler.Samples samples, SortedSet<PeerId> isolated) {
+  static ServerSentEvent messageSamples(
+      MessageSampler.Samples samples, SortedSet<PeerId> isolated) {
     var json = JSON.objectNode().put("total", samples.total());
     var list = json.putArray("samples");
     for (var messageSample : samples.messageSamples()) {

@@ -8,8 +8,8 @@ import java.util.OptionalInt;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
 /**
- * The most recent events of a group with their ids, so that a page that reconnects gets the events that it
- * has missed.
+ * The most recent events of a group with their ids, so that a page that reconnects gets the events
+ * that it has missed.
  */
 final class EventHistory {
   private final String idPrefix;
@@ -18,7 +18,8 @@ final class EventHistory {
   private long lastSequenceNumber;
 
   /**
-   * @param idPrefix the prefix of all event ids; distinguishes them from the ids of an earlier process
+   * @param idPrefix the prefix of all event ids; distinguishes them from the ids of an earlier
+   *     process
    * @param capacity the maximum number of events that are kept
    */
   EventHistory(String idPrefix, int capacity) {
@@ -31,7 +32,10 @@ final class EventHistory {
     lastSequenceNumber++;
     var event =
         ServerSentEvent.create(
-            data, Optional.of("event"), Optional.of(idPrefix + "-" + lastSequenceNumber), OptionalInt.empty());
+            data,
+            Optional.of("event"),
+            Optional.of(idPrefix + "-" + lastSequenceNumber),
+            OptionalInt.empty());
     events.addLast(event);
     if (events.size() > capacity) {
       events.removeFirst();

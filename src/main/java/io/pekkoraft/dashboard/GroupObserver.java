@@ -219,7 +219,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
     if (!pages.isEmpty() && !peerViews.isEmpty()) {
       var now = System.currentTimeMillis();
       var frame =
-          new GroupStateJson(groupName, now, peerViews.values(), isolated(), messageSampler.takeLatencies());
+          new GroupStateJson(
+              groupName, now, peerViews.values(), isolated(), messageSampler.takeLatencies());
       tellAll(DashboardMessages.message("frame", frame.json(labels)));
     }
   }
@@ -242,7 +243,10 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
      * @return false when the page has disconnected
      */
     boolean tell(ServerSentEvent event) {
-      return tell(droppedUpdates == 0 ? List.of(event) : List.of(DashboardMessages.lost(droppedUpdates), event));
+      return tell(
+          droppedUpdates == 0
+              ? List.of(event)
+              : List.of(DashboardMessages.lost(droppedUpdates), event));
     }
 
     /** Sends several events as one update, which takes only one slot in the buffer. */

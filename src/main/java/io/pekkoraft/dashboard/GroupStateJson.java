@@ -24,7 +24,8 @@ import java.util.SortedSet;
  *
  * @param at the time of this update, in milliseconds since 1970
  * @param isolated the peers that fault injection has disconnected from the others
- * @param batchLatencies the latencies of the batches of entries that were applied since the previous update
+ * @param batchLatencies the latencies of the batches of entries that were applied since the
+ *     previous update
  */
 record GroupStateJson(
     String group,

@@ -56,7 +56,10 @@ final class GroupsRoute extends AllDirectives {
     return path(
         PathMatchers.segment("raft").slash("groups"),
         () ->
-            get(() -> optionalHeaderValueByName("Accept-Encoding", acceptEncoding -> answer(acceptEncoding))));
+            get(
+                () ->
+                    optionalHeaderValueByName(
+                        "Accept-Encoding", acceptEncoding -> answer(acceptEncoding))));
   }
 
   /**

@@ -90,8 +90,8 @@ final class MessageSampler implements MessageListeners.Listener {
   /**
    * The latencies of batches of entries, from the start of replication until they were applied.
    *
-   * @param batches the number of batches; only the first 1024 count towards {@code medianMicros} and
-   *     {@code p99Micros}
+   * @param batches the number of batches; only the first 1024 count towards {@code medianMicros}
+   *     and {@code p99Micros}
    */
   record BatchLatencies(int batches, int medianMicros, int p99Micros) {}
 
@@ -105,7 +105,8 @@ final class MessageSampler implements MessageListeners.Listener {
     Arrays.sort(latencies);
     return latencies.length == 0
         ? new BatchLatencies(0, 0, 0)
-        : new BatchLatencies(count, latencies[latencies.length / 2], latencies[latencies.length * 99 / 100]);
+        : new BatchLatencies(
+            count, latencies[latencies.length / 2], latencies[latencies.length * 99 / 100]);
   }
 
   /** A message that one peer has sent to another. */

@@ -31,7 +31,8 @@ interface DemoService {
    *
    * @param route the routes of its HTTP server
    * @param maxBodyBytes the maximum size of a request body
-   * @param usage the lines that the node prints after its start, in which {@code %1$s} stands for the node's URL
+   * @param usage the lines that the node prints after its start, in which {@code %1$s} stands for
+   *     the node's URL
    * @param stop called at shutdown, after the HTTP server has stopped
    */
   record Running(

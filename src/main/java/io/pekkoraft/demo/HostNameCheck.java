@@ -37,7 +37,8 @@ final class HostNameCheck {
   }
 
   /**
-   * @throws StartupException when {@code host} does not resolve within {@link #TIMEOUT}, or the wait is interrupted
+   * @throws StartupException when {@code host} does not resolve within {@link #TIMEOUT}, or the
+   *     wait is interrupted
    */
   void await(String host) throws StartupException {
     for (var remaining = TIMEOUT; ; remaining = remaining.minus(RETRY_INTERVAL)) {

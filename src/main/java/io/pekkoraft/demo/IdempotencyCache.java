@@ -20,7 +20,8 @@ import org.pcollections.TreePMap;
  * @param resultsByKey the results, by idempotency key
  * @param keysByIndex the keys, by the log index of the write
  */
-record IdempotencyCache(TreePMap<String, CachedResult> resultsByKey, TreePMap<Long, String> keysByIndex) {
+record IdempotencyCache(
+    TreePMap<String, CachedResult> resultsByKey, TreePMap<Long, String> keysByIndex) {
   static final int CAPACITY = 10_000;
 
   static final IdempotencyCache EMPTY = new IdempotencyCache(TreePMap.empty(), TreePMap.empty());
@@ -40,12 +41,14 @@ record IdempotencyCache(TreePMap<String, CachedResult> resultsByKey, TreePMap<Lo
    */
   IdempotencyCache plus(String key, CachedResult cached, long index) {
     var kept = resultsByKey.size() < CAPACITY ? this : withoutOldest();
-    return new IdempotencyCache(kept.resultsByKey.plus(key, cached), kept.keysByIndex.plus(index, key));
+    return new IdempotencyCache(
+        kept.resultsByKey.plus(key, cached), kept.keysByIndex.plus(index, key));
   }
 
   private IdempotencyCache withoutOldest() {
     var oldest = keysByIndex.firstEntry();
-    return new IdempotencyCache(resultsByKey.minus(oldest.getValue()), keysByIndex.minus(oldest.getKey()));
+    return new IdempotencyCache(
+        resultsByKey.minus(oldest.getValue()), keysByIndex.minus(oldest.getKey()));
   }
 
   /**

@@ -5,11 +5,15 @@ import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
 import java.util.Optional;
 
-/** Labels of {@link KeyValue} commands for the dashboard. A label shows the key, never the value. */
+/**
+ * Labels of {@link KeyValue} commands for the dashboard. A label shows the key, never the value.
+ */
 public final class KeyValueLabels {
   private KeyValueLabels() {}
 
-  /** Returns the label of a command; empty for an object that is not a command of {@link KeyValue}. */
+  /**
+   * Returns the label of a command; empty for an object that is not a command of {@link KeyValue}.
+   */
   public static Optional<String> of(Object command) {
     if (command instanceof Put put) {
       return Optional.of("put " + put.key() + " (" + put.value().length + " B)");

@@ -116,7 +116,8 @@ public final class KeyValueRoute extends AllDirectives {
             () ->
                 respond(
                     request -> {
-                      var put = new Put(requireValidKey(key), bodyOf(request), conditionsOf(request));
+                      var put =
+                          new Put(requireValidKey(key), bodyOf(request), conditionsOf(request));
                       return write(request, put);
                     })),
         delete(
@@ -228,8 +229,8 @@ public final class KeyValueRoute extends AllDirectives {
       throw new IllegalStateException(
           "The result "
               + result
-              + " does not match the request: Found is a result of reads only, and Created, Replaced"
-              + " and Removed are results of writes only.");
+              + " does not match the request: Found is a result of reads only, and Created,"
+              + " Replaced and Removed are results of writes only.");
     }
 
     private static Problem preconditionFailed(OptionalLong version) {

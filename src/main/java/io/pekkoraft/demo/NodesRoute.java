@@ -24,8 +24,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Controls the nodes that the ticket office demo runs in this process. Each show of the
- * ticket office is an entity.
+ * Controls the nodes that the ticket office demo runs in this process. Each show of the ticket
+ * office is an entity.
  *
  * <ul>
  *   <li>{@code GET /demo/nodes} returns the nodes, and {@code POST /demo/nodes} adds a node.
@@ -127,7 +127,9 @@ final class NodesRoute extends AdminDirectives {
             });
   }
 
-  /** The placement; empty unless the observer is ready and replies within {@link #STATUS_TIMEOUT}. */
+  /**
+   * The placement; empty unless the observer is ready and replies within {@link #STATUS_TIMEOUT}.
+   */
   private static CompletionStage<Optional<PlacementStatus>> placement(
       Optional<TicketOfficeNode> observer) {
     return observer

@@ -6,14 +6,17 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * How long the shows (the entities of the ticket office demo) accepted no writes after a node was killed, as measured by an {@link OutageProbe}. Durations are measured from the kill.
+ * How long the shows (the entities of the ticket office demo) accepted no writes after a node was
+ * killed, as measured by an {@link OutageProbe}. Durations are measured from the kill.
  *
  * @param probed the number of shows that the probe writes to
  * @param waiting the shows that have not accepted a write yet
- * @param longest the longest time until a show accepted its first write, or until the probe was stopped
+ * @param longest the longest time until a show accepted its first write, or until the probe was
+ *     stopped
  * @param failedWrites the number of writes that failed before their show accepted one
  */
-record Outage(State state, int probed, SortedSet<String> waiting, Duration longest, int failedWrites) {
+record Outage(
+    State state, int probed, SortedSet<String> waiting, Duration longest, int failedWrites) {
   enum State {
     /** At least one show has not accepted a write yet. */
     OUT,
@@ -58,7 +61,9 @@ record Outage(State state, int probed, SortedSet<String> waiting, Duration longe
 
   /** Marks the outage as unfinished, unless it is over already. */
   Outage probeStopped(Duration sinceKill) {
-    return state == State.OUT ? new Outage(State.UNFINISHED, probed, waiting, sinceKill, failedWrites) : this;
+    return state == State.OUT
+        ? new Outage(State.UNFINISHED, probed, waiting, sinceKill, failedWrites)
+        : this;
   }
 
   /** The duration of the outage, which is {@code sinceKill} while the outage continues. */

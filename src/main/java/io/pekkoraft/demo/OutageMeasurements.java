@@ -20,7 +20,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 
-/** Kills nodes of the ticket office demo, and measures how long its entities, the shows, then accept no writes. Each {@link Variant} (replicated or plain) is measured separately. */
+/**
+ * Kills nodes of the ticket office demo, and measures how long its entities, the shows, then accept
+ * no writes. Each {@link Variant} (replicated or plain) is measured separately.
+ */
 final class OutageMeasurements {
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_MEASUREMENTS = 20;
@@ -41,7 +44,12 @@ final class OutageMeasurements {
    *     none of its shows accepted a write before the kill
    */
   record Measurement(
-      String node, Instant killedAt, long killedAtNanos, int groupsLed, int nodesDown, Map<Variant, Outage> outages) {
+      String node,
+      Instant killedAt,
+      long killedAtNanos,
+      int groupsLed,
+      int nodesDown,
+      Map<Variant, Outage> outages) {
     Duration sinceKill() {
       return Duration.ofNanos(System.nanoTime() - killedAtNanos);
     }
@@ -66,7 +74,8 @@ final class OutageMeasurements {
    * @return completes when the node has been killed
    */
   CompletionStage<Measurement> kill(String id) {
-    var groupsLed = nodes.requireRunning(id).peers(TIMEOUT).thenApply(TicketOfficeNode.Peers::leading);
+    var groupsLed =
+        nodes.requireRunning(id).peers(TIMEOUT).thenApply(TicketOfficeNode.Peers::leading);
     var writableBeforeKill = new EnumMap<Variant, CompletableFuture<Set<String>>>(Variant.class);
     for (var variant : Variant.values()) {
       writableBeforeKill.put(variant, writableShows(variant, TIMEOUT));

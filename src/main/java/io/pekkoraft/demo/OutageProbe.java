@@ -19,7 +19,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Measures how long the shows of the ticket office accept no writes after a node was killed. An attempt sells a seat and then cancels it. In each round, the probe starts an attempt for every show for which no attempt has succeeded yet.
+ * Measures how long the shows of the ticket office accept no writes after a node was killed. An
+ * attempt sells a seat and then cancels it. In each round, the probe starts an attempt for every
+ * show for which no attempt has succeeded yet.
  */
 final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   static final Set<String> SHOWS =
@@ -45,7 +47,8 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
 
   private record StartRound() implements Message {}
 
-  private record AttemptEnded(String show, Duration sinceKill, boolean succeeded) implements Message {}
+  private record AttemptEnded(String show, Duration sinceKill, boolean succeeded)
+      implements Message {}
 
   /** Stops the measurement. */
   record Stop() implements Message {}

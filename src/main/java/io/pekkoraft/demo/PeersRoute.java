@@ -15,7 +15,10 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP routes that control the peers of the demo: {@code POST /demo/peers/{id}/{action}}. The actions {@code stop}, {@code start} and {@code restart} control whether the peer runs; {@code start} creates the peer if its id is new. The action {@code isolate} disconnects the peer from the other peers, and {@code heal} reconnects it.
+ * The HTTP routes that control the peers of the demo: {@code POST /demo/peers/{id}/{action}}. The
+ * actions {@code stop}, {@code start} and {@code restart} control whether the peer runs; {@code
+ * start} creates the peer if its id is new. The action {@code isolate} disconnects the peer from
+ * the other peers, and {@code heal} reconnects it.
  */
 final class PeersRoute extends AdminDirectives {
   private final RaftAdmin admin;
@@ -54,7 +57,8 @@ final class PeersRoute extends AdminDirectives {
     return CompletableFuture.completedStage(Done.done());
   }
 
-  private Route actionRoute(String actionName, String peer, Function<PeerId, CompletionStage<Done>> action) {
+  private Route actionRoute(
+      String actionName, String peer, Function<PeerId, CompletionStage<Done>> action) {
     return path(
         actionName,
         () ->

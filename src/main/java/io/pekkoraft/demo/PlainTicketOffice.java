@@ -21,7 +21,9 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforc
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 
 /**
- * The entity that sells the seats of one show, implemented without Pekko Raft for comparison with {@link TicketOffice}. It is an event-sourced actor that Pekko Cluster Sharding runs on one node. Its events are stored in a database that all nodes share.
+ * The entity that sells the seats of one show, implemented without Pekko Raft for comparison with
+ * {@link TicketOffice}. It is an event-sourced actor that Pekko Cluster Sharding runs on one node.
+ * Its events are stored in a database that all nodes share.
  */
 final class PlainTicketOffice
     extends EventSourcedBehaviorWithEnforcedReplies<Command, Event, Show> {

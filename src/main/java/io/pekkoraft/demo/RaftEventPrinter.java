@@ -13,7 +13,9 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Prints the events of the peers on the console. The printer prints nothing until it receives {@link Begin}, so that the demo's startup banner comes first. Until then it stashes up to {@value #MAX_STASHED} lines and drops any further ones.
+ * Prints the events of the peers on the console. The printer prints nothing until it receives
+ * {@link Begin}, so that the demo's startup banner comes first. Until then it stashes up to {@value
+ * #MAX_STASHED} lines and drops any further ones.
  */
 final class RaftEventPrinter {
   private static final DateTimeFormatter TIME =

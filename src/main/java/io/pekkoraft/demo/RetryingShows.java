@@ -13,7 +13,9 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Sends commands to the shows of the ticket office demo through one of the running nodes. If the outcome of a command is unknown, the command is retried, which is safe because all commands are idempotent. If the retries fail too, the first failure is reported.
+ * Sends commands to the shows of the ticket office demo through one of the running nodes. If the
+ * outcome of a command is unknown, the command is retried, which is safe because all commands are
+ * idempotent. If the retries fail too, the first failure is reported.
  */
 record RetryingShows(TicketOfficeNodes nodes, Variant variant) implements Shows {
   private static final int MAX_ATTEMPTS = 10;
@@ -25,17 +27,22 @@ record RetryingShows(TicketOfficeNodes nodes, Variant variant) implements Shows 
   }
 
   private <Reply> CompletionStage<Reply> attempt(
-      int attemptNumber, String show, Function<ActorRef<Reply>, Command> command, long deadlineNanos) {
+      int attemptNumber,
+      String show,
+      Function<ActorRef<Reply>, Command> command,
+      long deadlineNanos) {
     var remainingNanos = deadlineNanos - System.nanoTime();
     return nodes
         .nodeFor(show)
-        .map(node -> node.ask(variant, show, command, Duration.ofNanos(Math.max(remainingNanos, 1))))
+        .map(
+            node -> node.ask(variant, show, command, Duration.ofNanos(Math.max(remainingNanos, 1))))
         .orElseGet(RetryingShows::noNodeRunning)
         .exceptionallyCompose(
             failure ->
                 attemptNumber < MAX_ATTEMPTS && remainingNanos > 0 && isOutcomeUnknown(failure)
                     ? attempt(attemptNumber + 1, show, command, deadlineNanos)
-                        .exceptionallyCompose(retryFailure -> CompletableFuture.failedStage(failure))
+                        .exceptionallyCompose(
+                            retryFailure -> CompletableFuture.failedStage(failure))
                     : CompletableFuture.failedStage(failure));
   }
 

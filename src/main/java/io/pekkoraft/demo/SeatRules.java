@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The rules for selling and cancelling the seats of a show, shared by {@link TicketOffice} and {@link PlainTicketOffice}. */
+/**
+ * The rules for selling and cancelling the seats of a show, shared by {@link TicketOffice} and
+ * {@link PlainTicketOffice}.
+ */
 final class SeatRules {
   static final Show EMPTY = new Show(Map.of());
 

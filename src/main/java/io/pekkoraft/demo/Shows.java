@@ -10,14 +10,17 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 
-/** Sends commands to the entities of the ticket office demo, one entity for each show. An instance reaches either the replicated or the plain entities (see {@link Variant}). */
+/**
+ * Sends commands to the entities of the ticket office demo, one entity for each show. An instance
+ * reaches either the replicated or the plain entities (see {@link Variant}).
+ */
 interface Shows {
   /**
    * Sends a command to the show with the given name.
    *
    * @param command creates the command from the actor that receives the reply
-   * @return the reply. The stage fails with a {@link java.util.concurrent.TimeoutException} after {@code
-   *     timeout}, or earlier with an exception that says why there will be no reply
+   * @return the reply. The stage fails with a {@link java.util.concurrent.TimeoutException} after
+   *     {@code timeout}, or earlier with an exception that says why there will be no reply
    */
   <Reply> CompletionStage<Reply> ask(
       String show, Function<ActorRef<Reply>, Command> command, Duration timeout);

@@ -37,8 +37,9 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The HTTP routes for the seats of a show. {@code GET /shows/{show}} returns the sold seats, and {@code GET /shows/{show}/events} sends them as a server-sent event whenever they change. POST
- * and DELETE on {@code /shows/{show}/seats/{seat}?customer=NAME} sell and cancel a seat.
+ * The HTTP routes for the seats of a show. {@code GET /shows/{show}} returns the sold seats, and
+ * {@code GET /shows/{show}/events} sends them as a server-sent event whenever they change. POST and
+ * DELETE on {@code /shows/{show}/seats/{seat}?customer=NAME} sell and cancel a seat.
  */
 final class ShowsRoute extends AllDirectives {
   private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
@@ -70,7 +71,9 @@ final class ShowsRoute extends AllDirectives {
             (name, seatName) ->
                 parameterOptional(
                     "customer",
-                    customer -> onSeat(name, seatName, requireValidName("customer", customer.orElse(""))))));
+                    customer ->
+                        onSeat(
+                            name, seatName, requireValidName("customer", customer.orElse(""))))));
   }
 
   private Route onSeat(String show, String seat, String customer) {
@@ -109,7 +112,8 @@ final class ShowsRoute extends AllDirectives {
             .mapAsync(1, this::poll)
             .statefulMap(
                 () -> UNCHANGED,
-                (previous, current) -> Pair.create(current, current.equals(previous) ? UNCHANGED : current),
+                (previous, current) ->
+                    Pair.create(current, current.equals(previous) ? UNCHANGED : current),
                 last -> Optional.empty())
             .filter(event -> !event.equals(UNCHANGED));
     return complete(
@@ -151,7 +155,9 @@ final class ShowsRoute extends AllDirectives {
           "The show did not reply. If the request was to sell or cancel a seat, it may have taken"
               + " effect. You can safely repeat the request.");
     }
-    throw failure instanceof RuntimeException unchecked ? unchecked : new CompletionException(failure);
+    throw failure instanceof RuntimeException unchecked
+        ? unchecked
+        : new CompletionException(failure);
   }
 
   private static HttpResponse response(Reply reply) {

@@ -3,7 +3,10 @@ package io.pekkoraft.demo;
 import io.pekkoraft.http.RaftHttp.ProbesBindException;
 import io.pekkoraft.internal.util.Causes;
 
-/** Thrown when a demo, a node or the demo's database can't start. The message is written for the operator, and completes a sentence such as "The demo can't start: ...". */
+/**
+ * Thrown when a demo, a node or the demo's database can't start. The message is written for the
+ * operator, and completes a sentence such as "The demo can't start: ...".
+ */
 public final class StartupException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -12,7 +15,8 @@ public final class StartupException extends Exception {
   }
 
   /**
-   * Creates the exception for an HTTP server that can't bind its main port or its port for health probes.
+   * Creates the exception for an HTTP server that can't bind its main port or its port for health
+   * probes.
    *
    * @param mainPortMessage the message to use, unless the port that failed is {@code
    *     pekko-raft.http.probes-port}

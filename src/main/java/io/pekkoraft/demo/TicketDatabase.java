@@ -29,7 +29,8 @@ public final class TicketDatabase implements AutoCloseable {
   /**
    * Opens the database for this process only, and creates it if it does not exist.
    *
-   * @throws StartupException if the database can't be opened, for example because another process uses it
+   * @throws StartupException if the database can't be opened, for example because another process
+   *     uses it
    */
   static TicketDatabase open(Path directory) throws StartupException {
     var url = "jdbc:h2:file:" + directory.toAbsolutePath().normalize().resolve(NAME);
@@ -121,7 +122,8 @@ public final class TicketDatabase implements AutoCloseable {
         var statement = closing.createStatement()) {
       statement.execute("SHUTDOWN");
     } catch (SQLException e) {
-      LoggerFactory.getLogger(TicketDatabase.class).debug("The database {} can't be shut down.", url, e);
+      LoggerFactory.getLogger(TicketDatabase.class)
+          .debug("The database {} can't be shut down.", url, e);
     }
   }
 }

@@ -43,7 +43,10 @@ public final class TicketOffice
   /** The seat is free. */
   public record Free(String seat) implements Reply {}
 
-  /** The seat belongs to {@code customer}, who is not the customer in the command. Nothing was changed. */
+  /**
+   * The seat belongs to {@code customer}, who is not the customer in the command. Nothing was
+   * changed.
+   */
   public record Taken(String seat, String customer) implements Reply {}
 
   /** An event of a show. */
@@ -66,7 +69,10 @@ public final class TicketOffice
     }
   }
 
-  /** The entity definition to pass to {@code RaftSharding.init}. The entity id is the name of the show. */
+  /**
+   * The entity definition to pass to {@code RaftSharding.init}. The entity id is the name of the
+   * show.
+   */
   public static Entity<Command> entity() {
     return Entity.of(KEY, context -> new TicketOffice());
   }

@@ -14,7 +14,9 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP routes for administering a node of the ticket office demo: {@code /dashboard} and the routes below {@code /raft}. The dashboard displays the first Raft group of the entities in detail, and all groups in a heat map.
+ * The HTTP routes for administering a node of the ticket office demo: {@code /dashboard} and the
+ * routes below {@code /raft}. The dashboard displays the first Raft group of the entities in
+ * detail, and all groups in a heat map.
  */
 final class TicketOfficeAdmin {
   private static final Dashboard.Features FEATURES =

@@ -28,7 +28,8 @@ final class TicketOfficeConfig {
   /**
    * The settings with which a node joins the Pekko Cluster.
    *
-   * @param seeds the addresses of all nodes, so that a restarted node can join through any node that is running
+   * @param seeds the addresses of all nodes, so that a restarted node can join through any node
+   *     that is running
    */
   static Config cluster(List<Address> seeds, String nodeName) {
     return ConfigFactory.parseMap(

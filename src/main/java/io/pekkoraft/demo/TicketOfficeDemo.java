@@ -23,14 +23,19 @@ import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Directives;
 
 /**
- * The ticket office demo, which runs all nodes of a Pekko Cluster in this process. It sells the seats of shows in two variants: with replicated entities, and with plain Pekko Cluster Sharding entities. The HTTP server has its own
- * actor system, which keeps running when a node is killed. The server's settings are in {@code
- * application.conf}, and those of the nodes in {@code ticket-office-demo.conf}.
+ * The ticket office demo, which runs all nodes of a Pekko Cluster in this process. It sells the
+ * seats of shows in two variants: with replicated entities, and with plain Pekko Cluster Sharding
+ * entities. The HTTP server has its own actor system, which keeps running when a node is killed.
+ * The server's settings are in {@code application.conf}, and those of the nodes in {@code
+ * ticket-office-demo.conf}.
  */
 public final class TicketOfficeDemo {
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);
 
-  /** The timeout of each step that waits for all nodes: to start, to become ready, to join the cluster, and to stop. */
+  /**
+   * The timeout of each step that waits for all nodes: to start, to become ready, to join the
+   * cluster, and to stop.
+   */
   private static final int NODES_TIMEOUT_SECONDS = 60;
 
   private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(20);
@@ -157,7 +162,9 @@ public final class TicketOfficeDemo {
     return binding.localAddress().getPort();
   }
 
-  /** Stops the HTTP server, the nodes and the database. The result completes when all have stopped. */
+  /**
+   * Stops the HTTP server, the nodes and the database. The result completes when all have stopped.
+   */
   public CompletionStage<Done> stop() {
     httpSystem.terminate();
     return httpSystem.getWhenTerminated();

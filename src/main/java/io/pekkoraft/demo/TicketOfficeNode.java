@@ -29,7 +29,10 @@ import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
- * A node of the ticket office demo, from its start until it stops; a restart creates a new instance. The node is an actor system in the Pekko Cluster. It hosts Raft peers for the {@linkplain TicketOffice replicated shows}, and some of the {@linkplain PlainTicketOffice plain shows}.
+ * A node of the ticket office demo, from its start until it stops; a restart creates a new
+ * instance. The node is an actor system in the Pekko Cluster. It hosts Raft peers for the
+ * {@linkplain TicketOffice replicated shows}, and some of the {@linkplain PlainTicketOffice plain
+ * shows}.
  */
 final class TicketOfficeNode {
   static final String SYSTEM_NAME = "ticket-office";
@@ -77,7 +80,10 @@ final class TicketOfficeNode {
     return joined;
   }
 
-  /** The URL of the node's {@link TicketOfficeAdmin}; empty while that server does not accept requests. */
+  /**
+   * The URL of the node's {@link TicketOfficeAdmin}; empty while that server does not accept
+   * requests.
+   */
   Optional<String> adminUrl() {
     return adminUrl.isDone() && !adminUrl.isCompletedExceptionally()
         ? Optional.of(adminUrl.join())
@@ -92,7 +98,8 @@ final class TicketOfficeNode {
   }
 
   /**
-   * Sends a command to a show through this node. The result fails with {@link OutcomeUnknown} if the node is already stopped, or is killed before the reply arrives.
+   * Sends a command to a show through this node. The result fails with {@link OutcomeUnknown} if
+   * the node is already stopped, or is killed before the reply arrives.
    */
   <Reply> CompletionStage<Reply> ask(
       Variant variant,
@@ -151,7 +158,10 @@ final class TicketOfficeNode {
     }
   }
 
-  /** Counts the node's peers. A peer that does not reply within {@code timeout} counts as neither leading nor serving. */
+  /**
+   * Counts the node's peers. A peer that does not reply within {@code timeout} counts as neither
+   * leading nor serving.
+   */
   CompletionStage<Peers> peers(Duration timeout) {
     return LocalPeerStatus.ask(system, timeout)
         .thenApply(

@@ -35,7 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts, kills, adds and removes the nodes of the ticket office demo, which all run in this process. The demo has three to six nodes.
+ * Starts, kills, adds and removes the nodes of the ticket office demo, which all run in this
+ * process. The demo has three to six nodes.
  */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
@@ -55,7 +56,9 @@ final class TicketOfficeNodes {
   private final Set<String> draining = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param config the configuration that all nodes share. Each node has a subdirectory of {@code pekko-raft.journal.dir}; a node whose subdirectory exists from an earlier run is part of the demo again
+   * @param config the configuration that all nodes share. Each node has a subdirectory of {@code
+   *     pekko-raft.journal.dir}; a node whose subdirectory exists from an earlier run is part of
+   *     the demo again
    * @param jdbcUrl the URL of the database for {@link PlainTicketOffice}
    * @param blockingExecutor the executor that starts nodes
    */
@@ -83,7 +86,8 @@ final class TicketOfficeNodes {
   }
 
   private NodeSlot addSlot(String id) {
-    var address = new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
+    var address =
+        new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
     // The admin server of node nX listens on the demo's HTTP port plus X, so its URL stays the
     // same when the node restarts.
     var demoPort = config.getInt("pekko-raft.demo.port");
@@ -228,7 +232,8 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * Whether all stores with this node's name are drained. There can be several, because the placement table may still list the store of a removed node with the same name.
+   * Whether all stores with this node's name are drained. There can be several, because the
+   * placement table may still list the store of a removed node with the same name.
    */
   private static boolean isDrained(PlacementStatus status, String id) {
     var states =
@@ -277,7 +282,8 @@ final class TicketOfficeNodes {
 
   private Optional<CompletionStage<Done>> startIfDown(NodeSlot slot) {
     return slot.tryMarkStarting()
-        ? Optional.of(slot.systemTerminated().thenApplyAsync(ended -> startNow(slot), blockingExecutor))
+        ? Optional.of(
+            slot.systemTerminated().thenApplyAsync(ended -> startNow(slot), blockingExecutor))
         : Optional.empty();
   }
 
@@ -455,14 +461,20 @@ final class TicketOfficeNodes {
           });
     }
 
-    /** Marks the node as down and returns it, so that the caller can stop it; empty if the node was not running. */
+    /**
+     * Marks the node as down and returns it, so that the caller can stop it; empty if the node was
+     * not running.
+     */
     synchronized Optional<TicketOfficeNode> takeNode() {
       var removed = node;
       removed.ifPresent(this::markDown);
       return removed;
     }
 
-    /** Marks the node as down. Does nothing and returns false if this slot no longer holds {@code stopped}. */
+    /**
+     * Marks the node as down. Does nothing and returns false if this slot no longer holds {@code
+     * stopped}.
+     */
     private synchronized boolean markDown(TicketOfficeNode stopped) {
       if (node.filter(stopped::equals).isEmpty()) {
         return false;

@@ -13,7 +13,10 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** The HTTP routes of the ticket office demo: the replicated shows at {@code /shows}, the plain shows at {@code /plain/shows}, and the web page. */
+/**
+ * The HTTP routes of the ticket office demo: the replicated shows at {@code /shows}, the plain
+ * shows at {@code /plain/shows}, and the web page.
+ */
 final class TicketOfficeRoutes {
   /** The web page has buttons that kill and start nodes. */
   static final boolean WITH_NODE_CONTROL = true;
@@ -29,8 +32,7 @@ final class TicketOfficeRoutes {
     var variants = EnumSet.of(Variant.REPLICATED);
     plain.ifPresent(shows -> variants.add(Variant.PLAIN));
     var route =
-        Directives.concat(
-            ShowsRoute.of(replicated), TicketOfficePage.of(variants, nodeControl));
+        Directives.concat(ShowsRoute.of(replicated), TicketOfficePage.of(variants, nodeControl));
     return plain
         .map(shows -> Directives.pathPrefix("plain", () -> ShowsRoute.of(shows)))
         .map(plainRoute -> Directives.concat(route, plainRoute))
@@ -38,7 +40,9 @@ final class TicketOfficeRoutes {
   }
 
   /**
-   * Serves the web page. {@code GET /} returns its HTML, and {@code GET /office/{file}} returns its scripts, styles and images. {@code GET /office} tells the page which variants of shows exist and whether nodes can be controlled.
+   * Serves the web page. {@code GET /} returns its HTML, and {@code GET /office/{file}} returns its
+   * scripts, styles and images. {@code GET /office} tells the page which variants of shows exist
+   * and whether nodes can be controlled.
    */
   static final class TicketOfficePage extends AllDirectives {
     private static final String INDEX = "office.html";

@@ -17,10 +17,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.http.javadsl.server.Directives;
 
-/** Runs the ticket office demo on one node of a cluster in which each node is a separate process. */
+/**
+ * Runs the ticket office demo on one node of a cluster in which each node is a separate process.
+ */
 final class TicketOfficeService implements DemoService {
   /**
-   * The maximum size of a request body. The largest request is {@code POST /raft/entities/replace}, which contains an entity's whole state.
+   * The maximum size of a request body. The largest request is {@code POST /raft/entities/replace},
+   * which contains an entity's whole state.
    */
   static final int MAX_BODY_BYTES = 1024 * 1024;
 
@@ -40,7 +43,12 @@ final class TicketOfficeService implements DemoService {
         .whenComplete(
             (ready, failure) -> {
               if (failure != null) {
-                system.log().error("The ticket office's entities failed to start, so this node sells no seats. Correct the cause and restart the node: {}", failure.getMessage());
+                system
+                    .log()
+                    .error(
+                        "The ticket office's entities failed to start, so this node sells no seats."
+                            + " Correct the cause and restart the node: {}",
+                        failure.getMessage());
               }
             });
     var plain = startPlainShows(system, arguments);
@@ -54,8 +62,8 @@ final class TicketOfficeService implements DemoService {
   }
 
   /**
-   * The number of replicas is limited to the number of nodes, because a node
-   * has at most one replica of a group.
+   * The number of replicas is limited to the number of nodes, because a node has at most one
+   * replica of a group.
    */
   private static CompletionStage<Done> startReplicatedShows(ActorSystem<?> system, int nodes) {
     var settings = ShardingSettings.create(system);
@@ -76,7 +84,10 @@ final class TicketOfficeService implements DemoService {
     return Optional.of(Shows.plain(system));
   }
 
-  /** Returns a line only for a new leader, because all events of the many groups would flood the console. */
+  /**
+   * Returns a line only for a new leader, because all events of the many groups would flood the
+   * console.
+   */
   @Override
   public Optional<String> consoleLine(RaftEvent event) {
     return event instanceof RoleChanged changed && changed.role() == RaftStatus.Role.LEADER

@@ -5,7 +5,10 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** A precondition of a read or write in the key-value demo, as given by the HTTP headers {@code If-Match} and {@code If-None-Match}. A key's version is the log index of its last write. */
+/**
+ * A precondition of a read or write in the key-value demo, as given by the HTTP headers {@code
+ * If-Match} and {@code If-None-Match}. A key's version is the log index of its last write.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "is")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = VersionCondition.Present.class, name = "present"),

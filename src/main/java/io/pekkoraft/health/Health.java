@@ -72,7 +72,10 @@ public class Health implements Extension {
         .thenApply(reports -> HealthReport.ofStartup(reports, nodeProblems(reports)));
   }
 
-  /** Whether the node should keep running: each peer that has not failed answers, in whatever state it is. */
+  /**
+   * Whether the node should keep running: each peer that has not failed answers, in whatever state
+   * it is.
+   */
   public CompletionStage<HealthReport> alive() {
     return LocalPeerStatus.ask(system, timeout).thenApply(HealthReport::ofLiveness);
   }
@@ -105,7 +108,8 @@ public class Health implements Extension {
    * condition.
    *
    * @param name the name of the condition; replaces an earlier condition with the same name
-   * @param problems returns the problems that prevent readiness; called for each readiness and startup check, on any thread; must not block
+   * @param problems returns the problems that prevent readiness; called for each readiness and
+   *     startup check, on any thread; must not block
    */
   public void require(String name, Supplier<List<ReadinessProblem>> problems) {
     conditions.put(name, problems);

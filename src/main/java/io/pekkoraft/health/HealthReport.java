@@ -44,7 +44,8 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
 
   /**
    * The report of the liveness check. It is healthy if each peer answers, except for peers that
-   * have failed. Other problems are ignored, because other nodes may cause them and a restart would not help.
+   * have failed. Other problems are ignored, because other nodes may cause them and a restart would
+   * not help.
    */
   static HealthReport ofLiveness(List<LocalPeerStatus.PeerReport> reports) {
     return of(

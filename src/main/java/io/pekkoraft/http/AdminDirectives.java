@@ -13,7 +13,8 @@ public abstract class AdminDirectives extends AllDirectives {
 
   /**
    * Accepts POST. If {@code pekko-raft.http} has an admin token, a request without this token gets
-   * status 401. The route must be bound by {@link RaftHttp}: any other server doesn't know the token, and answers each request to this route with status 500.
+   * status 401. The route must be bound by {@link RaftHttp}: any other server doesn't know the
+   * token, and answers each request to this route with status 500.
    */
   protected final Route adminPost(Supplier<Route> inner) {
     return post(

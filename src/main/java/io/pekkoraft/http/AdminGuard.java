@@ -48,7 +48,9 @@ final class AdminGuard extends AllDirectives {
 
   private Optional<Problem> refusalOf(HttpRequest request) {
     var authorization = request.getHeader("Authorization").map(HttpHeader::value);
-    return token.filter(required -> !required.matches(authorization)).map(required -> unauthorized());
+    return token
+        .filter(required -> !required.matches(authorization))
+        .map(required -> unauthorized());
   }
 
   private static Problem unauthorized() {

@@ -61,7 +61,10 @@ final class AllowedHosts extends AllDirectives {
     return lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
   }
 
-  /** Whether the name is an IPv6 loopback address in brackets. Parsing such an address needs no DNS lookup. */
+  /**
+   * Whether the name is an IPv6 loopback address in brackets. Parsing such an address needs no DNS
+   * lookup.
+   */
   private static boolean isIpv6Loopback(String name) {
     try {
       return name.startsWith("[") && InetAddress.getByName(name).isLoopbackAddress();

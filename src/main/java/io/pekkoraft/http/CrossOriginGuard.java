@@ -11,9 +11,10 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Rejects state-changing requests that come from web pages of another origin. This prevents cross-site request
- * forgery: through a browser on the same machine, any page could otherwise reach a server that
- * needs no token. The browser sends the page's origin in the {@code Origin} header (RFC 6454 §7).
+ * Rejects state-changing requests that come from web pages of another origin. This prevents
+ * cross-site request forgery: through a browser on the same machine, any page could otherwise reach
+ * a server that needs no token. The browser sends the page's origin in the {@code Origin} header
+ * (RFC 6454 §7).
  */
 final class CrossOriginGuard extends AllDirectives {
   /** Methods that change nothing (RFC 9110 §9.2.1). */
@@ -36,7 +37,9 @@ final class CrossOriginGuard extends AllDirectives {
     return request.getHeader(name).map(HttpHeader::value);
   }
 
-  /** Compares host and port. The scheme of the origin is ignored, because a proxy may terminate TLS. */
+  /**
+   * Compares host and port. The scheme of the origin is ignored, because a proxy may terminate TLS.
+   */
   private static boolean isSameHost(String origin, String host) {
     var schemeEnd = origin.indexOf("://");
     return schemeEnd > 0 && origin.substring(schemeEnd + 3).equalsIgnoreCase(host);

@@ -17,7 +17,8 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
   }
 
   /**
-   * Parses a header value: {@code *}, or a comma-separated list of tags. Empty list elements are ignored.
+   * Parses a header value: {@code *}, or a comma-separated list of tags. Empty list elements are
+   * ignored.
    *
    * @throws IllegalArgumentException when the value is malformed or contains no tag. Ignoring such
    *     a value would make a conditional write unconditional
@@ -85,7 +86,8 @@ public record EntityTags(boolean any, List<EntityTag> tags) {
     }
 
     private void skipSpace() {
-      while (position < text.length() && (text.charAt(position) == ' ' || text.charAt(position) == '\t')) {
+      while (position < text.length()
+          && (text.charAt(position) == ' ' || text.charAt(position) == '\t')) {
         position++;
       }
     }

@@ -19,8 +19,8 @@ import java.util.SortedMap;
 
 /**
  * The JSON of {@code GET /raft/explain}: the {@link Explanation} of each peer, as a description and
- * as separate fields. The top-level {@code progressing} is
- * true when a leader reports no obstacle. Durations are in milliseconds.
+ * as separate fields. The top-level {@code progressing} is true when a leader reports no obstacle.
+ * Durations are in milliseconds.
  */
 final class ExplanationJson {
   private static final ObjectMapper JSON =
@@ -37,14 +37,16 @@ final class ExplanationJson {
 
   private static final class AsText<T> extends JsonSerializer<T> {
     @Override
-    public void serialize(T value, JsonGenerator json, SerializerProvider provider) throws IOException {
+    public void serialize(T value, JsonGenerator json, SerializerProvider provider)
+        throws IOException {
       json.writeString(value.toString());
     }
   }
 
   private static final class AsFieldName<T> extends JsonSerializer<T> {
     @Override
-    public void serialize(T value, JsonGenerator json, SerializerProvider provider) throws IOException {
+    public void serialize(T value, JsonGenerator json, SerializerProvider provider)
+        throws IOException {
       json.writeFieldName(value.toString());
     }
   }
@@ -60,7 +62,8 @@ final class ExplanationJson {
   static ObjectNode of(SortedMap<PeerId, Explanation> explanations) {
     var json = JSON.createObjectNode();
     json.put(
-        "progressing", explanations.values().stream().anyMatch(ExplanationJson::isProgressingLeader));
+        "progressing",
+        explanations.values().stream().anyMatch(ExplanationJson::isProgressingLeader));
     var peers = json.putObject("peers");
     explanations.forEach((id, explanation) -> peers.set(id.value(), json(explanation)));
     return json;

@@ -102,7 +102,8 @@ record HttpSettings(
 
   private static String read(Path file) {
     try {
-      // Unlike readString, accepts bytes that are not UTF-8. AdminToken.of rejects them with a clear message.
+      // Unlike readString, accepts bytes that are not UTF-8. AdminToken.of rejects them with a
+      // clear message.
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
       throw new IllegalArgumentException(

@@ -43,7 +43,8 @@ final class JsonBody {
    * Parses the body of a request.
    *
    * @param fields the names of the fields that the object may have
-   * @throws ProblemException 400 when the body is not a JSON object or has an unknown field, 413 when it is larger than {@link #MAX_BYTES}
+   * @throws ProblemException 400 when the body is not a JSON object or has an unknown field, 413
+   *     when it is larger than {@link #MAX_BYTES}
    */
   static JsonBody of(HttpRequest request, String... fields) {
     var size = bytes(request).length;
@@ -164,8 +165,8 @@ final class JsonBody {
   }
 
   /**
-   * The value of a required integer field that is sent as a string, because many JSON tools lose precision in numbers of
-   * more than 53 bits.
+   * The value of a required integer field that is sent as a string, because many JSON tools lose
+   * precision in numbers of more than 53 bits.
    */
   long numberFromText(String field) {
     try {

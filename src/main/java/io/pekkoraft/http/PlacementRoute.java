@@ -17,7 +17,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that show and control the placement: which nodes have the replicas of each group of entities.
+ * The routes that show and control the placement: which nodes have the replicas of each group of
+ * entities.
  *
  * <pre>
  *   GET  /raft/placement          the replicas and leaders of each node, and the moves
@@ -27,7 +28,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/resume   ends the pause
  * </pre>
  *
- * <p>Every successful response contains the placement. The requested change may not be visible in it yet.
+ * <p>Every successful response contains the placement. The requested change may not be visible in
+ * it yet.
  */
 public final class PlacementRoute extends AdminDirectives {
   private final RaftSharding sharding;

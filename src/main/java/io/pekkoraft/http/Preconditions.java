@@ -11,7 +11,8 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  * The conditions of a request on the current state of the resource (RFC 9110 §13).
  *
  * @param ifMatch the resource's tag must be one of these; empty without an {@code If-Match} header
- * @param ifNoneMatch the resource's tag must not be one of these; empty without an {@code If-None-Match} header
+ * @param ifNoneMatch the resource's tag must not be one of these; empty without an {@code
+ *     If-None-Match} header
  */
 public record Preconditions(Optional<EntityTags> ifMatch, Optional<EntityTags> ifNoneMatch) {
   /**

@@ -41,7 +41,9 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
     return new Problem(status, detail, List.of());
   }
 
-  /** A problem with status 503 and a {@code Retry-After} header, for a request that can be repeated. */
+  /**
+   * A problem with status 503 and a {@code Retry-After} header, for a request that can be repeated.
+   */
   public static Problem unavailable(String detail) {
     return of(StatusCodes.SERVICE_UNAVAILABLE, detail)
         .with(RawHeader.create("Retry-After", RETRY_AFTER_SECONDS));

@@ -2,7 +2,10 @@ package io.pekkoraft.http;
 
 import org.apache.pekko.http.javadsl.model.StatusCode;
 
-/** Thrown by a route to end a request with a {@link Problem}. A server that {@link RaftHttp} has started sends the problem as the response. */
+/**
+ * Thrown by a route to end a request with a {@link Problem}. A server that {@link RaftHttp} has
+ * started sends the problem as the response.
+ */
 public final class ProblemException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -56,7 +56,8 @@ final class ProblemHandler extends AllDirectives {
 
   private static Problem unexpected(HttpRequest request, Throwable failure) {
     LOG.error(
-        "The request {} {} failed with an unexpected exception and was answered with status 500. The stack trace shows the cause",
+        "The request {} {} failed with an unexpected exception and was answered with status 500."
+            + " The stack trace shows the cause",
         PrintableText.line(request.method().name()),
         PrintableText.line(request.getUri().path()),
         failure);

@@ -8,7 +8,10 @@ import org.apache.pekko.http.scaladsl.model.ErrorInfo;
 import org.apache.pekko.http.scaladsl.model.StatusCode;
 import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
-/** Answers with a {@link Problem} when Pekko HTTP can't parse a request, which therefore reaches no route. */
+/**
+ * Answers with a {@link Problem} when Pekko HTTP can't parse a request, which therefore reaches no
+ * route.
+ */
 public final class ProblemParsingErrorHandler extends ParsingErrorHandler {
   /** Pekko HTTP loads the handler as a Scala object, whose instance is in a field of this name. */
   public static final ProblemParsingErrorHandler MODULE$ = new ProblemParsingErrorHandler();

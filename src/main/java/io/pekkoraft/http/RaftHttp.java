@@ -116,7 +116,8 @@ public final class RaftHttp {
                     .exceptionallyCompose(failure -> unbindAndFail(binding, failure)));
   }
 
-  private static CompletionStage<ServerBinding> unbindAndFail(ServerBinding binding, Throwable cause) {
+  private static CompletionStage<ServerBinding> unbindAndFail(
+      ServerBinding binding, Throwable cause) {
     return binding.unbind().thenCompose(closed -> CompletableFuture.failedStage(cause));
   }
 
@@ -139,7 +140,8 @@ public final class RaftHttp {
 
   /**
    * The server settings. Pekko HTTP's idle timeout also closes connections that are waiting for a
-   * response, so this method raises it, if necessary, above the timeout of a membership change. No other request takes as long.
+   * response, so this method raises it, if necessary, above the timeout of a membership change. No
+   * other request takes as long.
    */
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));

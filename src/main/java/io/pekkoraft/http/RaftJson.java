@@ -13,7 +13,9 @@ import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Converts the status and the configuration of a group to JSON. Unknown values are {@code null}. */
+/**
+ * Converts the status and the configuration of a group to JSON. Unknown values are {@code null}.
+ */
 public final class RaftJson {
   private RaftJson() {}
 

@@ -37,7 +37,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 public final class RaftRoutes extends AdminDirectives {
   /**
-   * Shorter than Pekko HTTP's default request timeout, so that the client gets the error of the snapshot request instead of a generic HTTP timeout.
+   * Shorter than Pekko HTTP's default request timeout, so that the client gets the error of the
+   * snapshot request instead of a generic HTTP timeout.
    */
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(15);
 
@@ -101,7 +102,8 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * The status of the given peer, or else of the leader. If no leader answers, returns the status of a peer with the highest term.
+   * The status of the given peer, or else of the leader. If no leader answers, returns the status
+   * of a peer with the highest term.
    */
   private Route status(Optional<String> peer) {
     var status =
@@ -151,8 +153,11 @@ public final class RaftRoutes extends AdminDirectives {
         .thenApply(RaftJson::of);
   }
 
-  /** Starts new peers, unless the change is based on an outdated configuration and will be refused. */
-  private CompletionStage<Done> spawnNewPeers(VersionedConfiguration current, MembershipChange change) {
+  /**
+   * Starts new peers, unless the change is based on an outdated configuration and will be refused.
+   */
+  private CompletionStage<Done> spawnNewPeers(
+      VersionedConfiguration current, MembershipChange change) {
     CompletionStage<Done> spawned = CompletableFuture.completedStage(Done.done());
     if (current.version().equals(change.from())) {
       var newPeers = new TreeSet<>(change.voters());
@@ -166,7 +171,8 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   /**
-   * Transfers leadership to the peer in the body ({@code {"to": "p2"}}) or, if the body names none, to a voter that the leader chooses.
+   * Transfers leadership to the peer in the body ({@code {"to": "p2"}}) or, if the body names none,
+   * to a voter that the leader chooses.
    */
   private CompletionStage<ObjectNode> transfer(HttpRequest request) {
     return JsonBody.of(request, "to")

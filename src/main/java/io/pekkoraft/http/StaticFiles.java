@@ -21,10 +21,14 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the files of a web page. The responses tell browsers to revalidate a cached file before each use, so that the scripts always match the version of the server.
+ * Serves the files of a web page. The responses tell browsers to revalidate a cached file before
+ * each use, so that the scripts always match the version of the server.
  */
 public final class StaticFiles extends AllDirectives {
-  /** The headers of each file. They forbid scripts of other origins, inline scripts and embedding in frames. */
+  /**
+   * The headers of each file. They forbid scripts of other origins, inline scripts and embedding in
+   * frames.
+   */
   private static final List<HttpHeader> HEADERS =
       List.of(
           RawHeader.create(

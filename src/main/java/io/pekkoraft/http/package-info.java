@@ -5,8 +5,8 @@
  *
  * <p>Pekko HTTP is an optional dependency.
  *
- * <p>May depend on {@code javadsl}, {@code sharding}, {@code health}, {@code metrics}, {@code tls} and {@code
- * internal.util}.
+ * <p>May depend on {@code javadsl}, {@code sharding}, {@code health}, {@code metrics}, {@code tls}
+ * and {@code internal.util}.
  */
 @NullMarked
 package io.pekkoraft.http;

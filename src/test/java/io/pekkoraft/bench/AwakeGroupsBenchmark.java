@@ -169,7 +169,8 @@ public final class AwakeGroupsBenchmark {
       print(
           "messages without coalescing     %10.0f /s", (later.uncoalesced - uncoalesced) / seconds);
       print("coalesced messages              %10.0f /s", (later.coalesced - coalesced) / seconds);
-      print("traffic between nodes           %10.0f KiB/s", (later.bytes - bytes) / 1024.0 / seconds);
+      print(
+          "traffic between nodes           %10.0f KiB/s", (later.bytes - bytes) / 1024.0 / seconds);
       print(
           "processor time of three nodes   %10.1f %% of a core",
           (later.cpuNanos - cpuNanos) / 1e7 / seconds);

@@ -37,8 +37,8 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
     }
 
     /**
-     * Makes the client stop sending requests. The result completes when all replies have arrived, and fails if a request has
-     * failed.
+     * Makes the client stop sending requests. The result completes when all replies have arrived,
+     * and fails if a request has failed.
      */
     CompletableFuture<Done> stop() {
       stopping = true;

@@ -17,7 +17,8 @@ import java.util.zip.CRC32C;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * A state machine whose state may be larger than the heap. The state is the number of commands and, after the command {@link #FILL}, the content of a file that {@link #prepare} has created.
+ * A state machine whose state may be larger than the heap. The state is the number of commands and,
+ * after the command {@link #FILL}, the content of a file that {@link #prepare} has created.
  */
 final class FileState extends StateMachine<FileState.Contents> {
   /** The command that adds the prepared file to the state. */

@@ -32,14 +32,17 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures many idle groups of three peers in one JVM with one journal. Prints the time until all groups have a leader, and the heap and processor time that the idle groups use. Then it stops one peer of every group at once, and prints the time until all groups have a leader again.
+ * Measures many idle groups of three peers in one JVM with one journal. Prints the time until all
+ * groups have a leader, and the heap and processor time that the idle groups use. Then it stops one
+ * peer of every group at once, and prints the time until all groups have a leader again.
  *
  * <pre>
  *   mvn -q test-compile exec:java -Dexec.classpathScope=test \
  *     -Dexec.mainClass=io.pekkoraft.bench.IdleGroupsBenchmark -Dexec.args="1000 2s 20"
  * </pre>
  *
- * <p>Arguments: the number of groups, {@code pekko-raft.quiescence.after} ({@code off} disables quiescence), and the duration of the measurement in seconds.
+ * <p>Arguments: the number of groups, {@code pekko-raft.quiescence.after} ({@code off} disables
+ * quiescence), and the duration of the measurement in seconds.
  */
 public final class IdleGroupsBenchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -104,7 +107,8 @@ public final class IdleGroupsBenchmark {
     began = System.nanoTime();
     peersToStop.forEach(peer -> Adapter.toClassic(peer).tell(PoisonPill.getInstance(), null));
     awaitLeaders(this::groupsLedByStoppedPeers);
-    print("%4d groups have another leader after        %8.1f s", affectedGroups, secondsSince(began));
+    print(
+        "%4d groups have another leader after        %8.1f s", affectedGroups, secondsSince(began));
   }
 
   private int groupsLedByStoppedPeers() {

@@ -23,7 +23,9 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures snapshots of a state that may be larger than the heap. While a client writes, the leader takes a snapshot and sends it to a follower that was stopped, and the follower installs it. The program prints the duration of each step.
+ * Measures snapshots of a state that may be larger than the heap. While a client writes, the leader
+ * takes a snapshot and sends it to a follower that was stopped, and the follower installs it. The
+ * program prints the duration of each step.
  *
  * <p>Arguments: a directory, and the size of the state in MiB.
  */
@@ -96,7 +98,8 @@ public final class LargeSnapshot {
         () -> {
           group.admin().startPeer(P3);
           var commitIndex = leader().commitIndex();
-          awaitCatchUp(() -> status(P3).map(s -> s.lastApplied().isAtLeast(commitIndex)).orElse(false));
+          awaitCatchUp(
+              () -> status(P3).map(s -> s.lastApplied().isAtLeast(commitIndex)).orElse(false));
           return null;
         });
     writing.set(false);
@@ -133,7 +136,9 @@ public final class LargeSnapshot {
       slowest = Math.max(slowest, System.nanoTime() - began);
       count++;
     }
-    System.out.printf("%d writes completed during these steps; the slowest took %d ms%n", count, slowest / 1_000_000);
+    System.out.printf(
+        "%d writes completed during these steps; the slowest took %d ms%n",
+        count, slowest / 1_000_000);
   }
 
   private RaftStatus leader() {

@@ -37,7 +37,9 @@ public final class MetersBenchmark {
   private record Measurement(double writesPerSecond, double cpuNanosPerWrite) {
     @Override
     public String toString() {
-      return String.format("%,9.0f writes/s, %,7.0f ns of processor time per write", writesPerSecond, cpuNanosPerWrite);
+      return String.format(
+          "%,9.0f writes/s, %,7.0f ns of processor time per write",
+          writesPerSecond, cpuNanosPerWrite);
     }
   }
 
@@ -53,7 +55,8 @@ public final class MetersBenchmark {
           OneJvmBenchmark.measure(system, leader, OneJvmBenchmark.Load.WRITES, inFlight, duration)
               .requestsPerSecond();
       // The processor time includes the warm-up, which is as long as the measurement.
-      return new Measurement(rate, (cpuNanos() - cpuNanosBefore) / (rate * 2 * duration.toNanos() / 1e9));
+      return new Measurement(
+          rate, (cpuNanos() - cpuNanosBefore) / (rate * 2 * duration.toNanos() / 1e9));
     }
 
     void terminate() throws Exception {

@@ -44,8 +44,8 @@ import org.apache.pekko.pattern.StatusReply;
  * </pre>
  *
  * <p>Arguments: the kind of requests ({@code writes}, {@code reads}, {@code leases}, {@code
- * sessions}, {@code groups}), the duration of each measurement in seconds, and one or more numbers of
- * requests in flight. The output has a row for each of these numbers.
+ * sessions}, {@code groups}), the duration of each measurement in seconds, and one or more numbers
+ * of requests in flight. The output has a row for each of these numbers.
  */
 public final class OneJvmBenchmark {
   private static final Payload COMMAND = Payload.OF_256_BYTES;

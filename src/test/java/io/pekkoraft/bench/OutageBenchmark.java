@@ -63,7 +63,9 @@ public final class OutageBenchmark {
             // Kills of n1 are reported separately, because n1 runs the shard coordinator.
             var suffix =
                 variant.equals("replicated") ? "" : killed.equals("n1") ? ", n1" : ", others";
-            outagesByVariant.computeIfAbsent(variant + suffix, none -> new ArrayList<>()).add(seconds);
+            outagesByVariant
+                .computeIfAbsent(variant + suffix, none -> new ArrayList<>())
+                .add(seconds);
           });
     }
     print("%s, stable-after = %s", usesProcesses ? "kill -9" : "one JVM", stableAfter);
@@ -99,7 +101,10 @@ public final class OutageBenchmark {
       if (isOver(latestOutage, "replicated") && isOver(latestOutage, "plain")) {
         demo.stop().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return Map.of(
-            "replicated", seconds(latestOutage, "replicated"), "plain", seconds(latestOutage, "plain"));
+            "replicated",
+            seconds(latestOutage, "replicated"),
+            "plain",
+            seconds(latestOutage, "plain"));
       }
       if (System.nanoTime() - deadline > 0) {
         throw new TimeoutException(

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Measures the start time, heap usage, idle processor time and failover time of many groups of entities,
- * on three nodes in separate processes.
+ * Measures the start time, heap usage, idle processor time and failover time of many groups of
+ * entities, on three nodes in separate processes.
  *
  * <pre>
  *   mvn -q test-compile exec:exec -Dexec.classpathScope=test -Dexec.executable=java \
@@ -61,7 +61,11 @@ public final class ShardingBenchmark {
     began = System.nanoTime();
     var entitiesPerNode = entities / ShardingNode.COUNT;
     for (var i = 0; i < ShardingNode.COUNT; i++) {
-      nodes.get(i).createEntities(i * entitiesPerNode, i == ShardingNode.COUNT - 1 ? entities : (i + 1) * entitiesPerNode);
+      nodes
+          .get(i)
+          .createEntities(
+              i * entitiesPerNode,
+              i == ShardingNode.COUNT - 1 ? entities : (i + 1) * entitiesPerNode);
     }
     var retries = nodes.stream().mapToInt(ShardingNode.Remote::awaitEntitiesCreated).sum();
     var elapsedSeconds = secondsSince(began);
@@ -85,13 +89,16 @@ public final class ShardingBenchmark {
     for (var i = 0; i < ShardingNode.COUNT; i++) {
       print(
           "n%d: processor time, idle                       %8.2f %% of a core",
-          i + 1, (processorSecondsAfter.get(i) - processorSecondsBefore.get(i)) * 100 / elapsedSeconds);
+          i + 1,
+          (processorSecondsAfter.get(i) - processorSecondsBefore.get(i)) * 100 / elapsedSeconds);
     }
     var ledGroups = nodes.get(0).ledGroups();
     began = System.nanoTime();
     nodes.remove(0).kill();
     awaitLeaders(groups);
-    print("n1 is killed: its %d groups have another leader after %8.1f s", ledGroups, secondsSince(began));
+    print(
+        "n1 is killed: its %d groups have another leader after %8.1f s",
+        ledGroups, secondsSince(began));
   }
 
   private List<Double> onEach(ToDoubleFunction<ShardingNode.Remote> measure) {

@@ -205,7 +205,8 @@ final class ShardingNode {
       var result =
           switch (words[0]) {
             case "start-groups" -> startGroups();
-            case "create-entities" -> createEntities(Integer.parseInt(words[1]), Integer.parseInt(words[2]));
+            case "create-entities" ->
+                createEntities(Integer.parseInt(words[1]), Integer.parseInt(words[2]));
             case "led" -> ledGroups.size();
             case "heap" -> heapKiB();
             case "processor" -> processorSeconds();

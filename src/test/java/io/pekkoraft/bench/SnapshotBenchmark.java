@@ -135,7 +135,8 @@ public final class SnapshotBenchmark {
     void run() throws Exception;
   }
 
-  private static Measurement measureWritesDuring(ClosedLoop.Control control, Step step) throws Exception {
+  private static Measurement measureWritesDuring(ClosedLoop.Control control, Step step)
+      throws Exception {
     control.latencies(); // Discards the latencies of earlier writes.
     var began = System.nanoTime();
     step.run();

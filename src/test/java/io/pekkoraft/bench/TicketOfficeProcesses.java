@@ -33,7 +33,8 @@ import java.util.stream.IntStream;
  * outage. It measures two variants: replicated entities, and plain entities with a database.
  */
 final class TicketOfficeProcesses implements AutoCloseable {
-  private static final Map<String, String> PATH_PREFIX_BY_VARIANT = Map.of("replicated", "", "plain", "/plain");
+  private static final Map<String, String> PATH_PREFIX_BY_VARIANT =
+      Map.of("replicated", "", "plain", "/plain");
   private static final Pattern LEADER_LINE =
       Pattern.compile("(?<time>[0-9:.]+)  (?<peer>\\S+) leads (?<group>Show-\\d+), term \\d+");
   private static final int SHOWS = 20;
@@ -140,7 +141,8 @@ final class TicketOfficeProcesses implements AutoCloseable {
   }
 
   private CompletableFuture<?> sellWithRetries(int port, String show, int seat) {
-    var afterPause = CompletableFuture.delayedExecutor(RETRY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    var afterPause =
+        CompletableFuture.delayedExecutor(RETRY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     return sellAndCancel(port, show + "/seats/" + (char) ('A' + seat / 10) + (seat % 10 + 1))
         .<CompletableFuture<?>>handle(
             (sold, failure) ->

@@ -57,7 +57,9 @@ class CommandLineDocTest {
     return examples;
   }
 
-  /** Replaces the parts of a line that vary between runs: numbers, peer ids, empty cells and roles. */
+  /**
+   * Replaces the parts of a line that vary between runs: numbers, peer ids, empty cells and roles.
+   */
   private static String withPlaceholders(String line) {
     return line.replaceAll("p?[0-9]+|(?<= )-(?= |$)", "VALUE")
         .replaceAll("\\b(leader|follower|LEADER|FOLLOWER)\\b", "ROLE")

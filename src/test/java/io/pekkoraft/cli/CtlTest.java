@@ -129,7 +129,9 @@ class CtlTest {
   }
 
   @ParameterizedTest
-  @DisplayName("a response from a server that is not a Pekko Raft node counts as neither success nor rejection")
+  @DisplayName(
+      "a response from a server that is not a Pekko Raft node counts as neither success nor"
+          + " rejection")
   @ValueSource(ints = {200, 204, 302, 404, 503})
   void distrustsOtherServer(int status) throws IOException {
     var page = status == 204 ? "" : "<html>Sign in, please</html>";
@@ -287,7 +289,8 @@ class CtlTest {
 
   @Test
   @DisplayName(
-      "after a timeout the outcome of a change is unknown, and a read reports the node as unreachable")
+      "after a timeout the outcome of a change is unknown, and a read reports the node as"
+          + " unreachable")
   void reportsTimeouts() throws IOException {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       var otherEndpoint = "http://127.0.0.1:" + silent.getLocalPort();

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code ctl} against a server that requires a client certificate, and a token for changes. */
+/**
+ * Runs {@code ctl} against a server that requires a client certificate, and a token for changes.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CtlTlsTest {
   private static final String TOKEN = "a-token-of-more-than-thirty-two-characters";

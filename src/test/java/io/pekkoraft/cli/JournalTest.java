@@ -242,10 +242,12 @@ class JournalTest {
   @DisplayName(
       "a dump prints entries with index, term and kind, for the selected peers and indexes")
   void dumpsSelectedEntries() {
-    var range = Shell.run("journal", "dump", data.toString(), "--peer=p2", "--from=100", "--to=104");
+    var range =
+        Shell.run("journal", "dump", data.toString(), "--peer=p2", "--from=100", "--to=104");
     assertThat(range.exits(ExitCode.OK).out()).doesNotContain("kv/p1").contains("kv/p2", "command");
     assertThat(
-            range.out()
+            range
+                .out()
                 .lines()
                 .filter(line -> line.contains("bytes"))
                 .filter(line -> line.contains(" command ")))

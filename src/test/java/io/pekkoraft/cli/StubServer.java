@@ -17,7 +17,8 @@ final class StubServer implements AutoCloseable {
 
   /**
    * @param statuses returns the status of the next response
-   * @param content the body of each response; the text {@code STATUS} in it is replaced by the status
+   * @param content the body of each response; the text {@code STATUS} in it is replaced by the
+   *     status
    */
   static StubServer start(IntSupplier statuses, String content) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

@@ -24,7 +24,8 @@ class ConnectedPageTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
           "page",
-          ConfigFactory.parseString(NO_SUBSCRIPTION_TIMEOUT).withFallback(ConfigFactory.load("in-memory.conf")));
+          ConfigFactory.parseString(NO_SUBSCRIPTION_TIMEOUT)
+              .withFallback(ConfigFactory.load("in-memory.conf")));
 
   @AfterEach
   void shutdown() {

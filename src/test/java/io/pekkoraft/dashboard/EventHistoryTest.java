@@ -29,7 +29,8 @@ class EventHistoryTest {
   }
 
   @ParameterizedTest
-  @DisplayName("for an unknown event id a page gets all events that are kept, and none counts as missed")
+  @DisplayName(
+      "for an unknown event id a page gets all events that are kept, and none counts as missed")
   @ValueSource(strings = {"other-4", "run-x", "", "run-", "run-99", "run--1"})
   void unknownId(String id) {
     var history = new EventHistory("run", 3);

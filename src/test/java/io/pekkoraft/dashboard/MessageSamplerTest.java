@@ -67,11 +67,13 @@ class MessageSamplerTest {
     messageSampler.applied("other", P1, 1, 9_000_000_000L);
     assertThat(messageSampler.takeLatencies())
         .isEqualTo(new MessageSampler.BatchLatencies(100, 51_000, 100_000));
-    assertThat(messageSampler.takeLatencies()).isEqualTo(new MessageSampler.BatchLatencies(0, 0, 0));
+    assertThat(messageSampler.takeLatencies())
+        .isEqualTo(new MessageSampler.BatchLatencies(0, 0, 0));
     for (var i = 0; i < 5000; i++) {
       messageSampler.applied("kv", P1, 1, 7_000);
     }
-    assertThat(messageSampler.takeLatencies()).isEqualTo(new MessageSampler.BatchLatencies(5000, 7, 7));
+    assertThat(messageSampler.takeLatencies())
+        .isEqualTo(new MessageSampler.BatchLatencies(5000, 7, 7));
   }
 
   @Test

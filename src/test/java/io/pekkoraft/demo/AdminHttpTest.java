@@ -19,7 +19,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The key-value demo's HTTP interface for administration ({@code /raft}) and for choosing a read consistency. */
+/**
+ * The key-value demo's HTTP interface for administration ({@code /raft}) and for choosing a read
+ * consistency.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AdminHttpTest {
   private final ActorTestKit kit =
@@ -58,7 +61,8 @@ class AdminHttpTest {
 
   @Test
   @DisplayName(
-      "a stale read is at most as old as requested; an invalid consistency or max-age is answered with 400")
+      "a stale read is at most as old as requested; an invalid consistency or max-age is answered"
+          + " with 400")
   void staleReads() {
     http.putWithRetries("/kv/stale", "x");
     // The first reads bring the peers up to date.
@@ -103,7 +107,9 @@ class AdminHttpTest {
   }
 
   @Test
-  @DisplayName("/raft/members returns the members, and changes them only if the request names their current version")
+  @DisplayName(
+      "/raft/members returns the members, and changes them only if the request names their current"
+          + " version")
   void members() {
     var before = http.get("/raft/members").is(200).json();
     assertThat(before.get("voters").toString()).isEqualTo("[\"p1\",\"p2\",\"p3\"]");
@@ -152,7 +158,9 @@ class AdminHttpTest {
   }
 
   @Test
-  @DisplayName("a transfer request that is malformed or names an unknown peer is refused, and the term stays the same")
+  @DisplayName(
+      "a transfer request that is malformed or names an unknown peer is refused, and the term stays"
+          + " the same")
   void refusesInvalidTransfer() {
     http.putWithRetries("/kv/transfer", "x");
     var before = http.get("/raft/status").json().get("term");

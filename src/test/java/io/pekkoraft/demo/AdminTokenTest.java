@@ -81,7 +81,8 @@ class AdminTokenTest {
   }
 
   @Test
-  @DisplayName("an admin call with the token is accepted; status and key-value requests need no token")
+  @DisplayName(
+      "an admin call with the token is accepted; status and key-value requests need no token")
   void acceptsToken() {
     http.putWithRetries("/orders/kv/x", "1");
     assertThat(http.get("/orders/kv/x").is(200).text()).isEqualTo("1");

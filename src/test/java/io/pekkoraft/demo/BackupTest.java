@@ -66,7 +66,8 @@ class BackupTest {
   }
 
   @Test
-  @DisplayName("a copy without the journal's segments fails to start, instead of starting as a new group")
+  @DisplayName(
+      "a copy without the journal's segments fails to start, instead of starting as a new group")
   void incompleteCopy() throws Exception {
     var data = directory.resolve("data");
     writeKeysAndSnapshot(data);

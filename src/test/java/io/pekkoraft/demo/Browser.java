@@ -19,7 +19,10 @@ import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.logging.LoggingPreferences;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
-/** A headless Chromium or Chrome for tests. If the browser or its driver is not installed, the test is skipped, except in CI, where it fails. */
+/**
+ * A headless Chromium or Chrome for tests. If the browser or its driver is not installed, the test
+ * is skipped, except in CI, where it fails.
+ */
 final class Browser implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -122,7 +125,10 @@ final class Browser implements AutoCloseable {
     Object holds();
   }
 
-  /** Waits until the condition holds. A check that fails because an element is missing or was redrawn is repeated. */
+  /**
+   * Waits until the condition holds. A check that fails because an element is missing or was
+   * redrawn is repeated.
+   */
   void await(String description, Condition condition) {
     new WebDriverWait(driver, TIMEOUT, Duration.ofMillis(50))
         .ignoring(WebDriverException.class)

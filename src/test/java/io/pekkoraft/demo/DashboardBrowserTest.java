@@ -141,14 +141,16 @@ class DashboardBrowserTest {
     assertThat(newLeader).isNotEqualTo(oldLeader);
     browser.await("the ring shows two peers", () -> browser.text("#ring-svg").contains("2 of 3"));
     browser.await(
-        "the page confirms the stop", () -> browser.text("#toasts").contains(oldLeader + " has stopped"));
+        "the page confirms the stop",
+        () -> browser.text("#toasts").contains(oldLeader + " has stopped"));
     press(oldLeader, "power");
     browser.await(oldLeader + " follows", () -> hasRole(oldLeader, "follower"));
     browser.await("the ring shows three peers", () -> browser.text("#ring-svg").contains("3 of 3"));
   }
 
   @Test
-  @DisplayName("a put is shown as applied in every peer's log, and is listed among the latest entries")
+  @DisplayName(
+      "a put is shown as applied in every peer's log, and is listed among the latest entries")
   void putAppears() {
     put("seat-12A", "taken");
     browser.await(
@@ -177,7 +179,8 @@ class DashboardBrowserTest {
     press(oldLeader, "isolate");
     browser.await(
         "another peer leads",
-        () -> browser.text("h1").matches("p\\d leads") && !browser.text("h1").startsWith(oldLeader));
+        () ->
+            browser.text("h1").matches("p\\d leads") && !browser.text("h1").startsWith(oldLeader));
     browser.await(
         "the peer is shown as isolated", () -> browser.text(row(oldLeader)).contains("isolated"));
     press(oldLeader, "isolate");
@@ -217,7 +220,9 @@ class DashboardBrowserTest {
   }
 
   @Test
-  @DisplayName("if an action needs the admin token, the page asks for the token, stores it, and executes the action")
+  @DisplayName(
+      "if an action needs the admin token, the page asks for the token, stores it, and executes the"
+          + " action")
   void asksForTheToken() {
     browser.run("sessionStorage.clear()");
     var peer = awaitLeader().equals("p3") ? "p2" : "p3";

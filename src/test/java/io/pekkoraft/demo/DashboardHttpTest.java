@@ -151,7 +151,10 @@ class DashboardHttpTest {
             });
   }
 
-  /** Causes an election that the page can observe. The group's first election may have ended before the page connected. */
+  /**
+   * Causes an election that the page can observe. The group's first election may have ended before
+   * the page connected.
+   */
   private void transferLeadership() {
     kit.createTestProbe()
         .awaitAssert(
@@ -252,7 +255,8 @@ class DashboardHttpTest {
   }
 
   @Test
-  @DisplayName("while max-pages pages are open, another page is refused until one of them is closed")
+  @DisplayName(
+      "while max-pages pages are open, another page is refused until one of them is closed")
   void refusesPageAboveLimit() throws Exception {
     try (var one = openPage();
         var two = openPage();
@@ -323,7 +327,8 @@ class DashboardHttpTest {
 
   @Test
   @DisplayName(
-      "an isolated peer is shown as isolated until it is reconnected; isolating an unknown peer is answered with 404")
+      "an isolated peer is shown as isolated until it is reconnected; isolating an unknown peer is"
+          + " answered with 404")
   void isolates() throws Exception {
     http.send("POST", "/demo/peers/p3/isolate", BodyPublishers.noBody()).is(204);
     try (var page = openPage()) {

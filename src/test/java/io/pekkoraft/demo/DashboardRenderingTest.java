@@ -31,7 +31,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
 
-/** How a browser renders the dashboard. Most tests replace the responses of the server with prepared JSON. */
+/**
+ * How a browser renders the dashboard. Most tests replace the responses of the server with prepared
+ * JSON.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class DashboardRenderingTest {
@@ -112,7 +115,10 @@ class DashboardRenderingTest {
     return peer(id, role, leader, ",\"tailFirst\":9,\"tail\":[7]");
   }
 
-  /** An event stream with the hello event and one frame (a status update of the group). The hello event turns off the demo's controls. */
+  /**
+   * An event stream with the hello event and one frame (a status update of the group). The hello
+   * event turns off the demo's controls.
+   */
   private static String frame(String leader, List<String> voters, String... peers) {
     return """
     event:hello
@@ -267,7 +273,8 @@ class DashboardRenderingTest {
   }
 
   @Test
-  @DisplayName("a thousand groups are drawn within 33 ms, and the details of the selected group are updated")
+  @DisplayName(
+      "a thousand groups are drawn within 33 ms, and the details of the selected group are updated")
   void thousandGroups() {
     groups.set(groupsJson());
     visit(1280);

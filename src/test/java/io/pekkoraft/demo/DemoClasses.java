@@ -17,7 +17,9 @@ import java.util.jar.JarOutputStream;
 import java.util.stream.Collectors;
 
 /**
- * Provides the class path for the demo processes that tests start, and a class data sharing archive (JEP 350) that makes them start faster. The JVM archives only classes from jars, so the project's classes are first packed into a jar.
+ * Provides the class path for the demo processes that tests start, and a class data sharing archive
+ * (JEP 350) that makes them start faster. The JVM archives only classes from jars, so the project's
+ * classes are first packed into a jar.
  */
 final class DemoClasses {
   private static final Path CLASSES = Path.of("target", "classes");

@@ -103,7 +103,8 @@ final class DemoProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a node, waits until it serves requests, and stops it with SIGTERM. {@link DemoClasses} uses this run to create its class data sharing archive, which the JVM writes when it exits.
+   * Starts a node, waits until it serves requests, and stops it with SIGTERM. {@link DemoClasses}
+   * uses this run to create its class data sharing archive, which the JVM writes when it exits.
    */
   static void startAndStopNode(List<String> arguments, Path data) {
     var command = javaCommand();
@@ -170,7 +171,8 @@ final class DemoProcess implements AutoCloseable {
         while (next == lines.size()) {
           var remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
           if (outputEnded || remainingMillis <= 0) {
-            var limit = outputEnded ? "before the process ended" : "within " + TIMEOUT_SECONDS + " s";
+            var limit =
+                outputEnded ? "before the process ended" : "within " + TIMEOUT_SECONDS + " s";
             throw new IllegalStateException(
                 "No line contained " + pattern + " " + limit + ": " + lines);
           }

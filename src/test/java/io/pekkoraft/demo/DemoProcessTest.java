@@ -53,7 +53,8 @@ class DemoProcessTest {
       var startNanos = System.nanoTime();
       demo.terminate();
       assertThat(demo.exitCode()).isEqualTo(143);
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(20));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isLessThan(Duration.ofSeconds(20));
       writers.awaitEnd();
       assertThat(demo.lines()).noneMatch(line -> line.matches(UNEXPECTED_OUTPUT));
     }

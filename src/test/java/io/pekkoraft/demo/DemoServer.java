@@ -9,7 +9,8 @@ import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 
 /**
- * Runs the key-value demo's Raft group and HTTP server in the test's process. A server that is started with the data directory of an earlier one recovers its state.
+ * Runs the key-value demo's Raft group and HTTP server in the test's process. A server that is
+ * started with the data directory of an earlier one recovers its state.
  */
 record DemoServer(ActorTestKit kit, HttpTestClient http) implements AutoCloseable {
   static DemoServer start(Path data) {

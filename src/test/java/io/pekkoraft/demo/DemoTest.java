@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class DemoTest {
   @Test
-  @DisplayName("if the port for health probes is in use, the error names that port and not the main port")
+  @DisplayName(
+      "if the port for health probes is in use, the error names that port and not the main port")
   void probesPortInUse() throws IOException {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       var settings =

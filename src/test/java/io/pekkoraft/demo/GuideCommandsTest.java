@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the shell commands in docs/guide against a demo on a free port. Each command must exit with 0. If a command has a comment that begins with an HTTP status, such as {@code # 409}, its response must have that status. Any other response must have status 200.
+ * Runs the shell commands in docs/guide against a demo on a free port. Each command must exit with
+ * 0. If a command has a comment that begins with an HTTP status, such as {@code # 409}, its
+ * response must have that status. Any other response must have status 200.
  */
 class GuideCommandsTest {
   private static final String JAR_COMMAND = "java -jar target/pekko-raft.jar ";
@@ -92,7 +94,10 @@ class GuideCommandsTest {
     }
   }
 
-  /** Redefines {@code curl} to print the HTTP status, and {@code java -jar} to run the classes under test instead of the jar. */
+  /**
+   * Redefines {@code curl} to print the HTTP status, and {@code java -jar} to run the classes under
+   * test instead of the jar.
+   */
   private static String shellFunctions() {
     var java =
         DemoClasses.arguments().stream()

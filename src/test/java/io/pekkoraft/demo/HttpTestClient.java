@@ -58,7 +58,8 @@ final class HttpTestClient {
   }
 
   /**
-   * Repeats a PUT while it is answered with 503 or 504, because on a busy machine a leader may lose leadership. Asserts that the last response has a status from 200 to 204.
+   * Repeats a PUT while it is answered with 503 or 504, because on a busy machine a leader may lose
+   * leadership. Asserts that the last response has a status from 200 to 204.
    */
   Response putWithRetries(String path, String body, String... headers) {
     var startNanos = System.nanoTime();
@@ -142,7 +143,10 @@ final class HttpTestClient {
       return this;
     }
 
-    /** Asserts that the response has this status, and that its body is a problem document (RFC 9457) without a stack trace or exception name. */
+    /**
+     * Asserts that the response has this status, and that its body is a problem document (RFC 9457)
+     * without a stack trace or exception name.
+     */
     Response isProblem(int status) {
       is(status);
       assertThat(header("Content-Type")).isEqualTo("application/problem+json");

@@ -47,12 +47,14 @@ class IdempotencyHttpTest {
 
   @Test
   @DisplayName(
-      "a repeated request with the same idempotency key gets the first response and has no second effect")
+      "a repeated request with the same idempotency key gets the first response and has no second"
+          + " effect")
   void replayed() {
     var path = newPath();
     var first = http.put(path, "one", IDEMPOTENCY_KEY, "\"put-1\"").is(201);
     http.put(path, "two").is(204);
-    assertThat(http.put(path, "one", IDEMPOTENCY_KEY, "put-1").is(201).etag()).isEqualTo(first.etag());
+    assertThat(http.put(path, "one", IDEMPOTENCY_KEY, "put-1").is(201).etag())
+        .isEqualTo(first.etag());
     assertThat(http.get(path).text()).isEqualTo("two");
     http.delete(path, IDEMPOTENCY_KEY, "delete-1").is(204);
     http.delete(path, IDEMPOTENCY_KEY, "delete-1").is(204);
@@ -60,7 +62,9 @@ class IdempotencyHttpTest {
   }
 
   @Test
-  @DisplayName("a rejected request that is repeated with the same idempotency key is rejected again, even if its precondition now holds")
+  @DisplayName(
+      "a rejected request that is repeated with the same idempotency key is rejected again, even if"
+          + " its precondition now holds")
   void refusalReplayed() {
     var path = newPath();
     http.put(path, "one", IDEMPOTENCY_KEY, "cas-1", "If-Match", "*").isProblem(412);
@@ -70,7 +74,8 @@ class IdempotencyHttpTest {
   }
 
   @Test
-  @DisplayName("a different request that reuses an idempotency key is answered with 422 and has no effect")
+  @DisplayName(
+      "a different request that reuses an idempotency key is answered with 422 and has no effect")
   void keyReused() {
     var path = newPath();
     http.put(path, "one", IDEMPOTENCY_KEY, "used").is(201);
@@ -95,7 +100,9 @@ class IdempotencyHttpTest {
   void concurrentDuplicates() {
     var path = newPath();
     var sent =
-        IntStream.range(0, 20).mapToObj(i -> http.putAsync(path, "one", IDEMPOTENCY_KEY, "race")).toList();
+        IntStream.range(0, 20)
+            .mapToObj(i -> http.putAsync(path, "one", IDEMPOTENCY_KEY, "race"))
+            .toList();
     var etags = sent.stream().map(response -> response.join().is(201).etag()).distinct();
     assertThat(etags).hasSize(1);
   }

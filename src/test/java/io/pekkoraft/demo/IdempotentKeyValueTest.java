@@ -51,7 +51,8 @@ class IdempotentKeyValueTest {
 
   @Test
   @DisplayName(
-      "a write with a cached idempotency key is not executed again, but a write without an idempotency key is executed every time")
+      "a write with a cached idempotency key is not executed again, but a write without an"
+          + " idempotency key is executed every time")
   void executesOnce() {
     assertThat(apply(1, once("a", put("k", "1")))).isEqualTo(new Created(1));
     assertThat(apply(2, once("a", put("k", "1")))).isEqualTo(new Created(1));
@@ -95,7 +96,9 @@ class IdempotentKeyValueTest {
     format.write(state, out);
     var read = format.read(new ByteArrayInputStream(out.toByteArray()));
     assertThat(read.results()).isEqualTo(state.results());
-    assertThat(read.results().resultsByKey().values().stream().map(IdempotencyCache.CachedResult::result))
+    assertThat(
+            read.results().resultsByKey().values().stream()
+                .map(IdempotencyCache.CachedResult::result))
         .containsExactly(
             new Created(1),
             new Replaced(2),

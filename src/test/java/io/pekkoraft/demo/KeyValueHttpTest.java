@@ -51,7 +51,9 @@ class KeyValueHttpTest {
   }
 
   @Test
-  @DisplayName("PUT creates (201) or replaces (204) a value, GET returns it with its ETag, and DELETE removes it (204)")
+  @DisplayName(
+      "PUT creates (201) or replaces (204) a value, GET returns it with its ETag, and DELETE"
+          + " removes it (204)")
   void createReplaceDelete() {
     var path = newPath();
     http.get(path).isProblem(404);
@@ -97,7 +99,8 @@ class KeyValueHttpTest {
   }
 
   @Test
-  @DisplayName("If-Match is compare-and-set; a request with an outdated ETag gets 412 and changes nothing")
+  @DisplayName(
+      "If-Match is compare-and-set; a request with an outdated ETag gets 412 and changes nothing")
   void ifMatch() {
     var path = newPath();
     http.put(path, "x", "If-Match", "\"1\"").isProblem(412);
@@ -118,7 +121,8 @@ class KeyValueHttpTest {
   }
 
   @Test
-  @DisplayName("If-None-Match: * only creates a key; GET with the current ETag is answered with 304")
+  @DisplayName(
+      "If-None-Match: * only creates a key; GET with the current ETag is answered with 304")
   void ifNoneMatch() {
     var path = newPath();
     var etag = http.put(path, "one", "If-None-Match", "*").is(201).etag();
@@ -163,7 +167,8 @@ class KeyValueHttpTest {
   @DisplayName("when concurrent requests create the same key, exactly one succeeds")
   void createRace() {
     var path = newPath();
-    var responses = sendConcurrently(24, i -> http.putAsync(path, "from " + i, "If-None-Match", "*"));
+    var responses =
+        sendConcurrently(24, i -> http.putAsync(path, "from " + i, "If-None-Match", "*"));
     assertThat(responses).filteredOn(response -> response.status() == 201).hasSize(1);
     assertThat(responses).filteredOn(response -> response.status() == 412).hasSize(23);
   }
@@ -175,7 +180,8 @@ class KeyValueHttpTest {
     var etag = http.put(path, "0").etag();
     for (var round = 1; round <= 5; round++) {
       var expected = etag;
-      var responses = sendConcurrently(8, i -> http.putAsync(path, "from " + i, "If-Match", expected));
+      var responses =
+          sendConcurrently(8, i -> http.putAsync(path, "from " + i, "If-Match", expected));
       var succeeded = responses.stream().filter(response -> response.status() == 204).toList();
       assertThat(succeeded).hasSize(1);
       assertThat(responses).filteredOn(response -> response.status() == 412).hasSize(7);
@@ -191,7 +197,8 @@ class KeyValueHttpTest {
   }
 
   @Test
-  @DisplayName("/raft/status returns the leader's status, or the status of the peer that the request names")
+  @DisplayName(
+      "/raft/status returns the leader's status, or the status of the peer that the request names")
   void status() {
     http.put(newPath(), "x").is(201);
     var leader = http.get("/raft/status").is(200).json();

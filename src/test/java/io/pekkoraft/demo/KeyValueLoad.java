@@ -9,7 +9,10 @@ import java.net.http.HttpResponse;
 import java.util.Optional;
 import java.util.Random;
 
-/** Clients that send random puts and gets to the key-value demo, and record the results for a linearizability check. */
+/**
+ * Clients that send random puts and gets to the key-value demo, and record the results for a
+ * linearizability check.
+ */
 final class KeyValueLoad extends Load<KeyValueLoad.KeyRequest> {
   private static final String PUT_OK = "ok";
 

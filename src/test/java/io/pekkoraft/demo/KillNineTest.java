@@ -13,7 +13,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills the key-value demo's process during writes, restarts it, and reads all acknowledged writes. {@code -Dkill9.tries=20} sets the number of kills; the default is 2. */
+/**
+ * Kills the key-value demo's process during writes, restarts it, and reads all acknowledged writes.
+ * {@code -Dkill9.tries=20} sets the number of kills; the default is 2.
+ */
 class KillNineTest {
   private static final int KILLS = Integer.getInteger("kill9.tries", 2);
   private static final long SEED = Long.getLong("kill9.seed", System.nanoTime());

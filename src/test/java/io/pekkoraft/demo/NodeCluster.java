@@ -28,7 +28,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** A cluster of demo nodes for tests. Each node is a separate process on the loopback interface. The cluster begins with n1, n2 and n3, which the test must start. */
+/**
+ * A cluster of demo nodes for tests. Each node is a separate process on the loopback interface. The
+ * cluster begins with n1, n2 and n3, which the test must start.
+ */
 final class NodeCluster implements AutoCloseable {
   private static final Pattern LEADER = Pattern.compile("\"leader\"\\s*:\\s*\"([^\"]+)\"");
 
@@ -137,11 +140,14 @@ final class NodeCluster implements AutoCloseable {
   }
 
   /**
-   * Stops a node permanently. Like a load balancer, this method first takes the node out of {@link #serving}, and waits until the node has answered the requests in flight.
+   * Stops a node permanently. Like a load balancer, this method first takes the node out of {@link
+   * #serving}, and waits until the node has answered the requests in flight.
    */
   void retire(String id) {
     serving.remove(id);
-    for (var idlePolls = 0; idlePolls < 20; idlePolls++) { // A client may just have chosen the node.
+    for (var idlePolls = 0;
+        idlePolls < 20;
+        idlePolls++) { // A client may just have chosen the node.
       if (inFlight.getOrDefault(id, 0) > 0) {
         idlePolls = 0;
       }

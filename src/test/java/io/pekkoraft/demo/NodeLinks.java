@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * TCP proxies between the nodes of a test cluster, with which a test can cut a link in one or both directions. Each node connects from its own loopback address, so that a proxy can identify the sender.
+ * TCP proxies between the nodes of a test cluster, with which a test can cut a link in one or both
+ * directions. Each node connects from its own loopback address, so that a proxy can identify the
+ * sender.
  */
 final class NodeLinks implements AutoCloseable {
   private static final String SOURCE_PREFIX = "127.0.1.";
@@ -98,7 +100,10 @@ final class NodeLinks implements AutoCloseable {
     }
   }
 
-  /** Forwards the data of one connection, and holds it back while the link is cut. The nodes send on each connection in one direction only. */
+  /**
+   * Forwards the data of one connection, and holds it back while the link is cut. The nodes send on
+   * each connection in one direction only.
+   */
   private void forward(Link link, Socket from, int offset) {
     try (from;
         var to =

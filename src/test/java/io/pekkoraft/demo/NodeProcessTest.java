@@ -19,7 +19,9 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Injects faults into nodes that run in separate processes, while clients send requests to all nodes. {@link #faultAfterFault} runs only if its duration is set, for example with {@code -Dnodes.seconds=60}.
+ * Injects faults into nodes that run in separate processes, while clients send requests to all
+ * nodes. {@link #faultAfterFault} runs only if its duration is set, for example with {@code
+ * -Dnodes.seconds=60}.
  */
 class NodeProcessTest {
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
@@ -29,7 +31,8 @@ class NodeProcessTest {
 
   @Test
   @DisplayName(
-      "all operations are linearizable while nodes are paused, killed, restarted or added, or lose their disk")
+      "all operations are linearizable while nodes are paused, killed, restarted or added, or lose"
+          + " their disk")
   void linearizableUnderFaults() throws Exception {
     try (var cluster = new NodeCluster(data, DemoProcess.LONG_TIMEOUTS)) {
       cluster.startAll();
@@ -83,8 +86,12 @@ class NodeProcessTest {
     assertThat(took).describedAs(fault + ", seed " + SEED).isLessThan(Duration.ofSeconds(15));
   }
 
-  /** A peer that has lost its journal counts towards a quorum again only after it has been removed from the group and added again. */
-  private static void removeAndAddAgain(NodeCluster cluster, String node, String lost) throws Exception {
+  /**
+   * A peer that has lost its journal counts towards a quorum again only after it has been removed
+   * from the group and added again.
+   */
+  private static void removeAndAddAgain(NodeCluster cluster, String node, String lost)
+      throws Exception {
     changeMembership(cluster, node, "remove", lost);
     changeMembership(cluster, node, "add", lost);
   }
@@ -180,7 +187,9 @@ class NodeProcessTest {
             + recoveryMillis.get(recoveryMillis.size() - 1)
             + " ms, seed "
             + SEED);
-    assertThat(recoveryMillis.get(recoveryMillis.size() - 1)).as("the longest time in ms").isLessThan(2000);
+    assertThat(recoveryMillis.get(recoveryMillis.size() - 1))
+        .as("the longest time in ms")
+        .isLessThan(2000);
     assertThat(median).as("the median time in ms").isLessThan(600);
   }
 }

@@ -16,9 +16,12 @@ class OutageTest {
   }
 
   @Test
-  @DisplayName("an outage lasts until the last show has accepted a write, even if the writes are reported out of order")
+  @DisplayName(
+      "an outage lasts until the last show has accepted a write, even if the writes are reported"
+          + " out of order")
   void lastsUntilLastShowAcceptsWrite() {
-    var oneShowWaiting = THREE_SHOWS_WAITING.writeAccepted("b", millis(3)).writeAccepted("c", millis(420));
+    var oneShowWaiting =
+        THREE_SHOWS_WAITING.writeAccepted("b", millis(3)).writeAccepted("c", millis(420));
     assertThat(oneShowWaiting.state()).isEqualTo(State.OUT);
     assertThat(oneShowWaiting.duration(millis(900))).isEqualTo(millis(900));
     var over = oneShowWaiting.writeAccepted("a", millis(410));
@@ -27,7 +30,8 @@ class OutageTest {
   }
 
   @Test
-  @DisplayName("only the first accepted write of each show, and the failed writes before it, are counted")
+  @DisplayName(
+      "only the first accepted write of each show, and the failed writes before it, are counted")
   void countsUntilFirstAcceptedWrite() {
     var outage =
         THREE_SHOWS_WAITING

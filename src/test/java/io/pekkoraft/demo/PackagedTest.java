@@ -123,7 +123,9 @@ class PackagedTest {
     }
   }
 
-  /** Starts a program whose class path has the library's jar, but none of the optional dependencies. */
+  /**
+   * Starts a program whose class path has the library's jar, but none of the optional dependencies.
+   */
   private DemoProcess startApplication(Class<?> program, String... settings) {
     var optional =
         Pattern.compile(

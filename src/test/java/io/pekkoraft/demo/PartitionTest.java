@@ -45,13 +45,15 @@ class PartitionTest {
       for (var other : cluster.without(leader)) {
         links.cut(leader, other);
       }
-      requirePromptRecovery("the leader sends nothing", cluster.awaitWrite(cluster.without(leader)));
+      requirePromptRecovery(
+          "the leader sends nothing", cluster.awaitWrite(cluster.without(leader)));
       healAndAwaitWrite(cluster, leader);
 
       leader = cluster.leader("n1");
       var follower = cluster.without(leader).get(0);
       links.isolate(follower);
-      requirePromptRecovery("a follower is isolated", cluster.awaitWrite(cluster.without(follower)));
+      requirePromptRecovery(
+          "a follower is isolated", cluster.awaitWrite(cluster.without(follower)));
       healAndAwaitWrite(cluster, follower);
 
       assertThat(load.acknowledged()).isPositive();

@@ -20,7 +20,9 @@ class RaftEventPrinterTest {
   }
 
   @Test
-  @DisplayName("the first 1000 lines that arrive before Begin are printed after it, and further ones are dropped")
+  @DisplayName(
+      "the first 1000 lines that arrive before Begin are printed after it, and further ones are"
+          + " dropped")
   void stashesLinesUntilBegin() {
     var console = kit.createTestProbe(String.class);
     var printer =

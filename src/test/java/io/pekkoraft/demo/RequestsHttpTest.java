@@ -48,7 +48,9 @@ class RequestsHttpTest {
   }
 
   @Test
-  @DisplayName("a value may have up to 1 MiB of any bytes; a larger value gets 413, even if it is sent in chunks")
+  @DisplayName(
+      "a value may have up to 1 MiB of any bytes; a larger value gets 413, even if it is sent in"
+          + " chunks")
   void sizes() {
     var key = "/kv/value";
     http.put(key, "").is(201);
@@ -138,7 +140,8 @@ class RequestsHttpTest {
   }
 
   @ParameterizedTest
-  @DisplayName("an invalid HTTP request is answered with a problem document that has no stack trace")
+  @DisplayName(
+      "an invalid HTTP request is answered with a problem document that has no stack trace")
   @ValueSource(
       strings = {
         "garbage\r\n\r\n",

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Restarts the key-value demo's peers one after the other, under load. The election timeout is long, so that a request that has to wait for it stands out by its latency. */
+/**
+ * Restarts the key-value demo's peers one after the other, under load. The election timeout is
+ * long, so that a request that has to wait for it stands out by its latency.
+ */
 class RollingRestartTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
   private static final int CLIENTS = 16;
@@ -69,9 +72,11 @@ class RollingRestartTest {
       clients.forEach(client -> client.orTimeout(60, TimeUnit.SECONDS).join());
 
       assertThat(responses).allMatch(response -> response.status() / 100 == 2);
-      assertThat(responses).allMatch(response -> response.latency().compareTo(ELECTION_TIMEOUT) < 0);
+      assertThat(responses)
+          .allMatch(response -> response.latency().compareTo(ELECTION_TIMEOUT) < 0);
       assertThat(leaderRestarts).isPositive();
-      assertThat(http.get("/raft/status").json().get("term").longValue()).isEqualTo(term + leaderRestarts);
+      assertThat(http.get("/raft/status").json().get("term").longValue())
+          .isEqualTo(term + leaderRestarts);
       var roles = reportedRoles(http);
       assertThat(roles.subList(earlierRoleChanges, roles.size()))
           .contains(Role.LEADER.name())
@@ -117,7 +122,9 @@ class RollingRestartTest {
     var startNanos = System.nanoTime();
     return response.thenApply(
         received -> {
-          responses.add(new TimedResponse(received.status(), Duration.ofNanos(System.nanoTime() - startNanos)));
+          responses.add(
+              new TimedResponse(
+                  received.status(), Duration.ofNanos(System.nanoTime() - startNanos)));
           remainingRequests.countDown();
           return received;
         });

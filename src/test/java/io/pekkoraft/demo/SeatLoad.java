@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Function;
 
-/** Clients that buy, cancel and read random seats in the ticket office demo, and record the results for a linearizability check. */
+/**
+ * Clients that buy, cancel and read random seats in the ticket office demo, and record the results
+ * for a linearizability check.
+ */
 final class SeatLoad extends Load<SeatLoad.SeatRequest> {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int SEATS = 3;
@@ -28,11 +31,15 @@ final class SeatLoad extends Load<SeatLoad.SeatRequest> {
 
   record Buy(String show, String seat, String customer) implements SeatRequest, Command<String> {}
 
-  record Cancel(String show, String seat, String customer) implements SeatRequest, Command<String> {}
+  record Cancel(String show, String seat, String customer)
+      implements SeatRequest, Command<String> {}
 
   record GetHolder(String show, String seat) implements SeatRequest, Query<String> {}
 
-  /** The model of one seat. Its state is the name of the customer who holds the seat, or the empty string if the seat is free. Each request returns the resulting state. */
+  /**
+   * The model of one seat. Its state is the name of the customer who holds the seat, or the empty
+   * string if the seat is free. Each request returns the resulting state.
+   */
   private static final class Seat extends StateMachine<String> {
     @Override
     public String emptyState() {
@@ -43,10 +50,12 @@ final class SeatLoad extends Load<SeatLoad.SeatRequest> {
     public CommandHandler<String> commandHandler() {
       return newCommandHandlerBuilder()
           .onCommand(
-              Buy.class, (holder, buy) -> changeHolder(holder, holder.isEmpty() ? buy.customer() : holder))
+              Buy.class,
+              (holder, buy) -> changeHolder(holder, holder.isEmpty() ? buy.customer() : holder))
           .onCommand(
               Cancel.class,
-              (holder, cancel) -> changeHolder(holder, holder.equals(cancel.customer()) ? "" : holder))
+              (holder, cancel) ->
+                  changeHolder(holder, holder.equals(cancel.customer()) ? "" : holder))
           .build();
     }
 
@@ -91,7 +100,10 @@ final class SeatLoad extends Load<SeatLoad.SeatRequest> {
   HttpCall toHttp(SeatRequest request) {
     if (request instanceof GetHolder get) {
       return new HttpCall(
-          "GET", "/shows/" + get.show(), "", holderInResponse(json -> json.at("/taken/" + get.seat())));
+          "GET",
+          "/shows/" + get.show(),
+          "",
+          holderInResponse(json -> json.at("/taken/" + get.seat())));
     }
     var isPurchase = request instanceof Buy;
     var customer = isPurchase ? ((Buy) request).customer() : ((Cancel) request).customer();

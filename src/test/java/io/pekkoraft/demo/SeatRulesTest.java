@@ -31,7 +31,8 @@ class SeatRulesTest {
     var first = SeatRules.buy(SeatRules.EMPTY, buy("A1", "ann"));
     assertThat(first.events()).containsExactly(new SeatSold("A1", "ann"));
     assertThat(first.reply()).isEqualTo(new Sold("A1", "ann"));
-    assertThat(SeatRules.onSold(SeatRules.EMPTY, new SeatSold("A1", "ann"))).isEqualTo(A1_SOLD_TO_ANN);
+    assertThat(SeatRules.onSold(SeatRules.EMPTY, new SeatSold("A1", "ann")))
+        .isEqualTo(A1_SOLD_TO_ANN);
     var second = SeatRules.buy(A1_SOLD_TO_ANN, buy("A1", "bob"));
     assertThat(second.events()).isEmpty();
     assertThat(second.reply()).isEqualTo(new Taken("A1", "ann"));
@@ -44,7 +45,8 @@ class SeatRulesTest {
     var cancelled = SeatRules.cancel(A1_SOLD_TO_ANN, cancel("A1", "ann"));
     assertThat(cancelled.events()).containsExactly(new SeatCancelled("A1"));
     assertThat(cancelled.reply()).isEqualTo(new Free("A1"));
-    assertThat(SeatRules.onCancelled(A1_SOLD_TO_ANN, new SeatCancelled("A1"))).isEqualTo(SeatRules.EMPTY);
+    assertThat(SeatRules.onCancelled(A1_SOLD_TO_ANN, new SeatCancelled("A1")))
+        .isEqualTo(SeatRules.EMPTY);
   }
 
   @Test

@@ -145,7 +145,8 @@ class TicketOfficeBrowserTest {
 
   @Test
   @DisplayName(
-      "a click adds a node, the page shows the node's number of replicas, and another click removes the node")
+      "a click adds a node, the page shows the node's number of replicas, and another click removes"
+          + " the node")
   void addsNode() {
     browser.click("#add-node");
     browser.await(

@@ -83,7 +83,10 @@ class TicketOfficeDemoTest {
     return http.postAsync(path).join();
   }
 
-  /** Sells a seat, with retries. Retrying is safe, because a repeated sale to the same customer has no effect. */
+  /**
+   * Sells a seat, with retries. Retrying is safe, because a repeated sale to the same customer has
+   * no effect.
+   */
   private static Response sell(HttpTestClient http, String path) throws Exception {
     return withRetries(() -> post(http, path));
   }
@@ -141,8 +144,7 @@ class TicketOfficeDemoTest {
 
     awaitUntil(
         () ->
-            http
-                .get("/demo/outages")
+            http.get("/demo/outages")
                 .json()
                 .at("/outages/0/replicated/state")
                 .asText()
@@ -165,7 +167,10 @@ class TicketOfficeDemoTest {
     requireOneHolderEach(http, before, sendCompetingSales(http, "after"));
   }
 
-  /** Lets three customers try to buy every seat at once. Returns the pending responses by seat and customer. */
+  /**
+   * Lets three customers try to buy every seat at once. Returns the pending responses by seat and
+   * customer.
+   */
   private static Map<Integer, Map<String, CompletableFuture<Response>>> sendCompetingSales(
       HttpTestClient http, String round) {
     var responses = new TreeMap<Integer, Map<String, CompletableFuture<Response>>>();
@@ -229,7 +234,8 @@ class TicketOfficeDemoTest {
     var httpAfterRestart = new HttpTestClient(restarted.port());
     assertThat(get(httpAfterRestart, "/shows/hamlet").is(200).json().at("/taken/B2").textValue())
         .isEqualTo("ann");
-    assertThat(get(httpAfterRestart, "/plain/shows/hamlet").is(200).json().at("/taken/B2").textValue())
+    assertThat(
+            get(httpAfterRestart, "/plain/shows/hamlet").is(200).json().at("/taken/B2").textValue())
         .isEqualTo("bob");
   }
 
@@ -258,7 +264,9 @@ class TicketOfficeDemoTest {
   }
 
   @Test
-  @DisplayName("one of the initial nodes can be removed while seats are sold, if three other nodes are running")
+  @DisplayName(
+      "one of the initial nodes can be removed while seats are sold, if three other nodes are"
+          + " running")
   void removeNode() throws Exception {
     var demo = start();
     var http = new HttpTestClient(demo.port());

@@ -102,7 +102,8 @@ class TicketOfficeHttpTest {
 
   @Test
   @DisplayName(
-      "the server delivers the page and its files, and reports that it has no plain shows and no node control")
+      "the server delivers the page and its files, and reports that it has no plain shows and no"
+          + " node control")
   void page() throws Exception {
     assertThat(send("GET", "/").body()).contains("Ticket office");
     assertThat(send("GET", "/office/office.js").statusCode()).isEqualTo(200);
@@ -114,7 +115,8 @@ class TicketOfficeHttpTest {
   }
 
   @Test
-  @DisplayName("a show with ten sold seats can be exported, and then replaced with the exported state")
+  @DisplayName(
+      "a show with ten sold seats can be exported, and then replaced with the exported state")
   void replacesShow() throws Exception {
     for (var seat = 1; seat <= 10; seat++) {
       send("POST", "/shows/othello/seats/A" + seat + "?customer=" + "x".repeat(64));
@@ -136,7 +138,9 @@ class TicketOfficeHttpTest {
     for (var i = 0; i < 30; i++) {
       responses.add(
           client.sendAsync(
-              requestTo("/shows/contended/seats/B2?customer=c" + i).POST(BodyPublishers.noBody()).build(),
+              requestTo("/shows/contended/seats/B2?customer=c" + i)
+                  .POST(BodyPublishers.noBody())
+                  .build(),
               BodyHandlers.ofString()));
     }
     var sold = 0;

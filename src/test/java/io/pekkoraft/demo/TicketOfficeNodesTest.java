@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ticket office demo on three nodes in separate processes. The test's own process serves the database for {@link PlainTicketOffice}. */
+/**
+ * The ticket office demo on three nodes in separate processes. The test's own process serves the
+ * database for {@link PlainTicketOffice}.
+ */
 @Timeout(600)
 class TicketOfficeNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -55,7 +58,10 @@ class TicketOfficeNodesTest {
         sell(cluster, other, "/shows/hamlet/seats/A1?customer=bob", 409);
         sell(cluster, other, "/shows/probe-" + round + "/seats/A1?customer=ann", 200);
         System.out.println(
-            victim + " is killed: the next sale succeeds after " + (System.nanoTime() - startNanos) / 1_000_000 + " ms");
+            victim
+                + " is killed: the next sale succeeds after "
+                + (System.nanoTime() - startNanos) / 1_000_000
+                + " ms");
         cluster.start(victim, arguments);
         cluster.awaitStarted(victim);
         // The next node is killed only after this one serves requests again.
@@ -78,7 +84,9 @@ class TicketOfficeNodesTest {
     }
   }
 
-  /** Repeats a sale until it succeeds (200) or is refused (409), and asserts the expected status. */
+  /**
+   * Repeats a sale until it succeeds (200) or is refused (409), and asserts the expected status.
+   */
   private static void sell(NodeCluster cluster, String node, String path, int expected)
       throws Exception {
     var startNanos = System.nanoTime();

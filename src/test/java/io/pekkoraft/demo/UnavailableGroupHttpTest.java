@@ -64,7 +64,8 @@ class UnavailableGroupHttpTest {
   }
 
   @Test
-  @DisplayName("a request that had no effect and can be repeated is answered with 503 and Retry-After")
+  @DisplayName(
+      "a request that had no effect and can be repeated is answered with 503 and Retry-After")
   void noEffect() {
     var noLeader = whenPutFailsWith(new NotLeader(Optional.empty())).isProblem(503);
     assertThat(noLeader.header("Retry-After")).isEqualTo("1");
@@ -88,10 +89,12 @@ class UnavailableGroupHttpTest {
 
   @Test
   @DisplayName(
-      "a refused membership change is answered with 409 if another is in progress, 422 for an unknown peer, and 503 after a timeout")
+      "a refused membership change is answered with 409 if another is in progress, 422 for an"
+          + " unknown peer, and 503 after a timeout")
   void changeRefused() {
     whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.IN_PROGRESS, "refused")).isProblem(409);
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "refused")).isProblem(422);
+    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "refused"))
+        .isProblem(422);
     whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.TIMED_OUT, "refused")).isProblem(503);
   }
 

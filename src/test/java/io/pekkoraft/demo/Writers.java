@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/** Concurrent clients of the key-value demo. Each client creates one key after the other until the server has stopped. */
+/**
+ * Concurrent clients of the key-value demo. Each client creates one key after the other until the
+ * server has stopped.
+ */
 final class Writers {
   private static final int TIMEOUT_SECONDS = 60;
 
@@ -19,7 +22,9 @@ final class Writers {
     this.http = http;
     this.onAcknowledged = onAcknowledged;
     this.writers =
-        IntStream.range(0, count).mapToObj(i -> writeFrom(prefix + "writer-" + i + "-", 0)).toList();
+        IntStream.range(0, count)
+            .mapToObj(i -> writeFrom(prefix + "writer-" + i + "-", 0))
+            .toList();
   }
 
   /**

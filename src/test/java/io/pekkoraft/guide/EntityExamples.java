@@ -11,7 +11,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.ExtensionSetup;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Code for entities that the guide quotes. {@link GuideTest} runs it, and checks that the quotations match. */
+/**
+ * Code for entities that the guide quotes. {@link GuideTest} runs it, and checks that the
+ * quotations match.
+ */
 final class EntityExamples {
   private EntityExamples() {}
 

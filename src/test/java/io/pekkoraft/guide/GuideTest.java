@@ -43,7 +43,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that the code in the README and the guide matches the examples in this package, and runs the examples. */
+/**
+ * Checks that the code in the README and the guide matches the examples in this package, and runs
+ * the examples.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GuideTest {
   private static final Path SOURCES = Path.of("src", "test", "java", "io", "pekkoraft", "guide");
@@ -282,7 +285,9 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("each line of the diff in entities.md occurs in the EventSourcedBehavior or the replicated version, as marked")
+  @DisplayName(
+      "each line of the diff in entities.md occurs in the EventSourcedBehavior or the replicated"
+          + " version, as marked")
   void comparison() throws IOException {
     var before = source("PlainAccount.java").replace("PlainAccount", "Account");
     var after = source("Account.java") + source("EntityExamples.java");

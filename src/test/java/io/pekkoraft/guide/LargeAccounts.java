@@ -11,7 +11,10 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.apache.pekko.serialization.Serialization;
 
-/** The example in snapshots-and-storage.md: a snapshot format that streams the state one account at a time. */
+/**
+ * The example in snapshots-and-storage.md: a snapshot format that streams the state one account at
+ * a time.
+ */
 public class LargeAccounts extends Accounts {
   @Override
   public SnapshotFormat<Balances> snapshotFormat(Serialization serialization) {

@@ -104,8 +104,11 @@ class HealthReportTest {
     assertThat(HealthReport.ofLiveness(List.of(failed)).isHealthy())
         .as("liveness of a node with a failed peer, which a restart would not repair")
         .isTrue();
-    var entityTypeProblem = ReadinessProblem.local("Entity type Order: set pekko-raft.sharding.groups = 16.");
-    assertThat(HealthReport.ofReadiness(List.of(followerOf("p2")), List.of(entityTypeProblem)).problems())
+    var entityTypeProblem =
+        ReadinessProblem.local("Entity type Order: set pekko-raft.sharding.groups = 16.");
+    assertThat(
+            HealthReport.ofReadiness(List.of(followerOf("p2")), List.of(entityTypeProblem))
+                .problems())
         .containsExactly(entityTypeProblem.description());
   }
 

@@ -79,7 +79,8 @@ class HealthTest {
   }
 
   @Test
-  @DisplayName("a node without peers is ready only if the application has added a condition that is met")
+  @DisplayName(
+      "a node without peers is ready only if the application has added a condition that is met")
   void condition() throws Exception {
     assertThat(await(health.ready()).problems())
         .containsExactly("No peer is running on this node.");

@@ -91,13 +91,15 @@ class AdminGuardTest {
   }
 
   @Test
-  @DisplayName("settings with both a token and a token file, or with a missing token file, are rejected")
+  @DisplayName(
+      "settings with both a token and a token file, or with a missing token file, are rejected")
   void badSources() {
     var file = directory.resolve("missing");
     assertThatThrownBy(
             () ->
                 HttpSettings.of(
-                    config("pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
+                    config(
+                        "pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
         .hasMessageContaining("Set only one");
     assertThatThrownBy(
             () -> HttpSettings.of(config("pekko-raft.http.admin-token-file = \"" + file + "\"")))

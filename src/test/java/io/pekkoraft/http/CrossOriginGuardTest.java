@@ -11,8 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class CrossOriginGuardTest {
   @ParameterizedTest
-  @DisplayName(
-      "a state-changing request is rejected if its Origin header names another server")
+  @DisplayName("a state-changing request is rejected if its Origin header names another server")
   @CsvSource({
     "POST, http://evil.example, 127.0.0.1:8080, true",
     "PUT, http://evil.example, 127.0.0.1:8080, true",

@@ -24,7 +24,8 @@ class ExplanationJsonTest {
 
   @Test
   @DisplayName(
-      "peer ids are strings, durations are milliseconds, and obstacles are listed before other findings")
+      "peer ids are strings, durations are milliseconds, and obstacles are listed before other"
+          + " findings")
   void format() throws Exception {
     var silent = new TreeMap<>(Map.of(P2, Duration.ofMillis(700)));
     var explanation =

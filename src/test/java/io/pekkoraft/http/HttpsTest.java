@@ -73,7 +73,8 @@ class HttpsTest {
     return HttpClient.newBuilder().sslContext(context).connectTimeout(TIMEOUT).build();
   }
 
-  private HttpResponse<String> send(HttpClient client, String method, String path, String... headers)
+  private HttpResponse<String> send(
+      HttpClient client, String method, String path, String... headers)
       throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
@@ -108,7 +109,8 @@ class HttpsTest {
     }
     trust.init(store);
     trusting.init(null, trust.getTrustManagers(), null);
-    assertThatThrownBy(() -> send(client(trusting), "GET", "/kv/a")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> send(client(trusting), "GET", "/kv/a"))
+        .isInstanceOf(IOException.class);
   }
 
   @Test
@@ -131,7 +133,8 @@ class HttpsTest {
   }
 
   @Test
-  @DisplayName("a client rejects a server certificate for another address or from another authority")
+  @DisplayName(
+      "a client rejects a server certificate for another address or from another authority")
   void serverIsVerified() throws Exception {
     var ours = certificates.of("alice");
     var theirs = Certificates.in(directory.resolve("fake"), "--client", "alice").of("alice");

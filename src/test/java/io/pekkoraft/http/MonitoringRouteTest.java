@@ -107,7 +107,9 @@ class MonitoringRouteTest {
   }
 
   @Test
-  @DisplayName("if the probes port is in use, binding fails with an error that names the port, and the main port is closed")
+  @DisplayName(
+      "if the probes port is in use, binding fails with an error that names the port, and the main"
+          + " port is closed")
   void probesPortInUse() {
     var port = FreePorts.next();
     assertThat(RaftHttp.bind(kit.system(), "127.0.0.1", port, Directives.reject(), 1024))

@@ -15,8 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class PreconditionsTest {
   @Test
-  @DisplayName(
-      "header lines with the same name, ignoring case, form one list (RFC 9110 §5.3)")
+  @DisplayName("header lines with the same name, ignoring case, form one list (RFC 9110 §5.3)")
   void joinsLines() {
     var request =
         HttpRequest.PUT("/")

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.TestInstance;
 class RequestBodyLimitTest {
   private static final String CHUNKED_HEADERS =
       "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
-  private static final String CLOSING_REQUEST = "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+  private static final String CLOSING_REQUEST =
+      "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
 
   private final ActorTestKit kit =
       ActorTestKit.create("request-body-limit", ConfigFactory.load("in-memory.conf"));
@@ -55,7 +56,12 @@ class RequestBodyLimitTest {
   @Test
   @DisplayName("a body that arrives in several parts is passed to the route as a whole")
   void collects() throws IOException {
-    assertThat(send(port, CHUNKED_HEADERS + "3\r\nabc\r\n", "7\r\ndefghij\r\n0\r\n\r\n", CLOSING_REQUEST))
+    assertThat(
+            send(
+                port,
+                CHUNKED_HEADERS + "3\r\nabc\r\n",
+                "7\r\ndefghij\r\n0\r\n\r\n",
+                CLOSING_REQUEST))
         .startsWith("HTTP/1.1 200 ")
         .contains("abcdefghij");
   }
@@ -64,7 +70,12 @@ class RequestBodyLimitTest {
   @DisplayName(
       "a body of up to eight times the limit is read before the 413, and the connection stays open")
   void readsToTheEnd() throws IOException {
-    assertThat(send(port, CHUNKED_HEADERS + "3\r\nabc\r\n", "8\r\ndefghijk\r\n0\r\n\r\n", CLOSING_REQUEST))
+    assertThat(
+            send(
+                port,
+                CHUNKED_HEADERS + "3\r\nabc\r\n",
+                "8\r\ndefghijk\r\n0\r\n\r\n",
+                CLOSING_REQUEST))
         .startsWith("HTTP/1.1 413 ")
         .contains("The body may have at most 10 bytes.")
         .contains("HTTP/1.1 200 ");
@@ -97,7 +108,9 @@ class RequestBodyLimitTest {
         .contains("application/problem+json");
   }
 
-  /** Sends the parts and returns everything that the server sends until it closes the connection. */
+  /**
+   * Sends the parts and returns everything that the server sends until it closes the connection.
+   */
   private static String send(int port, String... parts) throws IOException {
     try (var socket = new Socket("127.0.0.1", port)) {
       socket.setSoTimeout((int) Duration.ofSeconds(20).toMillis());

@@ -64,7 +64,10 @@ final class DurabilityMutants {
             "a leader that steps down does not store its last entries",
             "thesis §10.2.1",
             Story.PAUSED_LEADER,
-            edit("internal/role/Leader.java", "replicator.stageNew(); abandonRequests();", "abandonRequests();")));
+            edit(
+                "internal/role/Leader.java",
+                "replicator.stageNew(); abandonRequests();",
+                "abandonRequests();")));
   }
 
   private static List<Mutant> clients() {

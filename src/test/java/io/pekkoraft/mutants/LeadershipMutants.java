@@ -17,7 +17,8 @@ final class LeadershipMutants {
             Story.LEADER_WITHOUT_REPLIES,
             edit(
                 "internal/role/Leader.java",
-                "return become.toFollowerByQuorumLoss(replicator.silentVoters(peer.electionTimeout().min()),"
+                "return"
+                    + " become.toFollowerByQuorumLoss(replicator.silentVoters(peer.electionTimeout().min()),"
                     + " silence);",
                 "")),
         mutant(

@@ -52,7 +52,9 @@ final class QuiescenceMutants {
             "thesis §4.2.3",
             Story.QUIESCENT_ONE_WAY_LINK,
             edit(
-                "internal/role/Follower.java", "return quiescence.assumesLeaderIsAlive(leader) ||", "return"),
+                "internal/role/Follower.java",
+                "return quiescence.assumesLeaderIsAlive(leader) ||",
+                "return"),
             edit(
                 "internal/role/Follower.java",
                 "&& quiescence.assumesLeaderIsAlive(leader)) {",
@@ -73,10 +75,10 @@ final class QuiescenceMutants {
             Story.QUIESCENT_REPLACED_LEADER,
             edit(
                 "internal/role/Leader.java",
-                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {",
-                "if (quiescence.isQuiescent() || "
-                    + "reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) "
-                    + "{")),
+                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
+                    + " {",
+                "if (quiescence.isQuiescent() || reads.isFreshEnough(request.consistency(),"
+                    + " transfer.successorMayTakeOver())) {")),
         mutant(
             "a configuration change that wakes a group is checked before any follower has replied",
             AVAILABLE,

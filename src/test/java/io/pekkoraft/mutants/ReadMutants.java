@@ -17,7 +17,8 @@ final class ReadMutants {
             Story.ISOLATED_READ,
             edit(
                 "internal/role/Leader.java",
-                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {",
+                "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
+                    + " {",
                 "if (true) {")),
         mutant(
                 "a read is answered before the leader knows the commit index",

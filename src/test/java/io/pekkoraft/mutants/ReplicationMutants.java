@@ -40,9 +40,10 @@ final class ReplicationMutants {
                 edit(
                     "internal/log/RaftLog.java",
                     "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
-                    "if (lastIndex().isAfter(index)) { truncateFrom(index.next());"
-                        + " return new Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
-                        + " return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));"))
+                    "if (lastIndex().isAfter(index)) { truncateFrom(index.next()); return new"
+                        + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
+                        + " return new Appended(false, index.next(),"
+                        + " addAll(batch.drop(alreadyInLog)));"))
             .from(3),
         mutant(
             "entries are acknowledged before they are durable",

@@ -111,7 +111,8 @@ final class SessionMutants {
                 Story.SESSIONS,
                 edit(
                     "internal/client/ClientCommands.java",
-                    "hadNoEffect ? requests.noEffectError(refusal) : requests.outcomeUnknownError()",
+                    "hadNoEffect ? requests.noEffectError(refusal) :"
+                        + " requests.outcomeUnknownError()",
                     "requests.noEffectError(refusal)"))
             .from(11),
         mutant(
@@ -151,6 +152,9 @@ final class SessionMutants {
             "a read ignores the client's earlier reads",
             SESSION_READS,
             Story.MONOTONIC_READS,
-            edit("internal/client/ClientReads.java", "recordSeen(reply.index()); request", "request")));
+            edit(
+                "internal/client/ClientReads.java",
+                "recordSeen(reply.index()); request",
+                "request")));
   }
 }

@@ -109,8 +109,8 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/role/PeerSnapshots.java",
-                    "peer.applier().restore(new CapturedState(meta.position(), loaded.machineState(),"
-                        + " loaded.sessions()));",
+                    "peer.applier().restore(new CapturedState(meta.position(),"
+                        + " loaded.machineState(), loaded.sessions()));",
                     ""))
             .from(3));
   }

@@ -120,7 +120,8 @@ public final class Applier<State> {
   }
 
   /**
-   * The committed entry that this peer cannot apply, with the reason. Other peers may have applied the entry, so skipping it could make the states diverge.
+   * The committed entry that this peer cannot apply, with the reason. Other peers may have applied
+   * the entry, so skipping it could make the states diverge.
    */
   public record FailedEntry(LogIndex index, String reason) {}
 
@@ -130,7 +131,8 @@ public final class Applier<State> {
   }
 
   /**
-   * Applies committed entries. Applying stops at an entry that cannot be applied. That entry does not change the state, and the next call tries the entry again.
+   * Applies committed entries. Applying stops at an entry that cannot be applied. That entry does
+   * not change the state, and the next call tries the entry again.
    *
    * <p>A command that a committed {@code SKIP} entry names is not applied. While the {@code SKIP}
    * entry is in the log but not committed, applying stops before the command, because it is

@@ -11,10 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The binary format in which a session caches the outcome of a command, so that a repeated command gets the same reply.
- * Cached replies are part of snapshots, so every change of the format needs a new code (the first
- * byte). Below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is the value 0 in one
- * byte.
+ * The binary format in which a session caches the outcome of a command, so that a repeated command
+ * gets the same reply. Cached replies are part of snapshots, so every change of the format needs a
+ * new code (the first byte). Below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is
+ * the value 0 in one byte.
  *
  * <pre>
  *   result        0:1 result                      the bytes that the codec writes

@@ -48,7 +48,8 @@ final class SessionApplier {
       return succeeded(open.session());
     }
     if (decoded instanceof SessionEntry.KeepAlive keepAlive) {
-      return sessions.keepAlive(keepAlive.session(), keepAlive.lowestUnanswered(), keepAlive.stamp())
+      return sessions.keepAlive(
+              keepAlive.session(), keepAlive.lowestUnanswered(), keepAlive.stamp())
           ? succeeded(keepAlive.session())
           : failed(expired(keepAlive.session()));
     }
@@ -58,8 +59,8 @@ final class SessionApplier {
   }
 
   /**
-   * Decodes a session entry. An entry that can't be decoded must not be skipped: another peer may have applied it, and the
-   * states of the two peers would diverge.
+   * Decodes a session entry. An entry that can't be decoded must not be skipped: another peer may
+   * have applied it, and the states of the two peers would diverge.
    */
   private static SessionEntry decode(LogEntry entry) {
     try {

@@ -28,7 +28,8 @@ public final class StateDigestComparison {
    *
    * @param equalAt the index of the last comparison with equal states; {@link LogIndex#ZERO} if
    *     there was none
-   * @param differentAt the index of the first comparison after {@code equalAt} that found different states
+   * @param differentAt the index of the first comparison after {@code equalAt} that found different
+   *     states
    */
   public record Difference(PeerId follower, LogIndex equalAt, LogIndex differentAt) {}
 

@@ -11,7 +11,8 @@ import java.util.TreeMap;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The commands of a client, each with a serial number of the session (thesis §6.3). If the session expires, a command that has certainly not taken effect is sent again in the next session.
+ * The commands of a client, each with a serial number of the session (thesis §6.3). If the session
+ * expires, a command that has certainly not taken effect is sent again in the next session.
  */
 final class ClientCommands {
   private final ClientSetup setup;
@@ -146,11 +147,14 @@ final class ClientCommands {
 
     @Override
     public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-      complete(StatusReply.error(hadNoEffect ? requests.noEffectError(refusal) : requests.outcomeUnknownError()));
+      complete(
+          StatusReply.error(
+              hadNoEffect ? requests.noEffectError(refusal) : requests.outcomeUnknownError()));
     }
 
     /**
-     * Replies to the caller. The command is not sent again, so the peers may discard their cached reply to it.
+     * Replies to the caller. The command is not sent again, so the peers may discard their cached
+     * reply to it.
      */
     private void complete(StatusReply<R> reply) {
       commandSequence.markEnded(sequence);

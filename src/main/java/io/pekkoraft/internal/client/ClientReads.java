@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The reads of a client, and the highest log index that the client has seen in a reply. A read with session
- * consistency waits until the peer has applied this index (thesis §6.4).
+ * The reads of a client, and the highest log index that the client has seen in a reply. A read with
+ * session consistency waits until the peer has applied this index (thesis §6.4).
  */
 final class ClientReads {
   private final RequestRetrier requests;

@@ -92,7 +92,10 @@ final class ClientSession {
     return current.filter(open -> open == session).isPresent();
   }
 
-  /** Sends a keep-alive, unless one is in flight or a command was answered since the last call. Called periodically. */
+  /**
+   * Sends a keep-alive, unless one is in flight or a command was answered since the last call.
+   * Called periodically.
+   */
   void keepAlive() {
     if (!answeredSinceKeepAlive && !keepAliveInFlight) {
       current.ifPresent(this::sendKeepAlive);

@@ -20,8 +20,8 @@ final class CommandSequence {
   }
 
   /**
-   * The lowest sequence number of a command that still waits for a reply. The client needs no replies to
-   * commands with lower numbers.
+   * The lowest sequence number of a command that still waits for a reply. The client needs no
+   * replies to commands with lower numbers.
    */
   long lowestUnanswered() {
     return unanswered.isEmpty() ? next : unanswered.first();

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers which peer leads. While the leader is unknown, one request at a time is sent as a probe
  * to find it, and the others wait. If thousands of requests searched individually, they would delay
- * the election that they wait for. Each {@code now} is a reading of the same monotonic clock, in nanoseconds.
+ * the election that they wait for. Each {@code now} is a reading of the same monotonic clock, in
+ * nanoseconds.
  */
 public final class LeaderCache {
   private final Supplier<List<PeerId>> peers;

@@ -10,7 +10,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request of a client, with the state of its attempts. Times are readings of the same monotonic clock, in nanoseconds.
+ * A request of a client, with the state of its attempts. Times are readings of the same monotonic
+ * clock, in nanoseconds.
  *
  * @param <A> the type of the reply
  */
@@ -30,7 +31,7 @@ public final class PendingRequest<A> {
   private int unresolvedAttempts;
 
   private int failedAttempts;
-  
+
   /** The time of the next attempt. */
   private long due;
 
@@ -49,8 +50,9 @@ public final class PendingRequest<A> {
     IDEMPOTENT,
 
     /**
-     * After {@code NotLeader}, {@code OutcomeUnknown} or {@code Overloaded}, and when there is no reply
-     * in time. For requests that may safely arrive twice, such as reads and the commands of a session.
+     * After {@code NotLeader}, {@code OutcomeUnknown} or {@code Overloaded}, and when there is no
+     * reply in time. For requests that may safely arrive twice, such as reads and the commands of a
+     * session.
      */
     UNTIL_DEADLINE
   }
@@ -150,7 +152,8 @@ public final class PendingRequest<A> {
   /**
    * Records an attempt.
    *
-   * @param retryAt the time of the next attempt if no reply arrives; only for {@link Retry#UNTIL_DEADLINE}
+   * @param retryAt the time of the next attempt if no reply arrives; only for {@link
+   *     Retry#UNTIL_DEADLINE}
    */
   void sent(PeerId to, long retryAt) {
     asked = Optional.of(to);
@@ -199,11 +202,15 @@ public final class PendingRequest<A> {
   }
 
   /**
-   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other attempts of an {@link Retry#UNTIL_DEADLINE} request may have taken effect, the request is reported as timed out with
-   * an unknown outcome. An error of the state machine applies to all attempts.
+   * Ends the request with a failure. A {@link CommandRefused} concerns only one attempt: if other
+   * attempts of an {@link Retry#UNTIL_DEADLINE} request may have taken effect, the request is
+   * reported as timed out with an unknown outcome. An error of the state machine applies to all
+   * attempts.
    */
   void failed(Throwable failure) {
-    if (failure instanceof CommandRefused refused && unresolvedAttempts > 1 && retry == Retry.UNTIL_DEADLINE) {
+    if (failure instanceof CommandRefused refused
+        && unresolvedAttempts > 1
+        && retry == Retry.UNTIL_DEADLINE) {
       callback.timedOut(false, Optional.of(refused));
     } else {
       callback.failed(failure);

@@ -26,9 +26,7 @@ import org.apache.pekko.pattern.StatusReply;
  * Retry} allows.
  */
 public final class RequestRetrier {
-  /**
-   * The maximum number of times that the backoff is doubled.
-   */
+  /** The maximum number of times that the backoff is doubled. */
   private static final int MAX_DOUBLINGS = 20;
 
   private final ClientSetup setup;
@@ -126,7 +124,8 @@ public final class RequestRetrier {
         findLeader(number, request, now);
         return;
       }
-      var to = request.isForLeader() ? leaderCache.peerToAsk(now) : Optional.of(nextRoundRobinPeer());
+      var to =
+          request.isForLeader() ? leaderCache.peerToAsk(now) : Optional.of(nextRoundRobinPeer());
       if (to.isEmpty() || trySend(number, request, to.get(), now)) {
         return;
       }

@@ -39,7 +39,11 @@ public final class Diagnosis {
     facts.leader().ifPresent(diagnosis::addLeaderDiagnostics);
     var status = facts.status();
     return new Explanation(
-        status.id(), status.group(), Optional.of(status.role()), status.term(), diagnosis.diagnostics);
+        status.id(),
+        status.group(),
+        Optional.of(status.role()),
+        status.term(),
+        diagnosis.diagnostics);
   }
 
   private Configuration configuration() {
@@ -48,7 +52,9 @@ public final class Diagnosis {
 
   private void addPeerDiagnostics() {
     var status = facts.status();
-    status.groupProblem().ifPresent(problem -> diagnostics.add(new Diagnostic.GroupProblem(problem)));
+    status
+        .groupProblem()
+        .ifPresent(problem -> diagnostics.add(new Diagnostic.GroupProblem(problem)));
     facts
         .otherGroups()
         .forEach((from, id) -> diagnostics.add(new Diagnostic.OtherGroupDetected(from, id)));
@@ -127,7 +133,8 @@ public final class Diagnosis {
     var reachable = new TreeSet<>(configuration().allVoters());
     reachable.removeAll(silent.keySet());
     if (configuration().isMajority(reachable)) {
-      silent.forEach((peer, duration) -> diagnostics.add(new Diagnostic.FollowerSilent(peer, duration)));
+      silent.forEach(
+          (peer, duration) -> diagnostics.add(new Diagnostic.FollowerSilent(peer, duration)));
       return;
     }
     var voters = new TreeMap<>(silent);

@@ -25,7 +25,8 @@ import java.util.SortedSet;
  *     candidate nor a pre-candidate
  * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer
  * @param leader the facts that only a leader knows; empty for other roles
- * @param failures the diagnostics for an entry that cannot be applied, a failed snapshot, and unavailable parts of the state
+ * @param failures the diagnostics for an entry that cannot be applied, a failed snapshot, and
+ *     unavailable parts of the state
  * @param otherGroups the peers of other groups that have recently sent messages to this peer, each
  *     with the id of its group
  */
@@ -51,7 +52,8 @@ public record PeerFacts(
    * @param firstIndexOfTerm the index of the first entry of the leader's term
    * @param pendingCommands the number of commands without a reply
    * @param successor the peer to which leadership is being transferred
-   * @param stateDifferences the followers whose state differs from the leader's after the same entries
+   * @param stateDifferences the followers whose state differs from the leader's after the same
+   *     entries
    */
   public record LeaderFacts(
       SortedMap<PeerId, Duration> silentFor,

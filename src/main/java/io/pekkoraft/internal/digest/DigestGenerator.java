@@ -13,10 +13,12 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * A Jackson generator that computes a digest of the written values instead of producing output. The digest does not depend on the order of
- * an array's elements or an object's fields.
+ * A Jackson generator that computes a digest of the written values instead of producing output. The
+ * digest does not depend on the order of an array's elements or an object's fields.
  *
- * <p>A field of a bean or a record that is null, false, zero or empty counts as absent: during a rolling upgrade, peers with the old version lack the fields that the new version has added, and their digests must still be equal.
+ * <p>A field of a bean or a record that is null, false, zero or empty counts as absent: during a
+ * rolling upgrade, peers with the old version lack the fields that the new version has added, and
+ * their digests must still be equal.
  */
 final class DigestGenerator extends GeneratorBase {
   /** The multiplier of the FNV-1a hash. */
@@ -32,10 +34,10 @@ final class DigestGenerator extends GeneratorBase {
   private static final long EMPTY_HASH = mix(0);
 
   /**
-   * {@code sums}, {@code nameHashes} and {@code isBean} are stacks with one element for each open array
-   * or object. For that array or object, {@code sums} holds the sum of the hashes of its elements or
-   * fields, {@code nameHashes} the hash of the current field's name, and {@code isBean} whether it is
-   * a bean or a record.
+   * {@code sums}, {@code nameHashes} and {@code isBean} are stacks with one element for each open
+   * array or object. For that array or object, {@code sums} holds the sum of the hashes of its
+   * elements or fields, {@code nameHashes} the hash of the current field's name, and {@code isBean}
+   * whether it is a bean or a record.
    */
   private long[] sums = new long[8];
 

@@ -24,8 +24,9 @@ public final class StateDigest {
   private StateDigest() {}
 
   /**
-   * Computes the digest of a state that has a Jackson serializer, or is a {@code byte[]}, {@code String}, {@code Boolean}, {@code Long} or {@code Integer}. Other states
-   * have no digest, because their serialized bytes may depend on the iteration order of sets and maps.
+   * Computes the digest of a state that has a Jackson serializer, or is a {@code byte[]}, {@code
+   * String}, {@code Boolean}, {@code Long} or {@code Integer}. Other states have no digest, because
+   * their serialized bytes may depend on the iteration order of sets and maps.
    *
    * @param maxSize the largest content to digest, in bytes
    * @return empty if the state has no digest or more than {@code maxSize} bytes

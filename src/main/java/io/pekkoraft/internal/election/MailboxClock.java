@@ -6,10 +6,11 @@ import java.util.function.LongSupplier;
 
 /**
  * A clock for deciding whether another peer or node is silent. The clock stops while the actor that
- * owns it is busy, paused or short of CPU time, because messages from other peers or nodes may be waiting unread in the actor's mailbox during that time.
+ * owns it is busy, paused or short of CPU time, because messages from other peers or nodes may be
+ * waiting unread in the actor's mailbox during that time.
  *
- * <p>The clock follows the monotonic clock, but stops when the actor's next timer is overdue by a grace period. It
- * continues when the actor handles that timer's message.
+ * <p>The clock follows the monotonic clock, but stops when the actor's next timer is overdue by a
+ * grace period. It continues when the actor handles that timer's message.
  *
  * <p>Leases must not use this clock, because they expire in real time.
  */
@@ -23,7 +24,8 @@ public final class MailboxClock {
 
   /**
    * @param nanoTime a monotonic clock, in nanoseconds
-   * @param grace how late a timer may be before the clock stops: the usual delay of a timer on an idle machine
+   * @param grace how late a timer may be before the clock stops: the usual delay of a timer on an
+   *     idle machine
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace) {
     this(nanoTime, grace, late -> {});
@@ -44,7 +46,10 @@ public final class MailboxClock {
     return isTimerSet && now - stopsAt > 0 ? stopsAt : now;
   }
 
-  /** Records that a timer was set to fire after {@code wait}. The new timer replaces the previous one. */
+  /**
+   * Records that a timer was set to fire after {@code wait}. The new timer replaces the previous
+   * one.
+   */
   public void expect(Duration wait) {
     timerFired();
     stopsAt = now() + wait.toNanos() + grace;

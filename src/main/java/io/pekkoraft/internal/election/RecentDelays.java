@@ -3,8 +3,8 @@ package io.pekkoraft.internal.election;
 import java.time.Duration;
 
 /**
- * Tracks the longest delay in the current and the previous window of 10 seconds, so that timeouts can be adapted to that delay. A
- * mean would hide rare stalls among thousands of short delays.
+ * Tracks the longest delay in the current and the previous window of 10 seconds, so that timeouts
+ * can be adapted to that delay. A mean would hide rare stalls among thousands of short delays.
  */
 public final class RecentDelays {
   private static final long WINDOW_NANOS = Duration.ofSeconds(10).toNanos();

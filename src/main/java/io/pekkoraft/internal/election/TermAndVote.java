@@ -5,8 +5,8 @@ import io.pekkoraft.Term;
 import java.util.Optional;
 
 /**
- * A peer's current term and its vote in that term (the persistent state in Figure 2 of the Raft paper). Only a newer term
- * clears the vote.
+ * A peer's current term and its vote in that term (the persistent state in Figure 2 of the Raft
+ * paper). Only a newer term clears the vote.
  */
 public record TermAndVote(Term term, Optional<PeerId> votedFor) {
   /**

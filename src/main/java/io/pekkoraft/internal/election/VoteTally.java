@@ -19,7 +19,10 @@ public final class VoteTally {
     return PeerId.sorted(granted);
   }
 
-  /** Records that {@code voter} has granted its vote, and returns whether the candidate now has a quorum. */
+  /**
+   * Records that {@code voter} has granted its vote, and returns whether the candidate now has a
+   * quorum.
+   */
   public boolean add(PeerId voter) {
     granted.add(voter);
     return configuration.isMajority(granted);

@@ -27,7 +27,10 @@ public final class DirectoryLock implements AutoCloseable {
   /** The name of the lock file in the directory. */
   public static final String FILE = "in-use.lock";
 
-  /** The {@linkplain #key keys} of the files that this class has locked. A second attempt is refused without opening the file, because closing it again would release the lock. */
+  /**
+   * The {@linkplain #key keys} of the files that this class has locked. A second attempt is refused
+   * without opening the file, because closing it again would release the lock.
+   */
   private static final Set<Object> HELD = new HashSet<>();
 
   /**
@@ -120,7 +123,10 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  /** The id and command line of the process that holds the lock on a directory. Empty if the directory is not locked, or if the operating system has no {@code /proc/locks}. */
+  /**
+   * The id and command line of the process that holds the lock on a directory. Empty if the
+   * directory is not locked, or if the operating system has no {@code /proc/locks}.
+   */
   public static Optional<String> holder(Path directory) {
     var file = directory.resolve(FILE);
     try {

@@ -6,8 +6,8 @@ import java.util.zip.CRC32C;
 
 /**
  * The format of a batch in a segment of the journal. A batch is a list of records that is written
- * completely or not at all. It begins at a multiple of 8 bytes. Below, {@code position:8} is a field
- * of 8 bytes.
+ * completely or not at all. It begins at a multiple of 8 bytes. Below, {@code position:8} is a
+ * field of 8 bytes.
  *
  * <pre>
  * batch  position:8  size of the records:4  crc32c:4  record ...  0 to 7 zeros
@@ -49,7 +49,8 @@ final class BatchFormat {
    * @param position the byte position of the batch in the journal's log
    * @param recordBytes the total size of {@code records}, in bytes
    */
-  static ByteBuffer header(long journalId, long position, int recordBytes, List<LogRecord> records) {
+  static ByteBuffer header(
+      long journalId, long position, int recordBytes, List<LogRecord> records) {
     var crc = checksum(journalId, position, recordBytes);
     records.forEach(record -> crc.update(record.bytes().slice()));
     return ByteBuffer.allocate(HEADER_BYTES)

@@ -12,7 +12,8 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The journal plugin {@code pekko-raft.journal}. It converts between Pekko's {@link PersistentRepr} and {@link StoredEvent}, and delegates reads and writes to the {@link EventStore}.
+ * The journal plugin {@code pekko-raft.journal}. It converts between Pekko's {@link PersistentRepr}
+ * and {@link StoredEvent}, and delegates reads and writes to the {@link EventStore}.
  */
 final class EmbeddedJournal extends AsyncWriteJournal {
   private final JournalExtension extension = JournalExtension.get(context().system());

@@ -118,7 +118,8 @@ final class EventIndex {
   }
 
   /**
-   * Indexes the record at {@code position} of the log. If the record is a copy from an older segment, the original is no longer needed.
+   * Indexes the record at {@code position} of the log. If the record is a copy from an older
+   * segment, the original is no longer needed.
    */
   synchronized void put(LogRecord record, long position) {
     Events events = eventsOf(record.persistenceId());
@@ -178,7 +179,10 @@ final class EventIndex {
     return events == null ? 0 : events.last();
   }
 
-  /** The positions of the events {@code from} to {@code to} (inclusive) that are on disk and not deleted. */
+  /**
+   * The positions of the events {@code from} to {@code to} (inclusive) that are on disk and not
+   * deleted.
+   */
   synchronized EventPositions find(String persistenceId, long from, long to) {
     Events events = byId.getOrDefault(persistenceId, new Events());
     long first = Math.max(from, events.deletedThrough + 1);

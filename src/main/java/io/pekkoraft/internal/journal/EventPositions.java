@@ -3,9 +3,11 @@ package io.pekkoraft.internal.journal;
 /**
  * The byte positions in the journal's log of consecutive events of one persistence id.
  *
- * @param first the first sequence number of the range. Every event of the range was written and not deleted, so a missing one has been lost
+ * @param first the first sequence number of the range. Every event of the range was written and not
+ *     deleted, so a missing one has been lost
  * @param last the last sequence number of the range; less than {@code first} if the range is empty
- * @param start the sequence number of the event at {@code positions[0]}; greater than {@code first} if the first events are missing
+ * @param start the sequence number of the event at {@code positions[0]}; greater than {@code first}
+ *     if the first events are missing
  * @param positions the position of each event in the log, from {@code start} on; {@link #MISSING}
  *     for a missing event
  */

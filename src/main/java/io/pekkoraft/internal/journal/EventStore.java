@@ -15,11 +15,12 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 
 /**
- * Stores the events of one actor system in one directory. The
- * sequence numbers of a persistence id have no gaps and no duplicates: a write that would cause one
- * is rejected, and a replay that finds one fails.
+ * Stores the events of one actor system in one directory. The sequence numbers of a persistence id
+ * have no gaps and no duplicates: a write that would cause one is rejected, and a replay that finds
+ * one fails.
  *
- * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be short or run on another executor.
+ * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be
+ * short or run on another executor.
  */
 final class EventStore implements AutoCloseable {
   private static final long MAX_WRITE_BYTES = 1024 * 1024 * 1024;
@@ -86,9 +87,11 @@ final class EventStore implements AutoCloseable {
   }
 
   /**
-   * Opens a directory that was open before. Unlike {@link #open}, this method does not create a new journal if the files are gone, because that would hide the loss of all data.
+   * Opens a directory that was open before. Unlike {@link #open}, this method does not create a new
+   * journal if the files are gone, because that would hide the loss of all data.
    *
-   * @throws JournalException.NotOpened if the files are gone, or for the same reasons as {@link #open}
+   * @throws JournalException.NotOpened if the files are gone, or for the same reasons as {@link
+   *     #open}
    */
   static EventStore reopen(
       JournalSettings settings,
@@ -175,15 +178,17 @@ final class EventStore implements AutoCloseable {
   }
 
   /**
-   * The highest sequence number ever used, even if its event is deleted; 0 if the persistence id is new.
-   * Earlier writes are completed first, so that a restarted actor sees its writes from before the
-   * restart.
+   * The highest sequence number ever used, even if its event is deleted; 0 if the persistence id is
+   * new. Earlier writes are completed first, so that a restarted actor sees its writes from before
+   * the restart.
    */
   CompletableFuture<Long> highestSequenceNr(String persistenceId) {
     return commits.barrier().thenApply(ready -> log.index().last(persistenceId));
   }
 
-  /** Whether events of the persistence id were ever written. Does not wait for writes in progress. */
+  /**
+   * Whether events of the persistence id were ever written. Does not wait for writes in progress.
+   */
   boolean hasEverStored(String persistenceId) {
     return log.index().last(persistenceId) > 0;
   }
@@ -205,8 +210,8 @@ final class EventStore implements AutoCloseable {
    * Reads the events {@code from} to {@code to} (inclusive), at most {@code max} of them, and
    * passes them to {@code onEvent} one at a time, on a reader thread. Deleted events are skipped.
    *
-   * @return a future that fails if an event is damaged or missing; {@code onEvent} may have received
-   *     earlier events by then
+   * @return a future that fails if an event is damaged or missing; {@code onEvent} may have
+   *     received earlier events by then
    */
   CompletableFuture<Void> replay(
       String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent) {

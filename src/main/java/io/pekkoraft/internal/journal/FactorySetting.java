@@ -13,7 +13,8 @@ public final class FactorySetting {
    *
    * @param key the path of the setting
    * @param type the interface that the class must implement
-   * @throws IllegalArgumentException if the class is not found, does not implement {@code type}, or cannot be instantiated with a constructor without parameters
+   * @throws IllegalArgumentException if the class is not found, does not implement {@code type}, or
+   *     cannot be instantiated with a constructor without parameters
    */
   public static <T> Optional<T> create(
       ClassicActorSystemProvider system, String key, Class<T> type) {

@@ -21,8 +21,9 @@ import scala.concurrent.BlockContext;
  * Commits the waiting writes in batches, each with one sync. Writes that arrive during a sync wait
  * for a later batch, so batches grow when the disk is slow.
  *
- * <p>While the disk stalls, writes wait without a timeout: after a timeout, the caller could not know whether its write is on disk. The queue needs no limit, because a persistent actor has only one
- * write in progress.
+ * <p>While the disk stalls, writes wait without a timeout: after a timeout, the caller could not
+ * know whether its write is on disk. The queue needs no limit, because a persistent actor has only
+ * one write in progress.
  *
  * <p>After a failed write, no further write is accepted. The state of the disk after a failed sync
  * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have
@@ -35,7 +36,8 @@ final class GroupCommit implements AutoCloseable {
   private static final long MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
   /**
-   * The disk counts as slow while a sync takes longer than this on average. Commits then run on {@link JournalExecutors#slowWriter}, because the sync costs more than the thread switch.
+   * The disk counts as slow while a sync takes longer than this on average. Commits then run on
+   * {@link JournalExecutors#slowWriter}, because the sync costs more than the thread switch.
    */
   private static final long SLOW_SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -244,10 +246,13 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Removes as many waiting writes from {@code pending} as fit into one batch, and commits them. */
+  /**
+   * Removes as many waiting writes from {@code pending} as fit into one batch, and commits them.
+   */
   private void commitNextBatch(Deque<PendingWrite> pending) {
     currentBatch = new ArrayList<>();
-    // Like Scala's `blocking`: lets the pool start another thread while this one waits for the disk.
+    // Like Scala's `blocking`: lets the pool start another thread while this one waits for the
+    // disk.
     JournalException.Failed failed = BlockContext.current().blockOn(() -> tryWrite(pending), null);
     if (failed != null) {
       currentBatch.addAll(pending);
@@ -263,7 +268,10 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Writes one batch. Returns the failure if this batch or an earlier one has failed; otherwise null. */
+  /**
+   * Writes one batch. Returns the failure if this batch or an earlier one has failed; otherwise
+   * null.
+   */
   private JournalException.Failed tryWrite(Deque<PendingWrite> pending) {
     JournalException.Failed failed = failure();
     if (failed == null) {
@@ -307,7 +315,10 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Records a measurement. If the application's metrics throw, they are turned off and the write continues. */
+  /**
+   * Records a measurement. If the application's metrics throw, they are turned off and the write
+   * continues.
+   */
   private void measure(Consumer<JournalMetrics> measurement) {
     try {
       measurement.accept(metrics);

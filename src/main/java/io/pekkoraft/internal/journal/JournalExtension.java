@@ -22,9 +22,9 @@ import scala.concurrent.Promise;
  * Holds the {@link EventStore} of an actor system. The store is opened by {@link #open} or when the
  * journal plugin starts, and is closed when all actors have stopped.
  *
- * <p>If the store cannot be opened, the plugin still starts and logs the reason, and every operation
- * fails immediately with that reason. Without a running plugin, persistent actors would wait until
- * their recovery times out.
+ * <p>If the store cannot be opened, the plugin still starts and logs the reason, and every
+ * operation fails immediately with that reason. Without a running plugin, persistent actors would
+ * wait until their recovery times out.
  */
 public final class JournalExtension implements Extension {
   private static final Id ID = new Id();
@@ -92,14 +92,17 @@ public final class JournalExtension implements Extension {
   }
 
   /**
-   * Whether events of a persistence id were ever stored, even if they have since been deleted. Blocks
-   * while the store is being reopened. Throws the same exceptions as {@link #open}.
+   * Whether events of a persistence id were ever stored, even if they have since been deleted.
+   * Blocks while the store is being reopened. Throws the same exceptions as {@link #open}.
    *
    * @throws CompletionException if the store has failed and cannot be reopened
    */
   public static boolean hasEverStored(ClassicActorSystemProvider system, String persistenceId) {
     open(system);
-    return ID.get(system).store.use(store -> completedFuture(store.hasEverStored(persistenceId))).join();
+    return ID.get(system)
+        .store
+        .use(store -> completedFuture(store.hasEverStored(persistenceId)))
+        .join();
   }
 
   static JournalExtension get(ActorSystem system) {

@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 /**
  * A record in the journal's log: an event, the marker for a rejected event, or a deletion.
  *
- * @param sequenceNr the sequence number of the event; for a deletion, that of the last deleted event
+ * @param sequenceNr the sequence number of the event; for a deletion, that of the last deleted
+ *     event
  * @param bytes the whole record in the format of {@link RecordFormat}
  */
 record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer bytes) {
@@ -16,7 +17,9 @@ record LogRecord(Kind kind, String persistenceId, long sequenceNr, ByteBuffer by
     EVENT,
 
     /**
-     * Takes the place of an event that was rejected because it could not be serialized. The persistent actor has already used the sequence number, so without this marker a replay would report the event as lost.
+     * Takes the place of an event that was rejected because it could not be serialized. The
+     * persistent actor has already used the sequence number, so without this marker a replay would
+     * report the event as lost.
      */
     REJECTED,
 

@@ -24,8 +24,8 @@ final class LogScan {
   private static final String SEGMENT_SUFFIX = ".segment";
 
   /**
-   * The name of an empty file that every journal directory contains. The file distinguishes a journal that has lost all
-   * its segments from a new directory.
+   * The name of an empty file that every journal directory contains. The file distinguishes a
+   * journal that has lost all its segments from a new directory.
    */
   private static final String MARKER_FILE = "journal.marker";
 
@@ -48,7 +48,8 @@ final class LogScan {
   /**
    * Reads a log.
    *
-   * @param onDamage receives a description of each damaged range or missing file. Unless it throws, the scan continues with the next valid batch
+   * @param onDamage receives a description of each damaged range or missing file. Unless it throws,
+   *     the scan continues with the next valid batch
    */
   static LogScan run(Path directory, Consumer<String> onDamage) throws IOException {
     var scan = new LogScan(directory, onDamage);
@@ -160,7 +161,10 @@ final class LogScan {
     }
   }
 
-  /** Indexes the batches of a segment. {@code next} is the following segment, or null if there is none. */
+  /**
+   * Indexes the batches of a segment. {@code next} is the following segment, or null if there is
+   * none.
+   */
   private void scan(Segment segment, Segment next) throws IOException {
     ByteBuffer content = content(segment);
     int limit =

@@ -36,6 +36,8 @@ final class PayloadSerializer {
     return OptionConverters.toJava(object).map(this::serialize);
   }
 
-  /** A serialized object, with the serializer id and the manifest that are needed to deserialize it. */
+  /**
+   * A serialized object, with the serializer id and the manifest that are needed to deserialize it.
+   */
   record SerializedPayload(int serializerId, String manifest, byte[] bytes) {}
 }

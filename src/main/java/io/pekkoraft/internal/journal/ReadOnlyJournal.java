@@ -46,7 +46,8 @@ public final class ReadOnlyJournal implements AutoCloseable {
   /**
    * Opens a directory, and reads all its files.
    *
-   * @throws JournalException.NotOpened if the directory has no journal or is in use, or if a file cannot be read
+   * @throws JournalException.NotOpened if the directory has no journal or is in use, or if a file
+   *     cannot be read
    */
   public static ReadOnlyJournal open(Path directory) {
     if (!exists(directory)) {

@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The format of the records in the journal's log. Below, {@code kind:1} is a field of 1 byte, {@code
- * writer:text} is a field in the format {@code text}, and {@code 0:1} is the value 0 in one byte.
+ * The format of the records in the journal's log. Below, {@code kind:1} is a field of 1 byte,
+ * {@code writer:text} is a field in the format {@code text}, and {@code 0:1} is the value 0 in one
+ * byte.
  *
  * <pre>
  * record      size:4  crc32c:4  kind:1  persistence id:text  sequence number:8  body
@@ -36,7 +37,8 @@ final class RecordFormat {
   /**
    * Encodes an event.
    *
-   * @throws IllegalArgumentException if its persistence id, writer id or a manifest is longer than 65535 bytes
+   * @throws IllegalArgumentException if its persistence id, writer id or a manifest is longer than
+   *     65535 bytes
    */
   static LogRecord event(StoredEvent event) {
     byte[] writer = encodeText(event.writer());
@@ -70,10 +72,12 @@ final class RecordFormat {
   }
 
   private static LogRecord withoutBody(Kind kind, String persistenceId, long sequenceNr) {
-    return finishRecord(kind, persistenceId, sequenceNr, beginRecord(kind, persistenceId, sequenceNr, 0));
+    return finishRecord(
+        kind, persistenceId, sequenceNr, beginRecord(kind, persistenceId, sequenceNr, 0));
   }
 
-  private static ByteBuffer beginRecord(Kind kind, String persistenceId, long sequenceNr, int bodySize) {
+  private static ByteBuffer beginRecord(
+      Kind kind, String persistenceId, long sequenceNr, int bodySize) {
     byte[] id = encodeText(persistenceId);
     int size = Math.addExact(Byte.BYTES + size(id) + Long.BYTES, bodySize);
     ByteBuffer out = ByteBuffer.allocate(Math.addExact(PREFIX_BYTES, size));
@@ -101,7 +105,10 @@ final class RecordFormat {
     return decode(record);
   }
 
-  /** Like {@link #read}, but without verifying the record's checksum. The caller has verified the checksum of the whole batch. */
+  /**
+   * Like {@link #read}, but without verifying the record's checksum. The caller has verified the
+   * checksum of the whole batch.
+   */
   static LogRecord readUnverified(ByteBuffer in) {
     return decode(readRecordBytes(in));
   }

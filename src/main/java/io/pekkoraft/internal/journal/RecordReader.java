@@ -7,8 +7,9 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /**
- * Reads records at given byte positions of the journal's log. It reads ahead, because most requested records are adjacent. It
- * opens its own file channels, because an interrupt of its thread would close a shared channel.
+ * Reads records at given byte positions of the journal's log. It reads ahead, because most
+ * requested records are adjacent. It opens its own file channels, because an interrupt of its
+ * thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
   private static final int FIRST_WINDOW_BYTES = 32 * 1024;

@@ -12,9 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Wraps an {@link EventStore} and reopens it after a failure. After a failed write, for example on a full disk,
- * the state of the disk is unknown until it is read again. The store is therefore closed and opened
- * again. Operations wait until the store is open again, and fail if it can't be opened.
+ * Wraps an {@link EventStore} and reopens it after a failure. After a failed write, for example on
+ * a full disk, the state of the disk is unknown until it is read again. The store is therefore
+ * closed and opened again. Operations wait until the store is open again, and fail if it can't be
+ * opened.
  */
 final class ReopeningEventStore implements AutoCloseable {
   private final BiFunction<Boolean, Consumer<JournalException.Failed>, EventStore> open;
@@ -30,9 +31,11 @@ final class ReopeningEventStore implements AutoCloseable {
   /**
    * Opens the store for the first time.
    *
-   * @param open opens the store. Its arguments are whether this is the first opening, and the callback that the store calls when a write fails
+   * @param open opens the store. Its arguments are whether this is the first opening, and the
+   *     callback that the store calls when a write fails
    * @param readers runs the reopening, which blocks
-   * @param backoff the minimum time from the start of a failed attempt to reopen the store until the next attempt
+   * @param backoff the minimum time from the start of a failed attempt to reopen the store until
+   *     the next attempt
    * @param onError called when a write or an attempt to reopen the store fails
    */
   ReopeningEventStore(
@@ -92,7 +95,9 @@ final class ReopeningEventStore implements AutoCloseable {
 
   private EventStore open(boolean first) {
     var opened = new CompletableFuture<EventStore>();
-    var store = open.apply(first, failed -> opened.thenAccept(openStore -> onWriteFailed(openStore, failed)));
+    var store =
+        open.apply(
+            first, failed -> opened.thenAccept(openStore -> onWriteFailed(openStore, failed)));
     opened.complete(store);
     return store;
   }
@@ -136,7 +141,8 @@ final class ReopeningEventStore implements AutoCloseable {
     synchronized (this) {
       closed = true;
       last = current;
-      failedStore.ifPresent(EventStore::abortReplays); // The reopening may be waiting for these replays.
+      failedStore.ifPresent(
+          EventStore::abortReplays); // The reopening may be waiting for these replays.
     }
     try {
       last.join().close();

@@ -6,9 +6,10 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file of the journal's log. A <em>position</em> is a byte offset in the whole log, counted across all
- * segments. No two bytes ever have the same position, even if a file is reused for a later segment.
- * Below, {@code format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of zeros.
+ * A file of the journal's log. A <em>position</em> is a byte offset in the whole log, counted
+ * across all segments. No two bytes ever have the same position, even if a file is reused for a
+ * later segment. Below, {@code format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of
+ * zeros.
  *
  * <pre>
  * file    header  batch  batch ...
@@ -26,7 +27,10 @@ final class Segment {
   private final Path file;
   private final Header header;
 
-  /** The total size of this segment's records that are neither deleted nor superseded. Guarded by the monitor of the {@link EventIndex}. */
+  /**
+   * The total size of this segment's records that are neither deleted nor superseded. Guarded by
+   * the monitor of the {@link EventIndex}.
+   */
   private long neededBytes;
 
   /**
@@ -35,7 +39,8 @@ final class Segment {
    * @param journalId a random number, the same in all files of a journal
    * @param number the number of the segment; the first segment of a journal has the number 1
    * @param start the position of the file's first byte
-   * @param oldestNeeded the number of the oldest segment that still had needed records when this segment was created
+   * @param oldestNeeded the number of the oldest segment that still had needed records when this
+   *     segment was created
    */
   record Header(long journalId, long number, long start, long oldestNeeded) {
     ByteBuffer encode() {

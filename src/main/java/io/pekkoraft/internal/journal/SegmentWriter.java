@@ -9,7 +9,10 @@ import java.util.List;
 
 /** Appends batches to one segment, each with one sync. */
 final class SegmentWriter implements AutoCloseable {
-  /** The file is preallocated in steps of this size, because a sync is faster if the file size has not changed. */
+  /**
+   * The file is preallocated in steps of this size, because a sync is faster if the file size has
+   * not changed.
+   */
   private static final int PREALLOCATION_BYTES = 1024 * 1024;
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(BatchFormat.ALIGNMENT);
@@ -83,7 +86,10 @@ final class SegmentWriter implements AutoCloseable {
     return position + BatchFormat.HEADER_BYTES;
   }
 
-  /** Writes bytes that the file already contains again and syncs them, in case an earlier sync has failed. */
+  /**
+   * Writes bytes that the file already contains again and syncs them, in case an earlier sync has
+   * failed.
+   */
   void rewrite(int offset, ByteBuffer content) throws IOException {
     bufferStart = offset;
     buffer.clear();
@@ -112,7 +118,10 @@ final class SegmentWriter implements AutoCloseable {
     buffer.clear();
   }
 
-  /** If the last batch has extended the file, appends zeros, so that the next batches do not change the file size. */
+  /**
+   * If the last batch has extended the file, appends zeros, so that the next batches do not change
+   * the file size.
+   */
   private void preallocate() throws IOException {
     if (end <= fileBytes) {
       return;

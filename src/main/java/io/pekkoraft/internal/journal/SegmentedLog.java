@@ -15,13 +15,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The journal's log on disk. Appends batches of records to the newest segment, and deletes old segments. Only one thread at a
- * time may append; other threads may read the index and the segments meanwhile.
+ * The journal's log on disk. Appends batches of records to the newest segment, and deletes old
+ * segments. Only one thread at a time may append; other threads may read the index and the segments
+ * meanwhile.
  *
- * <p>Segments are deleted in the order of their numbers, once none of their records is needed. A record is needed until it is deleted or superseded. If
- * the log has at least {@link #MIN_SEGMENTS_TO_COPY} segments and at least half of its bytes are no
- * longer needed, the needed records of the oldest segment are copied to the end of the log, so that
- * this segment can be deleted.
+ * <p>Segments are deleted in the order of their numbers, once none of their records is needed. A
+ * record is needed until it is deleted or superseded. If the log has at least {@link
+ * #MIN_SEGMENTS_TO_COPY} segments and at least half of its bytes are no longer needed, the needed
+ * records of the oldest segment are copied to the end of the log, so that this segment can be
+ * deleted.
  */
 final class SegmentedLog implements AutoCloseable {
   /**
@@ -106,7 +108,8 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Writes the empty batch that ends the segment before {@code next}. The process may have crashed after creating {@code next} and before writing that batch.
+   * Writes the empty batch that ends the segment before {@code next}. The process may have crashed
+   * after creating {@code next} and before writing that batch.
    */
   private void endSegmentBefore(Segment next) throws IOException {
     var before = segments.before(next);
@@ -175,14 +178,15 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Creates a segment. The header is written before the file gets its final name, so that every segment has a valid
-   * header.
+   * Creates a segment. The header is written before the file gets its final name, so that every
+   * segment has a valid header.
    */
   private SegmentWriter create(Segment.Header header) throws IOException {
     Path file = LogScan.file(directory, header.number());
     Path prepared =
         spares.isEmpty() ? file.resolveSibling(header.number() + SPARE_SUFFIX) : spares.remove();
-    // A recycled file was renamed to a spare. That rename must be durable before the header changes.
+    // A recycled file was renamed to a spare. That rename must be durable before the header
+    // changes.
     DataDirectory.sync(directory);
     SegmentWriter.writeHeader(prepared, header);
     Files.move(prepared, file, StandardCopyOption.ATOMIC_MOVE);

@@ -8,8 +8,8 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * The segments of a journal's log, in the order of their positions. Threads that read files hold the {@link
- * #readLock}, so that no file is deleted or closed meanwhile.
+ * The segments of a journal's log, in the order of their positions. Threads that read files hold
+ * the {@link #readLock}, so that no file is deleted or closed meanwhile.
  */
 final class Segments {
   private final ConcurrentSkipListMap<Long, Segment> byStart = new ConcurrentSkipListMap<>();

@@ -17,8 +17,9 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Consecutive log entries, serialized into one array. {@link LogEntry} objects are created only when they are read, because a log may hold millions of entries. A <em>slot</em> is the
- * place of an entry in the batch, counted from 0.
+ * Consecutive log entries, serialized into one array. {@link LogEntry} objects are created only
+ * when they are read, because a log may hold millions of entries. A <em>slot</em> is the place of
+ * an entry in the batch, counted from 0.
  *
  * <pre>
  *   entry   := term (8 bytes) kind (1) size (4) payload (size)     all big endian

@@ -12,7 +12,8 @@ import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The entries of a log in memory. They are packed in batches, so that millions of entries need only a few heap objects. A <em>slot</em> is the place of an entry in this list, counted from 0.
+ * The entries of a log in memory. They are packed in batches, so that millions of entries need only
+ * a few heap objects. A <em>slot</em> is the place of an entry in this list, counted from 0.
  */
 public final class EntryList extends AbstractList<LogEntry> implements RandomAccess {
   /** The approximate heap size of the objects of an entry that is not packed yet, in bytes. */
@@ -22,14 +23,15 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   private static final int BATCH_OBJECT_BYTES = 112;
 
   /**
-   * The default maximum size of a batch, in bytes. The size is limited because the memory of a batch is freed only when all its entries are discarded.
+   * The default maximum size of a batch, in bytes. The size is limited because the memory of a
+   * batch is freed only when all its entries are discarded.
    */
   private static final int MAX_PACKED_BYTES = 1024 * 1024;
 
   private static final Part EMPTY_PART = new Part(0, EntryBatch.EMPTY);
 
   private final List<Part> parts = new ArrayList<>();
-  
+
   /** The number of entries in {@link #parts}. */
   private int packedCount;
 
@@ -169,7 +171,8 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
   }
 
   /**
-   * Returns the entries {@code from} (inclusive) to {@code to} (exclusive) as one batch. If they exceed {@code maxBytes}, the batch has as many entries as fit, but at least one.
+   * Returns the entries {@code from} (inclusive) to {@code to} (exclusive) as one batch. If they
+   * exceed {@code maxBytes}, the batch has as many entries as fit, but at least one.
    */
   EntryBatch pack(int from, int to, int maxBytes) {
     if (to > packedCount) {

@@ -24,9 +24,13 @@ public final class RaftLog {
   private CachedBatch cached = CachedBatch.NOTHING;
   private final SkipEntries skips = new SkipEntries();
 
-  /** The batch that was serialized last. It is cached because the peer's store and its followers often need the same batch. */
+  /**
+   * The batch that was serialized last. It is cached because the peer's store and its followers
+   * often need the same batch.
+   */
   private record CachedBatch(LogIndex first, LogIndex last, int maxBytes, EntryBatch batch) {
-    static final CachedBatch NOTHING = new CachedBatch(LogIndex.ZERO, LogIndex.ZERO, 0, EntryBatch.EMPTY);
+    static final CachedBatch NOTHING =
+        new CachedBatch(LogIndex.ZERO, LogIndex.ZERO, 0, EntryBatch.EMPTY);
 
     boolean matches(LogIndex first, LogIndex last, int maxBytes) {
       return this.first.equals(first) && this.last.equals(last) && this.maxBytes == maxBytes;
@@ -102,8 +106,9 @@ public final class RaftLog {
   }
 
   /**
-   * Whether this log contains {@code position}. If so, this log is identical through that position to every other log that contains the position (Log Matching, §5.3). Positions before the base always count as contained, because these
-   * entries are committed.
+   * Whether this log contains {@code position}. If so, this log is identical through that position
+   * to every other log that contains the position (Log Matching, §5.3). Positions before the base
+   * always count as contained, because these entries are committed.
    */
   public boolean contains(LogPosition position) {
     return base.index().isAfter(position.index())
@@ -111,7 +116,8 @@ public final class RaftLog {
   }
 
   /**
-   * Appends an entry to a leader's log, and returns its index. A leader never overwrites entries (Leader Append-Only, Figure 3).
+   * Appends an entry to a leader's log, and returns its index. A leader never overwrites entries
+   * (Leader Append-Only, Figure 3).
    *
    * @throws IllegalStateException if the entry's term is older than that of the last entry
    */
@@ -131,7 +137,9 @@ public final class RaftLog {
 
   /**
    * Appends a leader's entries to a follower's log. Entries that the log already contains stay: the
-   * message may be late, and the log may have grown since it was sent. If an existing entry conflicts with a new one (same index, different term), the existing entry and all that follow it are removed (§5.3).
+   * message may be late, and the log may have grown since it was sent. If an existing entry
+   * conflicts with a new one (same index, different term), the existing entry and all that follow
+   * it are removed (§5.3).
    *
    * @param previous the position before {@code batch}, which this log {@link #contains}
    * @throws SafetyViolation when an entry at or below the commit index conflicts. Raft rules this
@@ -186,7 +194,8 @@ public final class RaftLog {
   }
 
   /**
-   * Discards the entries through {@code index}, which a snapshot includes (§7). Does nothing if they are already discarded.
+   * Discards the entries through {@code index}, which a snapshot includes (§7). Does nothing if
+   * they are already discarded.
    *
    * @throws IllegalStateException if {@code index} is after the commit index
    */
@@ -239,12 +248,14 @@ public final class RaftLog {
   }
 
   /**
-   * Serializes the entries from {@code first} through {@code last}. If they exceed {@code maxBytes}, the batch has as many entries as fit, but at least one. The last result is cached.
+   * Serializes the entries from {@code first} through {@code last}. If they exceed {@code
+   * maxBytes}, the batch has as many entries as fit, but at least one. The last result is cached.
    */
   public EntryBatch pack(LogIndex first, LogIndex last, int maxBytes) {
     if (!cached.matches(first, last, maxBytes)) {
       cached =
-          new CachedBatch(first, last, maxBytes, entries.pack(slot(first), slot(last) + 1, maxBytes));
+          new CachedBatch(
+              first, last, maxBytes, entries.pack(slot(first), slot(last) + 1, maxBytes));
     }
     return cached.batch;
   }

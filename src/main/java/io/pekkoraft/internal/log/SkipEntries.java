@@ -7,7 +7,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Most logs have no such entries.
+ * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Most
+ * logs have no such entries.
  */
 final class SkipEntries {
   /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
@@ -50,7 +51,9 @@ final class SkipEntries {
     return targets.subMap(from.next(), to.next()).values();
   }
 
-  /** Whether a {@code SKIP} entry after {@code index} skips a command at or before {@code index}. */
+  /**
+   * Whether a {@code SKIP} entry after {@code index} skips a command at or before {@code index}.
+   */
   boolean spans(LogIndex index) {
     return targets.tailMap(index.next()).values().stream().anyMatch(index::isAtLeast);
   }

@@ -3,9 +3,11 @@ package io.pekkoraft.internal.membership;
 import io.pekkoraft.LogIndex;
 
 /**
- * Decides whether a new voter has caught up with the log. A peer must catch up before it becomes a voter, because a voter that lags behind could delay commits (thesis §4.2.1). The leader replicates the log to the new voter in rounds. Each
- * round ends at the index at which the log ended when the round began. The peer has caught up once
- * a round takes no longer than an election timeout.
+ * Decides whether a new voter has caught up with the log. A peer must catch up before it becomes a
+ * voter, because a voter that lags behind could delay commits (thesis §4.2.1). The leader
+ * replicates the log to the new voter in rounds. Each round ends at the index at which the log
+ * ended when the round began. The peer has caught up once a round takes no longer than an election
+ * timeout.
  */
 public final class CatchUpMonitor {
   private final Limits limits;
@@ -20,9 +22,11 @@ public final class CatchUpMonitor {
   /**
    * The limits within which a new voter has to catch up.
    *
-   * @param maxRounds the number of slow rounds at which the verdict is {@link Verdict#TOO_SLOW}; a restarted snapshot transfer counts as a slow round
+   * @param maxRounds the number of slow rounds at which the verdict is {@link Verdict#TOO_SLOW}; a
+   *     restarted snapshot transfer counts as a slow round
    * @param roundNanos the duration above which a round is slow, in nanoseconds
-   * @param timeoutNanos the time without progress after which the verdict is {@link Verdict#TOO_SLOW}, in nanoseconds
+   * @param timeoutNanos the time without progress after which the verdict is {@link
+   *     Verdict#TOO_SLOW}, in nanoseconds
    */
   public record Limits(int maxRounds, long roundNanos, long timeoutNanos) {}
 

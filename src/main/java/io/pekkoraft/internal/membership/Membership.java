@@ -12,7 +12,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The configurations in a peer's log. A peer uses the latest one, committed or not (§6). The <em>version</em> of a configuration is the index of its log entry. */
+/**
+ * The configurations in a peer's log. A peer uses the latest one, committed or not (§6). The
+ * <em>version</em> of a configuration is the index of its log entry.
+ */
 public final class Membership {
   private final TreeMap<LogIndex, Configuration> byVersion = new TreeMap<>();
 
@@ -160,7 +163,8 @@ public final class Membership {
   }
 
   /**
-   * Returns the configuration that completes a change (§6). Empty unless the current configuration is joint, and both its entry and an entry of the leader's own term are committed.
+   * Returns the configuration that completes a change (§6). Empty unless the current configuration
+   * is joint, and both its entry and an entry of the leader's own term are committed.
    *
    * @param firstOwn the index of the first entry of the leader's own term
    */
@@ -175,14 +179,18 @@ public final class Membership {
     return committed.isAtLeast(version());
   }
 
-  /** Whether the leader must step down: it is not a voter of the current configuration, and that configuration is committed (§6). */
+  /**
+   * Whether the leader must step down: it is not a voter of the current configuration, and that
+   * configuration is committed (§6).
+   */
   public boolean mustStepDown(PeerId leader, LogIndex committed) {
     return !current().isVoter(leader) && isCommitted(committed);
   }
 
   /**
-   * Whether {@code peer} may become a candidate. Every voter may. A voter that the current configuration removes may, too, until it knows that this configuration is committed, because it may be the only peer that has the configuration's entry (thesis
-   * §4.2.2, figure 4.6).
+   * Whether {@code peer} may become a candidate. Every voter may. A voter that the current
+   * configuration removes may, too, until it knows that this configuration is committed, because it
+   * may be the only peer that has the configuration's entry (thesis §4.2.2, figure 4.6).
    */
   public boolean mayCampaign(PeerId peer, LogIndex committed) {
     if (current().isVoter(peer)) {

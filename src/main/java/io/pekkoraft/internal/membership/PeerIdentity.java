@@ -16,7 +16,9 @@ import java.util.Objects;
  *     joined one
  * @param founded the first configuration of the group, if this peer is a founder; {@link
  *     Configuration#NONE} for a peer that a leader added later
- * @param former usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced a new group}, it is the peer's previous group. For a peer without a group, it is the group that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
+ * @param former usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced a
+ *     new group}, it is the peer's previous group. For a peer without a group, it is the group that
+ *     has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
  */
 public record PeerIdentity(
     Incarnation incarnation, GroupId group, Configuration founded, GroupId former) {
@@ -32,7 +34,8 @@ public record PeerIdentity(
   }
 
   /**
-   * Returns the identity of a peer after an operator has made it the only peer of the new group {@code group}. The peer keeps its incarnation and its data.
+   * Returns the identity of a peer after an operator has made it the only peer of the new group
+   * {@code group}. The peer keeps its incarnation and its data.
    */
   public static PeerIdentity forced(PeerId self, PeerIdentity before, GroupId group) {
     var alone =

@@ -7,11 +7,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Tells a peer whether the other peers of its group are running, so that a quiescent group notices
- * a failure without heartbeats. The answer may be late or wrong; no safety guarantee of Raft depends
- * on it.
+ * a failure without heartbeats. The answer may be late or wrong; no safety guarantee of Raft
+ * depends on it.
  *
- * <p>Each peer has its own instance, which only that peer calls. The methods never block and
- * never throw.
+ * <p>Each peer has its own instance, which only that peer calls. The methods never block and never
+ * throw.
  */
 public interface PeerFailureDetector {
   /** A detector that never knows a peer to be running, so groups never become quiescent. */
@@ -38,8 +38,9 @@ public interface PeerFailureDetector {
   OptionalLong uid(PeerId peer);
 
   /**
-   * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid. If that is already the case, the message is sent immediately. Previous watches remain active. The message may be sent more
-   * than once or although the peer still runs.
+   * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid. If
+   * that is already the case, the message is sent immediately. Previous watches remain active. The
+   * message may be sent more than once or although the peer still runs.
    */
   void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self);
 

@@ -41,7 +41,8 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * A message of group formation, sent while sender and receiver do not belong to the same group. Its term is always {@link Term#ZERO}.
+   * A message of group formation, sent while sender and receiver do not belong to the same group.
+   * Its term is always {@link Term#ZERO}.
    */
   sealed interface Formation extends PeerMessage {
     @Override
@@ -51,13 +52,14 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * Asks whether the group that the sender is configured for already exists. The sender belongs to no group yet, and its log is
-   * empty.
+   * Asks whether the group that the sender is configured for already exists. The sender belongs to
+   * no group yet, and its log is empty.
    *
    * @param founders the initial configuration of the group that the sender would found, with the
    *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
    *     if the sender waits to be added to a group
-   * @param heard the receiver's incarnation, if the sender has received a {@code DiscoverGroup} from it
+   * @param heard the receiver's incarnation, if the sender has received a {@code DiscoverGroup}
+   *     from it
    */
   record DiscoverGroup(
       PeerId from, Incarnation incarnation, Configuration founders, Optional<Incarnation> heard)
@@ -78,10 +80,13 @@ public sealed interface PeerMessage extends RaftMessage {
   record OtherGroup(PeerId from) implements Formation {}
 
   /**
-   * Tells the receiver that the group knows it under another incarnation than the one it has now. The receiver's replies therefore do not count.
+   * Tells the receiver that the group knows it under another incarnation than the one it has now.
+   * The receiver's replies therefore do not count.
    *
    * @param version the version of the sender's configuration. A receiver with the same or a newer
-   *     version ignores the message. There is one exception: if the receiver's configuration is not committed and comes from a deposed leader, the receiver accepts the message from the current leader
+   *     version ignores the message. There is one exception: if the receiver's configuration is not
+   *     committed and comes from a deposed leader, the receiver accepts the message from the
+   *     current leader
    * @param heard the incarnation that the receiver reported in its message to the sender
    */
   record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation heard)
@@ -130,8 +135,8 @@ public sealed interface PeerMessage extends RaftMessage {
   record ReadIndexRequest(PeerId from, Term term, long number) implements FromMember {}
 
   /**
-   * The leader's reply to a {@link ReadIndexRequest}. A peer that has applied all entries up to {@code index} can answer reads that
-   * were pending when the request {@code number} was sent.
+   * The leader's reply to a {@link ReadIndexRequest}. A peer that has applied all entries up to
+   * {@code index} can answer reads that were pending when the request {@code number} was sent.
    */
   record ReadIndexReply(PeerId from, Term term, long number, LogIndex index)
       implements PeerMessage {}
@@ -197,14 +202,18 @@ public sealed interface PeerMessage extends RaftMessage {
   record Quiesce(PeerId from, Term term, LogPosition last, long round, long lease)
       implements PeerMessage {}
 
-  /** The reply to {@link Quiesce}: the sender has the leader's complete log and agrees to become quiescent. */
+  /**
+   * The reply to {@link Quiesce}: the sender has the leader's complete log and agrees to become
+   * quiescent.
+   */
   record QuiesceAck(PeerId from, Term term, long round, Incarnation incarnation) implements Reply {}
 
   /** Ends the quiescence of the receiver. */
   record Wake(PeerId from, Term term) implements FromMember {}
 
   /**
-   * Tells the leader the digest of the sender's state after the entry at {@code index}, so that the leader can detect state divergence.
+   * Tells the leader the digest of the sender's state after the entry at {@code index}, so that the
+   * leader can detect state divergence.
    */
   record StateDigestReply(PeerId from, Term term, LogIndex index, long digest)
       implements FromMember {}

@@ -25,7 +25,8 @@ public interface PeerNetwork {
   void send(PeerId to, Envelope envelope);
 
   /**
-   * Sends a periodic heartbeat. The network may delay it briefly to coalesce it with the heartbeats of other groups, so later messages may overtake it.
+   * Sends a periodic heartbeat. The network may delay it briefly to coalesce it with the heartbeats
+   * of other groups, so later messages may overtake it.
    */
   default void sendCoalesced(PeerId to, Envelope envelope) {
     send(to, envelope);

@@ -29,10 +29,14 @@ public sealed interface SelfMessage extends RaftMessage
   /** The next heartbeat of a leader is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}
 
-  /** Tells the peer to write the changes that it has collected since the last flush, as one batch. */
+  /**
+   * Tells the peer to write the changes that it has collected since the last flush, as one batch.
+   */
   record Flush() implements SelfMessage {}
 
-  /** Tells the peer to check whether its current journal write has exceeded {@code disk-timeout}. */
+  /**
+   * Tells the peer to check whether its current journal write has exceeded {@code disk-timeout}.
+   */
   record CheckDisk() implements SelfMessage {}
 
   /**
@@ -40,23 +44,29 @@ public sealed interface SelfMessage extends RaftMessage
    * restarted.
    *
    * @param uid the uid with which the peer was watched
-   * @param hasEnded whether the peer has certainly stopped. If false, the peer may just be slow or disconnected
+   * @param hasEnded whether the peer has certainly stopped. If false, the peer may just be slow or
+   *     disconnected
    */
   record PeerDown(PeerId peer, long uid, boolean hasEnded) implements SelfMessage {}
 
   /** Tells a peer that belongs to no group to send {@code DiscoverGroup} to the founders again. */
   record RetryDiscovery() implements SelfMessage {}
 
-  /** Tells the peer to apply the next batch of committed entries. Between two batches, the peer handles other messages. */
+  /**
+   * Tells the peer to apply the next batch of committed entries. Between two batches, the peer
+   * handles other messages.
+   */
   record ContinueApplying() implements SelfMessage {}
 
   /** Tells the peer to retry an entry that it has failed to apply. */
   record RetryApply() implements SelfMessage {}
 
   /**
-   * The state that the peer has recovered from its journal. The peer's store sends it once, before any {@link Stored}.
+   * The state that the peer has recovered from its journal. The peer's store sends it once, before
+   * any {@link Stored}.
    *
-   * @param lease the duration of the longest lease that this peer has promised to a leader and that may still be valid, in nanoseconds
+   * @param lease the duration of the longest lease that this peer has promised to a leader and that
+   *     may still be valid, in nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
    */

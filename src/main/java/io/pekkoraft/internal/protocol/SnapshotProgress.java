@@ -13,7 +13,9 @@ import java.util.OptionalLong;
  * operations, because they would block the peer.
  */
 public sealed interface SnapshotProgress extends SelfMessage {
-  /** The content of a snapshot: the state of the state machine, and the serialized client sessions. */
+  /**
+   * The content of a snapshot: the state of the state machine, and the serialized client sessions.
+   */
   record State(Object machineState, Bytes sessions) {}
 
   /** During recovery, the snapshot that the journal refers to has been loaded. */

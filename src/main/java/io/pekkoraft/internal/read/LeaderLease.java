@@ -3,7 +3,9 @@ package io.pekkoraft.internal.read;
 import java.time.Duration;
 
 /**
- * The time for which a leader may assume that no other peer leads (thesis §6.4.1). The leader holds the lease once a quorum has answered a heartbeat round. The lease is measured from the time at which the leader sent that round.
+ * The time for which a leader may assume that no other peer leads (thesis §6.4.1). The leader holds
+ * the lease once a quorum has answered a heartbeat round. The lease is measured from the time at
+ * which the leader sent that round.
  */
 public final class LeaderLease {
   private final long durationNanos;

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The pending reads of the ReadIndex protocol, which wait for proof that the leader still leads (thesis §6.4). Each read
- * waits for a round that begins after the read has arrived. On a leader, this is a heartbeat round:
- * the replies of a quorum prove that no newer leader had been elected when the read arrived. On a
- * follower, a round is a request to its leader for the read index. The read then waits until the
- * entries that were committed when the round began are applied.
+ * The pending reads of the ReadIndex protocol, which wait for proof that the leader still leads
+ * (thesis §6.4). Each read waits for a round that begins after the read has arrived. On a leader,
+ * this is a heartbeat round: the replies of a quorum prove that no newer leader had been elected
+ * when the read arrived. On a follower, a round is a request to its leader for the read index. The
+ * read then waits until the entries that were committed when the round began are applied.
  *
  * <p>Reads that arrive during a round share the next one.
  *
@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 public final class ReadIndex<T> {
   /**
    * The number of waiting reads at which another round begins while an earlier one is still in
-   * progress. The value is a break-even point: if the peers run in separate processes, one round costs about as much CPU time as this many reads.
+   * progress. The value is a break-even point: if the peers run in separate processes, one round
+   * costs about as much CPU time as this many reads.
    */
   static final int READS_PER_EXTRA_ROUND = 64;
 
@@ -88,7 +89,8 @@ public final class ReadIndex<T> {
   /**
    * Records that the round {@code number} and all earlier ones have been confirmed.
    *
-   * @param index the read index, which must be applied before the reads are answered. It is at least the commit index at the start of the round
+   * @param index the read index, which must be applied before the reads are answered. It is at
+   *     least the commit index at the start of the round
    */
   public void confirmed(long number, LogIndex index) {
     while (isRoundInProgress() && number >= rounds.peekFirst().number()) {

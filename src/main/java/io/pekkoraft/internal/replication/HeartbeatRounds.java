@@ -10,7 +10,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks a leader's heartbeat rounds. The leader puts an increasing round number into its messages, and each reply repeats the number. A reply to a round proves that the follower had not seen a newer term when the round began. Replies of a majority prove that this leader still led at that
+ * Tracks a leader's heartbeat rounds. The leader puts an increasing round number into its messages,
+ * and each reply repeats the number. A reply to a round proves that the follower had not seen a
+ * newer term when the round began. Replies of a majority prove that this leader still led at that
  * time (thesis §6.2, §6.4).
  */
 public final class HeartbeatRounds {
@@ -108,8 +110,8 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Advances {@link #confirmed()} to the newest round that a majority of {@code configuration} has answered. The leader
-   * counts as having answered every round.
+   * Advances {@link #confirmed()} to the newest round that a majority of {@code configuration} has
+   * answered. The leader counts as having answered every round.
    */
   public void updateConfirmed(Configuration configuration) {
     // Rounds are counted like log indexes: the result is the highest that a majority has reached.

@@ -4,7 +4,10 @@ import io.pekkoraft.LogIndex;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Limits the number and the total size of the messages that a leader has sent to one follower and that the follower has not acknowledged yet (etcd: {@code Inflights}). */
+/**
+ * Limits the number and the total size of the messages that a leader has sent to one follower and
+ * that the follower has not acknowledged yet (etcd: {@code Inflights}).
+ */
 final class InflightWindow {
   private final int maxMessages;
   private final long maxBytes;
@@ -30,7 +33,8 @@ final class InflightWindow {
   }
 
   /**
-   * Removes all messages whose entries end at or before {@code matched}. One acknowledgement can cover several messages, because earlier acknowledgements may have been lost.
+   * Removes all messages whose entries end at or before {@code matched}. One acknowledgement can
+   * cover several messages, because earlier acknowledgements may have been lost.
    */
   void acknowledged(LogIndex matched) {
     while (!inFlight.isEmpty() && matched.isAtLeast(inFlight.peekFirst().last())) {

@@ -58,8 +58,8 @@ public final class Progress {
   }
 
   /**
-   * Whether the follower has acknowledged all entries that the leader has sent to it, so that a heartbeat would
-   * give no new information about its log.
+   * Whether the follower has acknowledged all entries that the leader has sent to it, so that a
+   * heartbeat would give no new information about its log.
    */
   public boolean isUpToDate() {
     return state == State.REPLICATE && match.equals(next.previous());
@@ -100,7 +100,8 @@ public final class Progress {
 
   /**
    * Handles a rejection: the follower's log does not contain the position before the entries of a
-   * message. A late rejection is ignored if the follower has acknowledged more since, or if the leader has sent another probe since.
+   * message. A late rejection is ignored if the follower has acknowledged more since, or if the
+   * leader has sent another probe since.
    *
    * @param previous the index before the entries of the rejected message
    * @param hint the last position of the follower's log that could match the leader's log
@@ -118,7 +119,8 @@ public final class Progress {
     if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {
       return false;
     }
-    // The follower's hint and the leader's search each skip whole terms that cannot match, so probing
+    // The follower's hint and the leader's search each skip whole terms that cannot match, so
+    // probing
     // takes one round trip for each conflicting term instead of each entry.
     next = leaderLog.lastThatCouldMatch(hint).index().min(previous.previous()).max(match).next();
     state = State.PROBE;
@@ -139,7 +141,8 @@ public final class Progress {
   // Snapshots (§7).
 
   /**
-   * Enters the state {@code SNAPSHOT}, because the leader has discarded the next entry that the follower needs.
+   * Enters the state {@code SNAPSHOT}, because the leader has discarded the next entry that the
+   * follower needs.
    */
   public void becomeSnapshot() {
     state = State.SNAPSHOT;

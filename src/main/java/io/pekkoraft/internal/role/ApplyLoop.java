@@ -12,7 +12,8 @@ import java.util.Collections;
 import java.util.SortedMap;
 
 /**
- * Applies committed entries (§5.3) in batches of limited size and duration. Between two batches the peer handles its other messages, so that a long log does not delay its replies to the leader.
+ * Applies committed entries (§5.3) in batches of limited size and duration. Between two batches the
+ * peer handles its other messages, so that a long log does not delay its replies to the leader.
  */
 final class ApplyLoop {
   private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
@@ -39,7 +40,9 @@ final class ApplyLoop {
   }
 
   /**
-   * The index that this peer has to apply before it has caught up. The group's commit index is not known until an entry of the current term is committed (§8). Until then, the target is at least the last index of the log.
+   * The index that this peer has to apply before it has caught up. The group's commit index is not
+   * known until an entry of the current term is committed (§8). Until then, the target is at least
+   * the last index of the log.
    */
   LogIndex catchUpTarget() {
     var log = state.log();
@@ -60,8 +63,8 @@ final class ApplyLoop {
   }
 
   /**
-   * Checks that this peer has not applied a command that the group skips. If this peer has applied the command, its state
-   * differs from that of the other peers.
+   * Checks that this peer has not applied a command that the group skips. If this peer has applied
+   * the command, its state differs from that of the other peers.
    */
   private void requireNotApplied(LogIndex skipped) {
     if (!applier.lastApplied().isAtLeast(skipped)) {
@@ -87,7 +90,8 @@ final class ApplyLoop {
   }
 
   /**
-   * Applies committed entries, unless the next entry has failed and its retry backoff has not ended.
+   * Applies committed entries, unless the next entry has failed and its retry backoff has not
+   * ended.
    *
    * @return whether an entry could not be applied
    */
@@ -100,7 +104,9 @@ final class ApplyLoop {
     var more =
         applier.applyCommitted(
             state.log(),
-            appliedCount -> appliedCount < peer.settings().maxApplyBatch() && peer.nanoTime() - began < limitNanos,
+            appliedCount ->
+                appliedCount < peer.settings().maxApplyBatch()
+                    && peer.nanoTime() - began < limitNanos,
             (index, entry, outcome) -> {
               peer.snapshots().applied(entry);
               peer.consistencyCheck().applied(index, entry);
@@ -124,7 +130,8 @@ final class ApplyLoop {
 
   private void reportUnavailableParts() {
     var current = applier.unavailableParts();
-    if (current != unavailableParts) { // The state machine returns the same map until the parts change.
+    if (current
+        != unavailableParts) { // The state machine returns the same map until the parts change.
       current.forEach(
           (part, reason) -> {
             if (!reason.equals(unavailableParts.get(part))) {

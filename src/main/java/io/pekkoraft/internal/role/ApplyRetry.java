@@ -45,8 +45,8 @@ final class ApplyRetry {
   }
 
   /**
-   * Whether the entry at {@code index} still has to be applied next. This is no longer so once the group has skipped
-   * the entry, or this peer has installed a leader's snapshot that includes it.
+   * Whether the entry at {@code index} still has to be applied next. This is no longer so once the
+   * group has skipped the entry, or this peer has installed a leader's snapshot that includes it.
    */
   private boolean isNext(LogIndex index) {
     return peer.applier().lastApplied().next().equals(index) && !isSkipped(index);

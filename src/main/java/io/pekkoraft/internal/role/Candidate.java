@@ -11,6 +11,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
 final class Candidate extends AbstractCandidate {
   /** The number of the store event that holds this peer's vote for itself. */
   private final long ownVoteEvent;
+
   private final boolean transfer;
 
   /**

@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Measures the time from when a leader sends a batch of entries until it has applied them. The time is measured for each batch, because
- * reading the clock for each command would cost too much.
+ * Measures the time from when a leader sends a batch of entries until it has applied them. The time
+ * is measured for each batch, because reading the clock for each command would cost too much.
  */
 final class CommandLatency {
   private final Peer peer;

@@ -67,7 +67,9 @@ final class ConsistencyCheck {
   }
 
   /**
-   * Whether the leader has to append a no-op so that the states can be compared after it. The previous no-op must have been applied; otherwise the log of a leader without a quorum would keep growing.
+   * Whether the leader has to append a no-op so that the states can be compared after it. The
+   * previous no-op must have been applied; otherwise the log of a leader without a quorum would
+   * keep growing.
    */
   boolean isDue() {
     return stateChanged

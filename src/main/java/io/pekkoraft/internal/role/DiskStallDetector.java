@@ -6,8 +6,9 @@ import io.pekkoraft.internal.protocol.SelfMessage;
 import java.time.Duration;
 
 /**
- * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeoutNanos}.
- * The timer is not restarted for each write, because most writes end long before it expires.
+ * Detects that the peer's own disk is stalled: a write has taken longer than {@code
+ * disk-timeoutNanos}. The timer is not restarted for each write, because most writes end long
+ * before it expires.
  */
 final class DiskStallDetector {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
@@ -51,8 +52,8 @@ final class DiskStallDetector {
   }
 
   /**
-   * Handles the timer's message. If the timer is late, the disk's confirmation may still be in the peer's
-   * mailbox, so the peer checks again later.
+   * Handles the timer's message. If the timer is late, the disk's confirmation may still be in the
+   * peer's mailbox, so the peer checks again later.
    *
    * @return whether the disk has just been found to be stalled
    */

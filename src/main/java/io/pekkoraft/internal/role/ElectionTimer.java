@@ -14,7 +14,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Expires when the peer has not heard from a leader for an election timeout. Each message of the leader restarts the election timer, so a restart must be cheap: it usually only moves the deadline. If the underlying Pekko timer fires before the deadline, that timer is set again for the remaining time.
+ * Expires when the peer has not heard from a leader for an election timeout. Each message of the
+ * leader restarts the election timer, so a restart must be cheap: it usually only moves the
+ * deadline. If the underlying Pekko timer fires before the deadline, that timer is set again for
+ * the remaining time.
  */
 final class ElectionTimer {
   private static final SelfMessage TIMEOUT = new SelfMessage.ElectionTimeout();
@@ -25,6 +28,7 @@ final class ElectionTimer {
   private final RandomGenerator random;
   private final Supplier<ElectionTimeout> timeout;
   private final IntSupplier rank;
+
   /** When the current timeout ends, in nanoseconds of {@code clock}. */
   private long deadline;
 
@@ -33,7 +37,10 @@ final class ElectionTimer {
 
   private boolean running;
 
-  /** Whether the deadline has passed, but expiry waits until the peer has handled the messages in its mailbox. */
+  /**
+   * Whether the deadline has passed, but expiry waits until the peer has handled the messages in
+   * its mailbox.
+   */
   private boolean recheckingMailbox;
 
   /**
@@ -76,7 +83,8 @@ final class ElectionTimer {
   }
 
   /**
-   * Restarts the timer for a staggered election, in which the voters become candidates one after the other.
+   * Restarts the timer for a staggered election, in which the voters become candidates one after
+   * the other.
    *
    * @param firstTimeout the election timeout from which the wait of the first candidate is derived
    * @param place how many peers become candidates before this peer
@@ -132,7 +140,9 @@ final class ElectionTimer {
   /** The remaining time of the current timeout; empty if the timer is not running. */
   Optional<Countdown> countdown() {
     var left = Math.max(0, deadline - clock.now());
-    return running ? Optional.of(new Countdown(Duration.ofNanos(left), currentTimeout)) : Optional.empty();
+    return running
+        ? Optional.of(new Countdown(Duration.ofNanos(left), currentTimeout))
+        : Optional.empty();
   }
 
   void cancel() {

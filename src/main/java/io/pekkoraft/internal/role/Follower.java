@@ -101,7 +101,8 @@ final class Follower extends Role {
   }
 
   /**
-   * Rejects the entries for lack of memory. The rejection names index 0. Every log contains that index, so the leader sees no conflict and leaves the follower's progress unchanged.
+   * Rejects the entries for lack of memory. The rejection names index 0. Every log contains that
+   * index, so the leader sees no conflict and leaves the follower's progress unchanged.
    */
   private Role rejectForMemory(AppendEntries request) {
     peer.snapshots().makeRoom();
@@ -309,7 +310,8 @@ final class Follower extends Role {
   }
 
   /**
-   * Redirects the waiting reads to the leader, because this peer can't answer them while it fails to apply an entry.
+   * Redirects the waiting reads to the leader, because this peer can't answer them while it fails
+   * to apply an entry.
    */
   @Override
   void onApplyFailed() {
@@ -328,7 +330,9 @@ final class Follower extends Role {
   }
 
   /**
-   * Becomes a pre-candidate; a quiescent follower first wakes its leader instead. A peer that must not become a candidate, such as a learner, stays a follower. Such a peer forgets its leader, which may be down, so that clients are no longer redirected to that leader.
+   * Becomes a pre-candidate; a quiescent follower first wakes its leader instead. A peer that must
+   * not become a candidate, such as a learner, stays a follower. Such a peer forgets its leader,
+   * which may be down, so that clients are no longer redirected to that leader.
    */
   @Override
   Role onElectionTimeout() {
@@ -348,7 +352,8 @@ final class Follower extends Role {
   }
 
   /**
-   * Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that may become a candidate does not need this, because its pre-vote requests wake the leader.
+   * Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that
+   * may become a candidate does not need this, because its pre-vote requests wake the leader.
    */
   private void wakeOtherVoters() {
     if (peer.settings().quiescence().isOn() && isMember(state.id())) {

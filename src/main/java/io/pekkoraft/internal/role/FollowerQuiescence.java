@@ -11,7 +11,8 @@ import java.util.OptionalLong;
 
 /**
  * The quiescence of a follower ({@code pekko-raft.quiescence}). A quiescent follower waits for the
- * failure detector to report that the leader's node is down. In case this report is lost, the follower also runs its election timer, with a long timeout.
+ * failure detector to report that the leader's node is down. In case this report is lost, the
+ * follower also runs its election timer, with a long timeout.
  */
 final class FollowerQuiescence {
   /** The minimum timeout of a quiescent follower, in heartbeat intervals of a quiescent group. */
@@ -21,7 +22,8 @@ final class FollowerQuiescence {
   private final PeerState state;
 
   /**
-   * The uid of the leader's node. A different uid means that the node was restarted, so that its peer no longer leads.
+   * The uid of the leader's node. A different uid means that the node was restarted, so that its
+   * peer no longer leads.
    */
   private OptionalLong leaderUid = OptionalLong.empty();
 

@@ -108,7 +108,9 @@ final class FollowerReads {
     reads.applied(peer.applier().lastApplied(), answer);
   }
 
-  /** Refuses all waiting reads with {@code NotLeader}, and names {@code leader} as the peer to ask. */
+  /**
+   * Refuses all waiting reads with {@code NotLeader}, and names {@code leader} as the peer to ask.
+   */
   void abandon(Optional<PeerId> leader) {
     reads.abandon(read -> read.replyTo().tell(StatusReply.error(new NotLeader(leader))));
   }

@@ -14,7 +14,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Detects that this peer and another peer disagree about their group, which indicates a misconfiguration. Either the other peer belongs to a different group, or it waits to found a new group with this peer, although this peer already belongs to a group.
+ * Detects that this peer and another peer disagree about their group, which indicates a
+ * misconfiguration. Either the other peer belongs to a different group, or it waits to found a new
+ * group with this peer, although this peer already belongs to a group.
  */
 final class ForeignGroupDetector {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -43,7 +45,10 @@ final class ForeignGroupDetector {
     this.state = peer.state();
   }
 
-  /** Records a message of another group. Publishes an event and answers the sender, at most once a minute for each sender and group. */
+  /**
+   * Records a message of another group. Publishes an event and answers the sender, at most once a
+   * minute for each sender and group.
+   */
   void heard(Envelope envelope) {
     var from = envelope.message().from();
     var now = peer.nanoTime();
@@ -56,7 +61,8 @@ final class ForeignGroupDetector {
         before == null
             || !before.group().equals(envelope.group())
             || now - before.reportedAt() > REPORT_INTERVAL_NANOS;
-    foreignPeers.put(from, mustReport ? new ForeignPeer(envelope.group(), now, now) : before.heardAgain(now));
+    foreignPeers.put(
+        from, mustReport ? new ForeignPeer(envelope.group(), now, now) : before.heardAgain(now));
     if (mustReport) {
       peer.publish(
           new RaftEvent.OtherGroupDetected(

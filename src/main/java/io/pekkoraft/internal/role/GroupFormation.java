@@ -31,8 +31,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Lets a new peer found or join a group before the peer becomes a follower. A group is founded once, by the founder with the lowest id (the first founder), after every founder has reported an empty disk. A majority would not
- * be enough: the other founders could hold entries that an earlier group has acknowledged. Only a founder that is being replaced need not report; see {@link #awaitedFounders}.
+ * Lets a new peer found or join a group before the peer becomes a follower. A group is founded
+ * once, by the founder with the lowest id (the first founder), after every founder has reported an
+ * empty disk. A majority would not be enough: the other founders could hold entries that an earlier
+ * group has acknowledged. Only a founder that is being replaced need not report; see {@link
+ * #awaitedFounders}.
  *
  * <pre>
  *   p1, first of the founders         p2 and p3
@@ -45,8 +48,11 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>A peer that is not a founder waits until the group's leader adds it. No peer sends anything
  * before its incarnation is durable.
  *
- * <p>All founders may lose their disks one after the other while the group continues with other peers. These founders must not found a second group with their empty disks. Therefore a peer stops acting as a founder once it
- * learns that the group knows it under another incarnation. The peer stores the mismatch in its journal, so that it does not act as a founder after a restart either.
+ * <p>All founders may lose their disks one after the other while the group continues with other
+ * peers. These founders must not found a second group with their empty disks. Therefore a peer
+ * stops acting as a founder once it learns that the group knows it under another incarnation. The
+ * peer stores the mismatch in its journal, so that it does not act as a founder after a restart
+ * either.
  */
 final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
@@ -82,7 +88,10 @@ final class GroupFormation {
   private long lastWriteNumber;
   private boolean incarnationDurable;
 
-  /** The number of rounds of discovery requests since the last peer was added to {@code discoveryRequests}. */
+  /**
+   * The number of rounds of discovery requests since the last peer was added to {@code
+   * discoveryRequests}.
+   */
   private int discoveryRounds;
 
   private Optional<RaftEvent.GroupNotJoined> reported = Optional.empty();
@@ -176,10 +185,11 @@ final class GroupFormation {
   }
 
   /**
-   * The other founders that have to report an empty disk. A founder that the placement driver is replacing may never answer, but the replacement can only complete after the group is founded. So after
-   * {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that founder,
-   * provided that the remaining founders are a majority. All founders remain voters, so two groups
-   * of the same founders can't both have a quorum.
+   * The other founders that have to report an empty disk. A founder that the placement driver is
+   * replacing may never answer, but the replacement can only complete after the group is founded.
+   * So after {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that
+   * founder, provided that the remaining founders are a majority. All founders remain voters, so
+   * two groups of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());
@@ -208,7 +218,8 @@ final class GroupFormation {
 
   /**
    * Founds the group if the discovery request of every awaited founder lists the same incarnations
-   * that this peer knows. A request with other incarnations may be outdated: it may have been sent while another founder still had a disk with the group's data.
+   * that this peer knows. A request with other incarnations may be outdated: it may have been sent
+   * while another founder still had a disk with the group's data.
    */
   private void foundIfAllAreEmpty() {
     var discovered = discoveredFounders();

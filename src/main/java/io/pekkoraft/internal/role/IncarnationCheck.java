@@ -18,8 +18,10 @@ import java.util.Optional;
  */
 final class IncarnationCheck {
   private final PeerState state;
+
   /** The version of the newer configuration on which the accepted report is based. */
   private LogIndex reportedVersion = LogIndex.ZERO;
+
   /** This peer's uncommitted configuration entry when it accepted a report of the leader. */
   private Optional<LogPosition> replaceableConfiguration = Optional.empty();
 

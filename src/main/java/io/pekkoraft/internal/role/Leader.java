@@ -46,7 +46,9 @@ import org.apache.pekko.pattern.StatusReply;
 import org.slf4j.event.Level;
 
 /**
- * Appends commands to its log, replicates them, and commits the entries that a quorum has stored (§5.3, §5.4.2). The leader writes entries to its own disk in parallel with replication (thesis §10.2.1).
+ * Appends commands to its log, replicates them, and commits the entries that a quorum has stored
+ * (§5.3, §5.4.2). The leader writes entries to its own disk in parallel with replication (thesis
+ * §10.2.1).
  */
 final class Leader extends Role {
   private final Term term;
@@ -128,8 +130,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Checks the sender's incarnation. The log may not name the incarnation of some followers yet: each of their replies must have
-   * the same incarnation as their first reply to this leader.
+   * Checks the sender's incarnation. The log may not name the incarnation of some followers yet:
+   * each of their replies must have the same incarnation as their first reply to this leader.
    */
   @Override
   boolean checkIncarnation(Reply reply) {
@@ -237,7 +239,9 @@ final class Leader extends Role {
   }
 
   /**
-   * Transfers leadership, because another peer may be able to apply the failed entry. After each failed attempt to apply it, the leader picks the next voter as its successor, because it does not know which peers can apply the entry.
+   * Transfers leadership, because another peer may be able to apply the failed entry. After each
+   * failed attempt to apply it, the leader picks the next voter as its successor, because it does
+   * not know which peers can apply the entry.
    */
   @Override
   void onApplyFailed() {
@@ -274,7 +278,9 @@ final class Leader extends Role {
   }
 
   /**
-   * Sends heartbeats and runs the leader's periodic checks. The leader steps down if no quorum has answered for an election timeout (check-quorum, thesis §6.2): another leader may exist by then, and the clients should find it.
+   * Sends heartbeats and runs the leader's periodic checks. The leader steps down if no quorum has
+   * answered for an election timeout (check-quorum, thesis §6.2): another leader may exist by then,
+   * and the clients should find it.
    */
   Role onHeartbeatTick() {
     if (quiescence.isQuiescent()) {
@@ -286,7 +292,8 @@ final class Leader extends Role {
     var silence = replicator.quorumSilentFor(quiescence.awakeSince());
     if (silence.compareTo(peer.electionTimeout().max()) > 0) {
       transfer.quorumLost();
-      return become.toFollowerByQuorumLoss(replicator.silentVoters(peer.electionTimeout().min()), silence);
+      return become.toFollowerByQuorumLoss(
+          replicator.silentVoters(peer.electionTimeout().min()), silence);
     }
     replicator.discardUnneeded();
     transfer.giveUpIfTimedOut();
@@ -320,7 +327,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Adapts the election timeout to the slowest follower, because the quorum may depend on that follower when others fail.
+   * Adapts the election timeout to the slowest follower, because the quorum may depend on that
+   * follower when others fail.
    */
   private void adaptElectionTimeout() {
     var current = replicator.silentFor(quiescence.awakeSince());
@@ -347,7 +355,11 @@ final class Leader extends Role {
     for (var divergence : digests.add(reply.from(), reply.index(), reply.digest())) {
       peer.publish(
           new RaftEvent.StateDiverged(
-              state.group(), state.id(), divergence.follower(), divergence.equalAt(), divergence.differentAt()));
+              state.group(),
+              state.id(),
+              divergence.follower(),
+              divergence.equalAt(),
+              divergence.differentAt()));
     }
     return this;
   }
@@ -378,7 +390,8 @@ final class Leader extends Role {
   }
 
   Role onQuiesceAck(QuiesceAck reply) {
-    if (replicator.replicatesTo(reply.from()) && !replicator.isStaleRound(reply.from(), reply.round())) {
+    if (replicator.replicatesTo(reply.from())
+        && !replicator.isStaleRound(reply.from(), reply.round())) {
       quiescence.answered(reply);
     }
     return this;
@@ -404,7 +417,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Transfers leadership, because this leader will have to refuse commands once the entries that wait for its disk exceed {@code proposals.max-pending-size}.
+   * Transfers leadership, because this leader will have to refuse commands once the entries that
+   * wait for its disk exceed {@code proposals.max-pending-size}.
    */
   @Override
   Role onDiskStalled() {
@@ -473,7 +487,8 @@ final class Leader extends Role {
   }
 
   private Role commit() {
-    commitThrough(CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex));
+    commitThrough(
+        CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex));
     reads.answer(this::answer);
     membership.continueChange();
     transfer.transferIfReady();
@@ -481,8 +496,8 @@ final class Leader extends Role {
   }
 
   /**
-   * Steps down after this leader's removal: it is no longer a voter, and the configuration without it is
-   * committed (§6).
+   * Steps down after this leader's removal: it is no longer a voter, and the configuration without
+   * it is committed (§6).
    */
   private Role stepDown() {
     // Tells the followers, including removed ones, that the configuration is committed.

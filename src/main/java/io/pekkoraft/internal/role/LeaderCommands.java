@@ -17,8 +17,8 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.apply.Applier.FailedEntry;
+import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.role.PendingReplies.ReplyFactory;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.util.EnumMap;
@@ -67,7 +67,10 @@ final class LeaderCommands {
    *     client
    */
   void append(
-      Request<?> request, Optional<PeerId> successor, Supplier<LogEntry> newEntry, ReplyFactory reply) {
+      Request<?> request,
+      Optional<PeerId> successor,
+      Supplier<LogEntry> newEntry,
+      ReplyFactory reply) {
     try {
       successor.ifPresent(this::refuseDuringTransfer);
       if (peer.applyRetry().failure().isPresent()) {
@@ -100,7 +103,8 @@ final class LeaderCommands {
   }
 
   /**
-   * Fails all pending commands, because none of them can be applied while this leader fails to apply a committed entry.
+   * Fails all pending commands, because none of them can be applied while this leader fails to
+   * apply a committed entry.
    */
   void applyFailed() {
     var stopped = peer.applyRetry().failure().orElseThrow();
@@ -173,7 +177,8 @@ final class LeaderCommands {
 
   /**
    * Limits the size of the entries that wait for the leader's disk. The limit on pending commands
-   * does not bound them: an entry is committed once a quorum of followers has stored it, even if the leader has not. Commands therefore complete while unwritten entries accumulate.
+   * does not bound them: an entry is committed once a quorum of followers has stored it, even if
+   * the leader has not. Commands therefore complete while unwritten entries accumulate.
    */
   private void requireDiskToKeepUp() {
     var staged = peer.store().stagedBytes();
@@ -264,7 +269,10 @@ final class LeaderCommands {
     private final PeerState state;
     private final Map<Reason, Unreported> unreported = new EnumMap<>(Reason.class);
 
-    /** The number of refusals since the last report, which was made at {@code reportedAt} (in nanoseconds). */
+    /**
+     * The number of refusals since the last report, which was made at {@code reportedAt} (in
+     * nanoseconds).
+     */
     private record Unreported(int count, long reportedAt) {}
 
     RefusalReporter(Peer peer) {

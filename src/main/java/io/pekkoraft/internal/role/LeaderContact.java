@@ -19,12 +19,16 @@ final class LeaderContact {
   private final RaftSettings settings;
   private final MailboxClock clock;
   private final RecentDelays recentDelays = new RecentDelays();
+
   /** When the leader's silence began, in nanoseconds of {@code clock}. */
   private long heardAt;
 
   private Optional<Long> votedAt = Optional.empty();
 
-  /** The leader that sent the last message; null if the time until that leader's next message must not count as a delay. */
+  /**
+   * The leader that sent the last message; null if the time until that leader's next message must
+   * not count as a delay.
+   */
   private Sender lastSender;
 
   private record Sender(Term term, PeerId leader) {}
@@ -60,8 +64,9 @@ final class LeaderContact {
   }
 
   /**
-   * Records a message of a leader of an older term. The time since that leader's previous message counts as a delay if the election timeout can be extended to cover that time. A longer silence suggests that the leader was disconnected, not
-   * slow.
+   * Records a message of a leader of an older term. The time since that leader's previous message
+   * counts as a delay if the election timeout can be extended to cover that time. A longer silence
+   * suggests that the leader was disconnected, not slow.
    */
   void heardDeposedLeader(Term inTerm, PeerId leader) {
     var silence = Duration.ofNanos(clock.now() - heardAt);
@@ -85,7 +90,8 @@ final class LeaderContact {
   }
 
   /**
-   * Records that the leader is quiescent, so that the time without heartbeats does not extend the election timeout.
+   * Records that the leader is quiescent, so that the time without heartbeats does not extend the
+   * election timeout.
    */
   void leaderQuiescent() {
     lastSender = null;

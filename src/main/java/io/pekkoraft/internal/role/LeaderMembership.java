@@ -52,14 +52,17 @@ final class LeaderMembership {
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
   /**
-   * The first heartbeat round after the change was requested. New voters must answer this round or a later one.
+   * The first heartbeat round after the change was requested. New voters must answer this round or
+   * a later one.
    */
   private long requiredRound;
 
   /** The removed peers that have not acknowledged their removal yet. */
   private final SortedMap<PeerId, RemovedPeerNotifier> removedPeers = new TreeMap<>();
 
-  /** The leader's incarnation, and the incarnation in each follower's first reply to this leader. */
+  /**
+   * The leader's incarnation, and the incarnation in each follower's first reply to this leader.
+   */
   private final SortedMap<PeerId, Incarnation> knownIncarnations = new TreeMap<>();
 
   LeaderMembership(
@@ -259,7 +262,10 @@ final class LeaderMembership {
     replicator.endBatch();
   }
 
-  /** Takes the next step of the change if the commit index allows it: appends C(new), or replies to the client. */
+  /**
+   * Takes the next step of the change if the commit index allows it: appends C(new), or replies to
+   * the client.
+   */
   void continueChange() {
     state
         .membership()
@@ -269,10 +275,7 @@ final class LeaderMembership {
       if (currentChange.isPresent() && catchingUp.isEmpty()) {
         completeRequest(StatusReply.success(state.membership().latest()));
       }
-      removedPeers
-          .values()
-          .forEach(
-              notifier -> notifier.committed(replicator.rounds().last()));
+      removedPeers.values().forEach(notifier -> notifier.committed(replicator.rounds().last()));
     }
   }
 
@@ -318,8 +321,10 @@ final class LeaderMembership {
   }
 
   /**
-   * Whether {@code reply} may determine the recorded incarnation of a follower. The reply must answer an {@code AppendEntries} that was sent since replication to the follower last started.
-   * Other replies, such as those to snapshot chunks, may be delayed messages of an earlier incarnation.
+   * Whether {@code reply} may determine the recorded incarnation of a follower. The reply must
+   * answer an {@code AppendEntries} that was sent since replication to the follower last started.
+   * Other replies, such as those to snapshot chunks, may be delayed messages of an earlier
+   * incarnation.
    */
   private boolean isCurrentAppendReply(Reply reply) {
     return reply instanceof AppendAccepted accepted
@@ -362,7 +367,9 @@ final class LeaderMembership {
     return true;
   }
 
-  /** Adds the incarnations of voters. Learners have no vote, so their incarnations do not matter. */
+  /**
+   * Adds the incarnations of voters. Learners have no vote, so their incarnations do not matter.
+   */
   private Configuration withKnownIncarnations(Configuration configuration) {
     var voters = new TreeMap<>(knownIncarnations);
     voters.keySet().retainAll(configuration.voters());

@@ -18,7 +18,8 @@ import java.util.TreeMap;
  *     └──── not idle, a request, or a follower is not quiescent ─┘
  * </pre>
  *
- * <p>About every {@code quiescence.heartbeat-interval}, a quiescent leader checks whether all followers still agree.
+ * <p>About every {@code quiescence.heartbeat-interval}, a quiescent leader checks whether all
+ * followers still agree.
  */
 final class LeaderQuiescence {
   private static final SelfMessage HEARTBEAT = new SelfMessage.HeartbeatTick();
@@ -67,7 +68,9 @@ final class LeaderQuiescence {
   }
 
   /**
-   * Schedules the next tick. The timer is not periodic: ticks would accumulate in the mailbox of a busy leader, and each of them would count as a heartbeat interval in which the followers could have answered.
+   * Schedules the next tick. The timer is not periodic: ticks would accumulate in the mailbox of a
+   * busy leader, and each of them would count as a heartbeat interval in which the followers could
+   * have answered.
    */
   private void scheduleTick(Duration wait) {
     peer.timers().startSingleTimer(HEARTBEAT, HEARTBEAT, wait);
@@ -176,8 +179,7 @@ final class LeaderQuiescence {
   }
 
   /**
-   * Schedules the next check, randomized so that not all groups of a node check at the same
-   * time.
+   * Schedules the next check, randomized so that not all groups of a node check at the same time.
    */
   private void scheduleCheck() {
     var interval = peer.settings().quiescence().heartbeatInterval().toNanos();

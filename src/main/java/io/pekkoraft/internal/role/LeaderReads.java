@@ -65,7 +65,8 @@ final class LeaderReads {
   /**
    * Whether a read with this consistency can be answered at once from the current state.
    *
-   * @param mayTransfer whether another peer may take over through a leadership transfer. The lease is then not safe, because followers vote in a transfer despite their lease promise
+   * @param mayTransfer whether another peer may take over through a leadership transfer. The lease
+   *     is then not safe, because followers vote in a transfer despite their lease promise
    */
   boolean isFreshEnough(ReadConsistency consistency, boolean mayTransfer) {
     var applied = peer.applier().lastApplied();
@@ -76,7 +77,8 @@ final class LeaderReads {
         applied.isAtLeast(replicator.firstOwnIndex()) && applied.isAtLeast(state.log().committed());
     var confirmedRoundStart = replicator.rounds().confirmedRoundStart();
     if (consistency instanceof ReadConsistency.Stale stale) {
-      return hasAppliedAllCommitted && peer.nanoTime() - confirmedRoundStart <= stale.atMost().toNanos();
+      return hasAppliedAllCommitted
+          && peer.nanoTime() - confirmedRoundStart <= stale.atMost().toNanos();
     }
     return consistency instanceof ReadConsistency.Lease
         && hasAppliedAllCommitted

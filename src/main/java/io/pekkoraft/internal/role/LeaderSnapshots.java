@@ -155,7 +155,10 @@ final class LeaderSnapshots {
     return senders.containsKey(follower) ? senders.get(follower).progress() : 0;
   }
 
-  /** Restarts the transfers whose snapshot could not be read, and resends chunks that may have been lost. Called with each regular heartbeat. */
+  /**
+   * Restarts the transfers whose snapshot could not be read, and resends chunks that may have been
+   * lost. Called with each regular heartbeat.
+   */
   void tick() {
     var again = List.copyOf(toRestart);
     toRestart.clear();

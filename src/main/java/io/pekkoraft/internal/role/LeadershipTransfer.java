@@ -44,7 +44,8 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Whether a successor may take over: a transfer is under way, or an earlier transfer has timed out after {@code TimeoutNow} was sent.
+   * Whether a successor may take over: a transfer is under way, or an earlier transfer has timed
+   * out after {@code TimeoutNow} was sent.
    */
   boolean successorMayTakeOver() {
     return isUnderWay() || timeoutNowSent;
@@ -142,7 +143,9 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Asks the successor to take over once it has the whole log. The leader also waits until it has applied all entries, so that its clients receive their results. A leader that cannot apply an entry does not wait for that, because its clients have already received an error.
+   * Asks the successor to take over once it has the whole log. The leader also waits until it has
+   * applied all entries, so that its clients receive their results. A leader that cannot apply an
+   * entry does not wait for that, because its clients have already received an error.
    */
   void transferIfReady() {
     underWay

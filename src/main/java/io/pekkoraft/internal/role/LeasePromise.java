@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
  * its leader can answer reads without asking the followers (thesis §6.4.1).
  *
  * <p>The leader sends the lease duration in its requests, because this peer's settings may differ.
- * The promise lasts at least that duration from the arrival of each request. A
- * request never shortens the promise.
+ * The promise lasts at least that duration from the arrival of each request. A request never
+ * shortens the promise.
  *
  * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
  * not survive a restart. The journal therefore stores the duration of the longest promise that may
@@ -37,7 +37,9 @@ final class LeasePromise {
     return Duration.ofNanos(Math.max(0, untilNanos - nanoTime.getAsLong()));
   }
 
-  /** Promises a lease of {@code nanos} nanoseconds from now, and stores the duration if necessary. */
+  /**
+   * Promises a lease of {@code nanos} nanoseconds from now, and stores the duration if necessary.
+   */
   void give(long nanos) {
     var now = nanoTime.getAsLong();
     if (now + nanos - untilNanos > 0) {

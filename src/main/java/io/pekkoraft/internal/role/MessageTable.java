@@ -146,7 +146,8 @@ final class MessageTable {
         .onMessage(ReadRequest.class, role::onRead)
         .onMessage(SessionRequest.class, m -> ifLeader(m, leader -> leader.onSessionRequest(m)))
         .onMessage(TakeSnapshot.class, role::onTakeSnapshot)
-        .onMessage(TransferLeadership.class, m -> ifLeader(m, leader -> leader.onTransferLeadership(m)))
+        .onMessage(
+            TransferLeadership.class, m -> ifLeader(m, leader -> leader.onTransferLeadership(m)))
         .onMessage(ChangeMembership.class, m -> ifLeader(m, leader -> leader.onChangeMembership(m)))
         .onMessage(SkipEntry.class, m -> ifLeader(m, leader -> leader.onSkipEntry(m)))
         .onMessage(GetMembers.class, m -> ifLeader(m, leader -> leader.onGetMembers(m)))

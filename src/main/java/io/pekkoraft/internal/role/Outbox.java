@@ -22,7 +22,9 @@ final class Outbox {
   /** A message that is sent when the store event with the number {@code staged} is durable. */
   private record Held(long staged, PeerId to, PeerMessage message) {
     /**
-     * Whether {@code later} makes this message superfluous. Both must be acceptances, or both rejections, for the same leader and term. The round of {@code later} must not be lower; for an acceptance, its match index must not be lower either.
+     * Whether {@code later} makes this message superfluous. Both must be acceptances, or both
+     * rejections, for the same leader and term. The round of {@code later} must not be lower; for
+     * an acceptance, its match index must not be lower either.
      */
     boolean isSupersededBy(Held later) {
       if (!to.equals(later.to) || !message.term().equals(later.message.term())) {

@@ -56,7 +56,8 @@ final class Peer {
   private Optional<Long> preparingToStopSince = Optional.empty();
 
   /**
-   * @param restored the state that was loaded from the recovered snapshot; empty if there is no snapshot
+   * @param restored the state that was loaded from the recovered snapshot; empty if there is no
+   *     snapshot
    */
   Peer(
       ActorContext<RaftMessage> context,
@@ -192,7 +193,8 @@ final class Peer {
   }
 
   /**
-   * Prepares this peer to be stopped: for the duration of {@code transfer-timeout} it does not become a candidate.
+   * Prepares this peer to be stopped: for the duration of {@code transfer-timeout} it does not
+   * become a candidate.
    */
   void prepareToStop() {
     preparingToStopSince = Optional.of(nanoTime());

@@ -12,7 +12,9 @@ import org.slf4j.event.Level;
 
 /**
  * Publishes the events of a peer and logs them with SLF4J. Each log line has the peer's {@code
- * group}, {@code peer}, {@code role} and {@code term} in its MDC. The MDC is filled only when a line is logged, not for each message that the peer handles, because most messages cause no log line.
+ * group}, {@code peer}, {@code role} and {@code term} in its MDC. The MDC is filled only when a
+ * line is logged, not for each message that the peer handles, because most messages cause no log
+ * line.
  */
 final class PeerEventLog {
   private static final List<String> MDC_KEYS = List.of("group", "peer", "role", "term");

@@ -28,7 +28,9 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Decides when a peer takes a snapshot, which snapshot is in effect, and which entries the log
- * keeps (§7). The snapshot in effect is the one from which the peer recovers after a restart; the journal names it. The previous snapshot file is deleted only after the journal durably names the new one.
+ * keeps (§7). The snapshot in effect is the one from which the peer recovers after a restart; the
+ * journal names it. The previous snapshot file is deleted only after the journal durably names the
+ * new one.
  */
 final class PeerSnapshots {
   private final Peer peer;
@@ -39,13 +41,12 @@ final class PeerSnapshots {
   /** The client that has requested the snapshot that is being taken; empty if no client has. */
   private Optional<ActorRef<StatusReply<LogPosition>>> requester = Optional.empty();
 
-  /**
-   * The size in bytes of the entries that were applied after the last snapshot began.
-   */
+  /** The size in bytes of the entries that were applied after the last snapshot began. */
   private long bytesSinceSnapshot;
 
   /**
-   * The value of {@code bytesSinceSnapshot} just before the last snapshot began. It is added back if that snapshot fails.
+   * The value of {@code bytesSinceSnapshot} just before the last snapshot began. It is added back
+   * if that snapshot fails.
    */
   private long bytesBeforeSnapshot;
 
@@ -103,7 +104,8 @@ final class PeerSnapshots {
         !taking
             && (applied.isAtLeast(retryAtIndex) || hasRetryDelayPassed())
             && !state.log().isWithinSkip(applied);
-    var sinceSnapshot = new AppliedEntries(applied.value() - lastIncludedIndex().value(), bytesSinceSnapshot);
+    var sinceSnapshot =
+        new AppliedEntries(applied.value() - lastIncludedIndex().value(), bytesSinceSnapshot);
     var lastLength = inEffect.map(SnapshotMeta::length).orElse(0L);
     var policy = peer.settings().snapshots().policy();
     if (mayTry && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
@@ -161,7 +163,8 @@ final class PeerSnapshots {
                   new ChangeRefused(
                       ChangeRefused.Reason.IN_PROGRESS,
                       state.id() + " is already taking a snapshot. Try again shortly.")));
-    } else if (inEffect.isPresent() && lastIncludedIndex().isAtLeast(peer.applier().lastApplied())) {
+    } else if (inEffect.isPresent()
+        && lastIncludedIndex().isAtLeast(peer.applier().lastApplied())) {
       request.replyTo().tell(StatusReply.success(inEffect.get().position()));
     } else if (state.log().isWithinSkip(peer.applier().lastApplied())) {
       request
@@ -223,7 +226,9 @@ final class PeerSnapshots {
   }
 
   /**
-   * Rejects a snapshot that includes a command which a later entry of the log skips. Once the skip is committed, this peer has to rebuild its state without that command, which would be impossible from such a snapshot.
+   * Rejects a snapshot that includes a command which a later entry of the log skips. Once the skip
+   * is committed, this peer has to rebuild its state without that command, which would be
+   * impossible from such a snapshot.
    */
   private Taking rejectIfSkipped(Taking result) {
     return result instanceof Taken taken
@@ -254,7 +259,9 @@ final class PeerSnapshots {
   }
 
   /**
-   * Frees memory if the log has reached its limit or other peers of the node need the memory. The peer cannot wait until it applies the next entry, because no entry may follow while commands are refused.
+   * Frees memory if the log has reached its limit or other peers of the node need the memory. The
+   * peer cannot wait until it applies the next entry, because no entry may follow while commands
+   * are refused.
    */
   void makeRoom() {
     if (mustFreeMemory()) {
@@ -272,8 +279,10 @@ final class PeerSnapshots {
 
   /**
    * Whether a follower must reject entries, because it is short of memory and cannot free any: its
-   * snapshot is slow or has failed, or it cannot apply an entry. A leader's log is limited to {@code max-log-size}; a follower's log may grow to twice that size. Without this reserve, a group in which no peer can
-   * apply a command could not replicate the entry that skips the command.
+   * snapshot is slow or has failed, or it cannot apply an entry. A leader's log is limited to
+   * {@code max-log-size}; a follower's log may grow to twice that size. Without this reserve, a
+   * group in which no peer can apply a command could not replicate the entry that skips the
+   * command.
    */
   boolean mustRejectEntries() {
     var cannotApply = peer.applyRetry().failure().isPresent();

@@ -5,8 +5,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when a leader transfers leadership to a peer with a higher leader priority ({@code pekko-raft.leadership}). That preferred peer must keep up with the leader's log for a waiting time first, so that an unstable peer does
- * not cause repeated transfers. The waiting time doubles after each failed transfer, because each attempt interrupts the clients: the leader accepts no commands during a transfer.
+ * Decides when a leader transfers leadership to a peer with a higher leader priority ({@code
+ * pekko-raft.leadership}). That preferred peer must keep up with the leader's log for a waiting
+ * time first, so that an unstable peer does not cause repeated transfers. The waiting time doubles
+ * after each failed transfer, because each attempt interrupts the clients: the leader accepts no
+ * commands during a transfer.
  */
 final class PreferredLeaderPolicy {
   /** The longest waiting time is 64 times the first one. */

@@ -37,7 +37,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The behavior of a peer before its first role. The peer waits until its store has read the journal and its snapshot is loaded. A peer that belongs to no group founds or joins one ({@link GroupFormation}).
+ * The behavior of a peer before its first role. The peer waits until its store has read the journal
+ * and its snapshot is loaded. A peer that belongs to no group founds or joins one ({@link
+ * GroupFormation}).
  */
 public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final TimerScheduler<RaftMessage> timers;
@@ -228,7 +230,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   /** Creates the exception that stops a peer after its child actor {@code child} has failed. */
-  static IllegalStateException childFailure(String group, PeerId id, String child, Throwable cause) {
+  static IllegalStateException childFailure(
+      String group, PeerId id, String child, Throwable cause) {
     return new IllegalStateException(
         group
             + "/"

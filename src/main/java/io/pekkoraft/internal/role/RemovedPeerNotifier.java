@@ -45,7 +45,8 @@ final class RemovedPeerNotifier {
   }
 
   /**
-   * Counts a heartbeat that is about to be sent. Heartbeats count only after the removal is committed.
+   * Counts a heartbeat that is about to be sent. Heartbeats count only after the removal is
+   * committed.
    *
    * @return whether the limit of heartbeats is reached, so that the leader gives up
    */

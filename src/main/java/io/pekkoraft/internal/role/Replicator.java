@@ -29,7 +29,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Replicates a leader's log to its followers (§5.3). New entries are collected in batches. Each batch goes to the leader's own store and to the followers in parallel (thesis §10.2.1).
+ * Replicates a leader's log to its followers (§5.3). New entries are collected in batches. Each
+ * batch goes to the leader's own store and to the followers in parallel (thesis §10.2.1).
  */
 final class Replicator {
   private final Peer peer;
@@ -52,8 +53,8 @@ final class Replicator {
   private final SortedSet<PeerId> catchingUp = new TreeSet<>();
 
   /**
-   * The heartbeat round in which replication to a follower was restarted. The follower's replies
-   * to earlier rounds do not count.
+   * The heartbeat round in which replication to a follower was restarted. The follower's replies to
+   * earlier rounds do not count.
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
@@ -82,7 +83,8 @@ final class Replicator {
     this.firstOwnIndex = lastBatchedIndex.next();
     this.lastIndexAtPreviousHeartbeat = lastBatchedIndex;
     this.lastHeartbeat = peer.nanoTime();
-    this.leaseNanos = peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
+    this.leaseNanos =
+        peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
     this.rounds = new HeartbeatRounds(state.id(), lastHeartbeat);
     state.configuration().peersExcept(state.id()).forEach(this::startReplication);
   }
@@ -126,7 +128,8 @@ final class Replicator {
   // Sending.
 
   /**
-   * Appends an entry to the log and to the current batch. The batch is sent with the next flush, or as soon as it is full.
+   * Appends an entry to the log and to the current batch. The batch is sent with the next flush, or
+   * as soon as it is full.
    */
   LogIndex append(LogEntry entry) {
     var index = state.append(entry);
@@ -166,8 +169,8 @@ final class Replicator {
   }
 
   /**
-   * Sends a follower new entries as far as its in-flight window allows, or starts to send a snapshot if the
-   * follower's next entry is discarded.
+   * Sends a follower new entries as far as its in-flight window allows, or starts to send a
+   * snapshot if the follower's next entry is discarded.
    */
   private void replicate(PeerId follower, Progress progress) {
     if (progress.next().previous().compareTo(state.log().base().index()) < 0) {
@@ -209,8 +212,8 @@ final class Replicator {
   }
 
   /**
-   * Begins a round and asks only the fastest followers that make up a quorum, if they are known. If one of these peers does
-   * not answer, the replies to the next heartbeat can confirm the round.
+   * Begins a round and asks only the fastest followers that make up a quorum, if they are known. If
+   * one of these peers does not answer, the replies to the next heartbeat can confirm the round.
    */
   void beginRoundWithFastestQuorum() {
     var fastest = rounds.fastestMajority(state.configuration());
@@ -256,7 +259,10 @@ final class Replicator {
     return silence;
   }
 
-  /** Sends a heartbeat to all followers. A follower that is being probed may be probed again, in case the last probe was lost. */
+  /**
+   * Sends a heartbeat to all followers. A follower that is being probed may be probed again, in
+   * case the last probe was lost.
+   */
   void heartbeat() {
     heartbeat(false);
   }
@@ -278,7 +284,9 @@ final class Replicator {
   }
 
   /**
-   * Whether a follower lags by at most about one heartbeat interval: it has answered the last round that began before the most recent regular heartbeat, and has all entries that were in the log at that heartbeat.
+   * Whether a follower lags by at most about one heartbeat interval: it has answered the last round
+   * that began before the most recent regular heartbeat, and has all entries that were in the log
+   * at that heartbeat.
    */
   boolean keepsUp(PeerId follower) {
     return rounds.answeredBy(follower) >= previousRound
@@ -398,8 +406,9 @@ final class Replicator {
 
   /**
    * The indexes after which followers still need the log, because they are installing a snapshot or
-   * have just done so. If those entries were discarded meanwhile, the followers would need another snapshot, and might never catch up. Followers that have been silent for long do not count, because they may
-   * never return.
+   * have just done so. If those entries were discarded meanwhile, the followers would need another
+   * snapshot, and might never catch up. Followers that have been silent for long do not count,
+   * because they may never return.
    */
   Collection<LogIndex> logNeededAfter() {
     var needed = new ArrayList<>(snapshots.beingReceived());

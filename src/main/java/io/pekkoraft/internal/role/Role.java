@@ -78,7 +78,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Stops the peer after one of its child actors has failed. The peer releases its resources at once, because its {@code PostStop} signal only arrives after all other children have stopped.
+   * Stops the peer after one of its child actors has failed. The peer releases its resources at
+   * once, because its {@code PostStop} signal only arrives after all other children have stopped.
    */
   Behavior<RaftMessage> onFailed(String child, Throwable cause) {
     onStop();
@@ -86,7 +87,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Releases the peer's resources and fails its waiting requests. The peer is unregistered first, so that clients that retry do not find the stopped peer.
+   * Releases the peer's resources and fails its waiting requests. The peer is unregistered first,
+   * so that clients that retry do not find the stopped peer.
    */
   Role onStop() {
     if (!stopped) {
@@ -111,8 +113,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   // Messages of other peers.
 
   /**
-   * Handles another peer's report that the group knows this peer under another incarnation. Unlike most messages, the report does not change this
-   * peer's term.
+   * Handles another peer's report that the group knows this peer under another incarnation. Unlike
+   * most messages, the report does not change this peer's term.
    */
   Role onIncarnationMismatch(IncarnationMismatch message) {
     var byLeader =
@@ -138,7 +140,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Handles a pre-vote reply. The voter may be in an older term, so the reply counts if the term of the request that it answers is this peer's current term.
+   * Handles a pre-vote reply. The voter may be in an older term, so the reply counts if the term of
+   * the request that it answers is this peer's current term.
    */
   Role onPreVoteReply(PreVoteReply reply) {
     if (reply.term().isNewerThan(state.term())) {
@@ -150,8 +153,10 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Handles a vote request. While this peer may have an active leader, it ignores the request (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or reconnected peer therefore does not disrupt the group with a
-   * newer term, and a leader can rely on a quorum that has answered it recently (thesis §6.4.1).
+   * Handles a vote request. While this peer may have an active leader, it ignores the request
+   * (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or reconnected
+   * peer therefore does not disrupt the group with a newer term, and a leader can rely on a quorum
+   * that has answered it recently (thesis §6.4.1).
    */
   Role onRequestVote(RequestVote request) {
     onLeaderlessPeer(request.from());
@@ -195,8 +200,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Creates a rejection of {@code request}. The rejection names the last position at which this peer's log could
-   * match the leader's.
+   * Creates a rejection of {@code request}. The rejection names the last position at which this
+   * peer's log could match the leader's.
    */
   protected final AppendRejected rejection(AppendEntries request) {
     var previous = request.previous();
@@ -237,8 +242,10 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Whether a leader may still be active, so that this peer must not help to elect another one. This is so if the peer has heard from the leader recently (thesis §4.2.3) or has promised it a lease. The promise also holds after a crash, and
-   * in a newer term in which the peer knows no leader (thesis §6.4.1).
+   * Whether a leader may still be active, so that this peer must not help to elect another one.
+   * This is so if the peer has heard from the leader recently (thesis §4.2.3) or has promised it a
+   * lease. The promise also holds after a crash, and in a newer term in which the peer knows no
+   * leader (thesis §6.4.1).
    */
   boolean mayHaveActiveLeader() {
     return peer.leasePromise().isValid();
@@ -406,7 +413,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
         .digest()
         .ifPresent(
             digest ->
-                reportDigest(new StateDigestReply(state.id(), state.term(), result.index(), digest)));
+                reportDigest(
+                    new StateDigestReply(state.id(), state.term(), result.index(), digest)));
     return this;
   }
 
@@ -481,7 +489,9 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Refuses an {@code AtLeast} read whose index the group has not committed. A read whose index is not applied gets here only after ReadIndex, and by then this peer has applied every index that a client can have received before the read.
+   * Refuses an {@code AtLeast} read whose index the group has not committed. A read whose index is
+   * not applied gets here only after ReadIndex, and by then this peer has applied every index that
+   * a client can have received before the read.
    */
   private void requireExistingIndex(ReadConsistency consistency) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast

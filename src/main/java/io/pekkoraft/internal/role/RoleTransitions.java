@@ -23,7 +23,8 @@ final class RoleTransitions {
   private Optional<Long> leaderlessSince = Optional.empty();
 
   /**
-   * When this peer lost its quorum as the leader, in nanoseconds; empty if it has not lost a quorum, or has known a leader since.
+   * When this peer lost its quorum as the leader, in nanoseconds; empty if it has not lost a
+   * quorum, or has known a leader since.
    */
   private Optional<Long> quorumLostAt = Optional.empty();
 
@@ -54,7 +55,9 @@ final class RoleTransitions {
   }
 
   /**
-   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election timer is not restarted. Otherwise a candidate that cannot win could keep all other peers from starting an election, by sending ever newer terms.
+   * Becomes a follower in a newer term, in which this peer has not voted (§5.1). A running election
+   * timer is not restarted. Otherwise a candidate that cannot win could keep all other peers from
+   * starting an election, by sending ever newer terms.
    */
   Role toFollower(Term newer) {
     state.startTerm(newer);

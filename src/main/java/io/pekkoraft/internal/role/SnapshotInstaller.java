@@ -23,6 +23,7 @@ final class SnapshotInstaller {
   private final Peer peer;
   private final PeerState state;
   private final SnapshotReceiver receiver;
+
   /** The progress that was last published, in tenths of the snapshot. */
   private int publishedTenths;
 

@@ -29,7 +29,8 @@ final class TermCheck {
   }
 
   /** Handles a message by its term, and ignores the message if its term is stale. */
-  <M extends PeerMessage> Role handle(Role role, M message, BiFunction<Role, M, Role> onCurrentTerm) {
+  <M extends PeerMessage> Role handle(
+      Role role, M message, BiFunction<Role, M, Role> onCurrentTerm) {
     return handle(role, message, onCurrentTerm, (receiver, ignored) -> receiver);
   }
 
@@ -41,7 +42,10 @@ final class TermCheck {
    * @param onStaleTerm handles a message of an older term
    */
   <M extends PeerMessage> Role handle(
-      Role role, M message, BiFunction<Role, M, Role> onCurrentTerm, BiFunction<Role, M, Role> onStaleTerm) {
+      Role role,
+      M message,
+      BiFunction<Role, M, Role> onCurrentTerm,
+      BiFunction<Role, M, Role> onStaleTerm) {
     if (message.term().isNewerThan(state.term())) {
       return onCurrentTerm.apply(become.toFollower(message.term()), message);
     }

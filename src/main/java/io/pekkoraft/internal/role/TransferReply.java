@@ -7,7 +7,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Delays the reply to a {@code TransferLeadership} request until the former leader knows the next leader. The result is not known earlier: the former leader steps down when the election begins, and a peer other than the successor may win that election.
+ * Delays the reply to a {@code TransferLeadership} request until the former leader knows the next
+ * leader. The result is not known earlier: the former leader steps down when the election begins,
+ * and a peer other than the successor may win that election.
  */
 final class TransferReply {
   private record Waiting(PeerId successor, ActorRef<StatusReply<PeerId>> replyTo) {}

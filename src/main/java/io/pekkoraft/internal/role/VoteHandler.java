@@ -16,7 +16,8 @@ final class VoteHandler {
   }
 
   /**
-   * Answers a pre-vote request. A newer term in the request does not change this peer's term (thesis §9.6).
+   * Answers a pre-vote request. A newer term in the request does not change this peer's term
+   * (thesis §9.6).
    *
    * @param electionWouldDisrupt whether an election could disrupt a working leader
    */

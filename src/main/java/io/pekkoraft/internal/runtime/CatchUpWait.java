@@ -16,7 +16,10 @@ import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Waits until a peer that was just started has caught up with its group: the peer knows a leader, and has applied the log through the first commit index that a leader reported during the wait. */
+/**
+ * Waits until a peer that was just started has caught up with its group: the peer knows a leader,
+ * and has applied the log through the first commit index that a leader reported during the wait.
+ */
 public final class CatchUpWait {
   private final ActorSystem<?> system;
   private final Supplier<CompletionStage<SortedMap<PeerId, RaftStatus>>> statuses;
@@ -37,7 +40,10 @@ public final class CatchUpWait {
     this.deadlineNanos = System.nanoTime() + settings.timeout().toNanos();
   }
 
-  /** Starts polling the peers' statuses. The result fails with {@link OutcomeUnknown} after {@code pekko-raft.client.timeout}, or when the actor system terminates. */
+  /**
+   * Starts polling the peers' statuses. The result fails with {@link OutcomeUnknown} after {@code
+   * pekko-raft.client.timeout}, or when the actor system terminates.
+   */
   public CompletionStage<Done> whenCaughtUp() {
     var atTermination = PeerRegistry.get(system).atTermination();
     // Timers no longer fire once the actor system has terminated, so the wait must be failed then.
@@ -90,7 +96,8 @@ public final class CatchUpWait {
               + peer
               + " was started, but has not caught up within "
               + SettingsReader.text(settings.timeout())
-              + " (pekko-raft.client.timeout). It may still catch up. Check that its group has a leader.");
+              + " (pekko-raft.client.timeout). It may still catch up. Check that its group has a"
+              + " leader.");
       return;
     }
     system

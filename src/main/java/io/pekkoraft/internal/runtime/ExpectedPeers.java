@@ -56,7 +56,10 @@ final class ExpectedPeers implements Extension {
     peers.replace(peer, Optional.of(failure));
   }
 
-  /** The reason for the peer's last failure; empty if the peer has not failed, or if it is running again and the failure's retention has passed. */
+  /**
+   * The reason for the peer's last failure; empty if the peer has not failed, or if it is running
+   * again and the failure's retention has passed.
+   */
   Optional<String> failureOf(PeerKey peer, boolean isRunning) {
     return peers
         .getOrDefault(peer, Optional.empty())

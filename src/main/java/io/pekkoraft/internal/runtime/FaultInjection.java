@@ -48,13 +48,16 @@ public final class FaultInjection implements Extension {
     return peers;
   }
 
-  /** Wraps the network of {@code self}, so that it drops the messages to and from isolated peers. */
+  /**
+   * Wraps the network of {@code self}, so that it drops the messages to and from isolated peers.
+   */
   PeerNetwork around(String group, PeerId self, PeerNetwork network) {
     var peerKey = new PeerKey(group, self);
     return network.filtered(
         (to, message) -> {
           var current = isolated;
-          return current.isEmpty() || !(current.contains(peerKey) || current.contains(new PeerKey(group, to)));
+          return current.isEmpty()
+              || !(current.contains(peerKey) || current.contains(new PeerKey(group, to)));
         });
   }
 }

@@ -69,7 +69,10 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   private record RestartPeer(PeerId peer) implements Message {}
 
-  /** The number of consecutive failures of a peer, and the {@link System#nanoTime} of its last start. */
+  /**
+   * The number of consecutive failures of a peer, and the {@link System#nanoTime} of its last
+   * start.
+   */
   private record Restarts(int failures, long startedNanos) {}
 
   private GroupGuardian(
@@ -92,7 +95,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   /**
    * @param localPeers the peers to run in this actor system
-   * @param founders the initial configuration of the group; {@link Configuration#NONE} if the local peers join an existing group
+   * @param founders the initial configuration of the group; {@link Configuration#NONE} if the local
+   *     peers join an existing group
    */
   public static Behavior<Message> create(
       String group,
@@ -104,7 +108,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
         context ->
             Behaviors.withTimers(
                 timers ->
-                    new GroupGuardian(context, timers, group, localPeers, founders, machineFactory, settings)));
+                    new GroupGuardian(
+                        context, timers, group, localPeers, founders, machineFactory, settings)));
   }
 
   @Override
@@ -117,7 +122,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
         .onMessage(RestartPeer.class, restartPeer -> spawn(restartPeer.peer()))
         .onSignal(PostStop.class, stopped -> onPostStop())
         .onSignal(ChildFailed.class, this::onFailed)
-        .onSignal(Terminated.class, terminated -> onPeerStopped(running.remove(terminated.getRef())))
+        .onSignal(
+            Terminated.class, terminated -> onPeerStopped(running.remove(terminated.getRef())))
         .build();
   }
 
@@ -247,8 +253,9 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   /**
-   * Counts a failure of the peer and returns the delay before its restart. The backoff doubles with each failure, up to the maximum. It is reset once the peer has run
-   * without a failure for as long as the maximum backoff.
+   * Counts a failure of the peer and returns the delay before its restart. The backoff doubles with
+   * each failure, up to the maximum. It is reset once the peer has run without a failure for as
+   * long as the maximum backoff.
    */
   private Duration nextBackoff(PeerId peer) {
     var bounds = settings.restartBackoff();

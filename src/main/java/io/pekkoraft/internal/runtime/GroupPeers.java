@@ -60,7 +60,10 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
             (reply, failure) -> onReply.accept(replyOrError(to, reply, failure)));
   }
 
-  /** The reply of a peer, or an {@link OutcomeUnknown} error if waiting for the reply has failed, for example with a timeout. */
+  /**
+   * The reply of a peer, or an {@link OutcomeUnknown} error if waiting for the reply has failed,
+   * for example with a timeout.
+   */
   <A> StatusReply<A> replyOrError(
       PeerId peer, @Nullable StatusReply<A> reply, @Nullable Throwable failure) {
     return failure == null ? reply : StatusReply.error(noReply(peer, failure));
@@ -76,7 +79,11 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
             + reason.getMessage());
   }
 
-  /** Sends a request to {@code peer}, without retries. The result fails with {@link ChangeRefused} if the peer cannot be reached, and with {@link OutcomeUnknown} if it does not reply within {@code timeout}. */
+  /**
+   * Sends a request to {@code peer}, without retries. The result fails with {@link ChangeRefused}
+   * if the peer cannot be reached, and with {@link OutcomeUnknown} if it does not reply within
+   * {@code timeout}.
+   */
   public <A> CompletionStage<A> ask(
       PeerId peer, Function<ActorRef<StatusReply<A>>, Request<A>> request, Duration timeout) {
     var reply = new CompletableFuture<A>();
@@ -105,7 +112,10 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
                     + " are running."));
   }
 
-  /** The status of a peer; empty if the peer is not reachable or does not reply within {@code timeout}. */
+  /**
+   * The status of a peer; empty if the peer is not reachable or does not reply within {@code
+   * timeout}.
+   */
   public CompletionStage<Optional<RaftStatus>> status(PeerId peer, Duration timeout) {
     return PeerRegistry.get(system)
         .<RaftStatus>ask(group, peer, GetStatus::new, timeout)

@@ -14,7 +14,10 @@ import java.util.OptionalLong;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
-/** Wraps an application's snapshot format. Each call goes through {@link ApplicationCode}, which turns a failure of the application's code into an {@link ApplicationFailure}. */
+/**
+ * Wraps an application's snapshot format. Each call goes through {@link ApplicationCode}, which
+ * turns a failure of the application's code into an {@link ApplicationFailure}.
+ */
 record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
   /**
    * Returns the snapshot format of a state machine. The format is tested now with the empty state,

@@ -10,7 +10,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.slf4j.LoggerFactory;
 
-/** Checks that the peers' Pekko Persistence journal is configured safely for Raft: its replay filter must fail on events of two writers, and its circuit breaker should not refuse writes for long. */
+/**
+ * Checks that the peers' Pekko Persistence journal is configured safely for Raft: its replay filter
+ * must fail on events of two writers, and its circuit breaker should not refuse writes for long.
+ */
 final class JournalConfigCheck implements Extension {
   private static final ExtensionKey<JournalConfigCheck> ID =
       new ExtensionKey<>(system -> new JournalConfigCheck(system.settings().config()));
@@ -63,14 +66,16 @@ final class JournalConfigCheck implements Extension {
           pluginId
               + ".replay-filter.mode = "
               + mode
-              + ": in this mode, a peer could recover from the events of two writers. Set the mode to fail.");
+              + ": in this mode, a peer could recover from the events of two writers. Set the mode"
+              + " to fail.");
     }
   }
 
   private static void warnOfCircuitBreaker(String pluginId, Config plugin) {
     var failures = plugin.getInt("circuit-breaker.max-failures");
     var resetTimeout = plugin.getDuration("circuit-breaker.reset-timeout");
-    if (failures < EFFECTIVELY_UNLIMITED_FAILURES && resetTimeout.compareTo(MAX_RESET_TIMEOUT) > 0) {
+    if (failures < EFFECTIVELY_UNLIMITED_FAILURES
+        && resetTimeout.compareTo(MAX_RESET_TIMEOUT) > 0) {
       LoggerFactory.getLogger(JournalConfigCheck.class)
           .warn(
               "After {} consecutive failures, Pekko refuses all writes to the journal {} for {},"

@@ -51,7 +51,10 @@ public final class LeaderRouter {
   /** The futures to complete when the lock is released. */
   private List<Runnable> toComplete = new ArrayList<>();
 
-  /** Runs when the actor system has terminated. The empty change makes {@link #update} fail the pending requests. */
+  /**
+   * Runs when the actor system has terminated. The empty change makes {@link #update} fail the
+   * pending requests.
+   */
   private final Runnable terminationTask = () -> update(() -> {});
 
   private boolean isTickScheduled;
@@ -59,8 +62,8 @@ public final class LeaderRouter {
   private volatile Optional<PeerId> leader = Optional.empty();
 
   /**
-   * The end of the start timeout, by {@link PeerRegistry#nanoTime}. Until the first leader is known,
-   * the time left until then is added to each request's timeout.
+   * The end of the start timeout, by {@link PeerRegistry#nanoTime}. Until the first leader is
+   * known, the time left until then is added to each request's timeout.
    */
   private final long startDeadlineNanos;
 
@@ -120,13 +123,18 @@ public final class LeaderRouter {
     results.stream().findFirst().ifPresent(Runnable::run);
   }
 
-  /** Keeps {@link #terminationTask} registered while requests are pending, because timers no longer fire after termination. Fails the pending requests if the actor system has already terminated. */
+  /**
+   * Keeps {@link #terminationTask} registered while requests are pending, because timers no longer
+   * fire after termination. Fails the pending requests if the actor system has already terminated.
+   */
   private void updateTerminationTask() {
     if (retrier.size() == 0) {
       registry.atTermination().remove(terminationTask);
       return;
     }
-    registry.atTermination().add(terminationTask); // Before the check, so that no termination is missed.
+    registry
+        .atTermination()
+        .add(terminationTask); // Before the check, so that no termination is missed.
     if (registry.hasTerminated()) {
       retrier.stop();
     }
@@ -147,7 +155,10 @@ public final class LeaderRouter {
     }
     isTickScheduled = true;
     try {
-      peers.system().scheduler().scheduleOnce(settings.retryBackoff(), this::tick, clientDispatcher());
+      peers
+          .system()
+          .scheduler()
+          .scheduleOnce(settings.retryBackoff(), this::tick, clientDispatcher());
     } catch (RuntimeException e) {
       // The actor system is terminating, which ends all requests.
     }
@@ -229,8 +240,8 @@ public final class LeaderRouter {
   }
 
   /**
-   * Sends a request to a peer. The reply, a timeout or an exception from sending is passed to {@code
-   * onReply}.
+   * Sends a request to a peer. The reply, a timeout or an exception from sending is passed to
+   * {@code onReply}.
    *
    * @return false if the peer can't be reached; {@code onReply} is then not called
    */

@@ -14,8 +14,8 @@ import org.apache.pekko.actor.typed.Extension;
 
 /**
  * Notifies listeners of each message that a peer of this actor system sends, and of each batch of
- * entries that a leader applies. The peers call the listeners directly, so a listener must be thread-safe and must not
- * block.
+ * entries that a leader applies. The peers call the listeners directly, so a listener must be
+ * thread-safe and must not block.
  */
 public final class MessageListeners implements Extension {
   private static final ExtensionKey<MessageListeners> ID =
@@ -28,8 +28,8 @@ public final class MessageListeners implements Extension {
     void sent(String group, PeerId from, PeerId to, PeerMessage message);
 
     /**
-     * A leader has applied a batch of entries, {@code nanos} nanoseconds after it began to replicate the
-     * batch.
+     * A leader has applied a batch of entries, {@code nanos} nanoseconds after it began to
+     * replicate the batch.
      */
     void applied(String group, PeerId leader, int entries, long nanos);
   }

@@ -7,7 +7,10 @@ import io.pekkoraft.internal.util.ExtensionKey;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** Creates the {@link RaftMetrics} of each peer in this actor system, with the factory that {@code pekko-raft.monitoring.metrics} names. */
+/**
+ * Creates the {@link RaftMetrics} of each peer in this actor system, with the factory that {@code
+ * pekko-raft.monitoring.metrics} names.
+ */
 public final class MetricsExtension implements Extension {
   private static final ExtensionKey<MetricsExtension> ID =
       new ExtensionKey<>(MetricsExtension::new);

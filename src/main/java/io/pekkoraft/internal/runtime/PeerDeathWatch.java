@@ -23,7 +23,8 @@ final class PeerDeathWatch {
   record Watch(PeerKey peer, long uid, boolean isLocal, ActorRef<? super PeerDown> watcher) {}
 
   /**
-   * @param downNotification returns the message for the watcher if the watched peer is down, and otherwise empty
+   * @param downNotification returns the message for the watcher if the watched peer is down, and
+   *     otherwise empty
    */
   PeerDeathWatch(Function<Watch, Optional<PeerDown>> downNotification) {
     this.downNotification = downNotification;

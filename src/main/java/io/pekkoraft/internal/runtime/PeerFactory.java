@@ -41,8 +41,8 @@ public final class PeerFactory {
   private PeerFactory() {}
 
   /**
-   * Creates a peer that uses the network and the clock of its actor system. The public entry point is
-   * {@code io.pekkoraft.javadsl.Raft}.
+   * Creates a peer that uses the network and the clock of its actor system. The public entry point
+   * is {@code io.pekkoraft.javadsl.Raft}.
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
    *     that joins an existing group
@@ -79,8 +79,9 @@ public final class PeerFactory {
       context
           .getLog()
           .warn(
-              "Peer {}/{} does not run on the dispatcher {}. Blocking calls of other actors on its current dispatcher can delay its heartbeats and cause elections. Spawn the peer with"
-                  + " DispatcherSelector.fromConfig(\"{}\").",
+              "Peer {}/{} does not run on the dispatcher {}. Blocking calls of other actors on its"
+                  + " current dispatcher can delay its heartbeats and cause elections. Spawn the"
+                  + " peer with DispatcherSelector.fromConfig(\"{}\").",
               group,
               id,
               settings.dispatcherId(),
@@ -151,7 +152,8 @@ public final class PeerFactory {
   }
 
   /**
-   * Checks that a peer of this group can be started, and opens the embedded journal if the peer uses it. Call this before spawning the peer, so that errors reach the caller.
+   * Checks that a peer of this group can be started, and opens the embedded journal if the peer
+   * uses it. Call this before spawning the peer, so that errors reach the caller.
    *
    * @throws IllegalArgumentException if the name or a setting is invalid, or the state machine's
    *     state cannot be written to a snapshot
@@ -168,7 +170,8 @@ public final class PeerFactory {
   }
 
   /**
-   * Creates an actor that runs one peer under a {@link GroupGuardian}. The actor itself handles no messages.
+   * Creates an actor that runs one peer under a {@link GroupGuardian}. The actor itself handles no
+   * messages.
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
    *     self} joins an existing group

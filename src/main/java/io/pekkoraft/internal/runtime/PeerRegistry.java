@@ -101,7 +101,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return ID.apply(system);
   }
 
-  /** Whether this registry exists, that is, whether the application has used any group in {@code system}. */
+  /**
+   * Whether this registry exists, that is, whether the application has used any group in {@code
+   * system}.
+   */
   public static boolean isUsed(ActorSystem<?> system) {
     return system.hasExtension(ID);
   }
@@ -112,7 +115,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .filter(ref -> !leaving.contains(ref) && !Ask.hasStopped(ref));
   }
 
-  /** This actor system's {@link RaftNode}; empty if none was started. The first call that finds the node connects this registry to it, so that messages from other nodes reach the local peers. */
+  /**
+   * This actor system's {@link RaftNode}; empty if none was started. The first call that finds the
+   * node connects this registry to it, so that messages from other nodes reach the local peers.
+   */
   private Optional<RaftNode> node() {
     if (connectedNode == null) {
       RaftNode.find(system).ifPresent(this::connect);
@@ -139,7 +145,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private Optional<Address> remoteNodeOf(String group, PeerId peer) {
     return node()
         .flatMap(
-            localNode -> localNode.nodeOf(group, peer).filter(address -> !address.equals(localNode.address())));
+            localNode ->
+                localNode
+                    .nodeOf(group, peer)
+                    .filter(address -> !address.equals(localNode.address())));
   }
 
   /** Whether requests can be sent to the peer: it runs here or on a reachable node. */
@@ -226,7 +235,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
                     system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
   }
 
-  /** Marks a peer as about to be stopped. Client requests are no longer sent to it, but messages from the other peers of its group still are. */
+  /**
+   * Marks a peer as about to be stopped. Client requests are no longer sent to it, but messages
+   * from the other peers of its group still are.
+   */
   void markLeaving(String group, PeerId peer) {
     Optional.ofNullable(peers.get(new PeerKey(group, peer))).ifPresent(leaving::add);
   }
@@ -243,8 +255,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * Tells the peers in {@code stopping} that they are about to be stopped. Completes when each of them
-   * no longer leads, has given up transferring leadership, or has not replied within {@code
+   * Tells the peers in {@code stopping} that they are about to be stopped. Completes when each of
+   * them no longer leads, has given up transferring leadership, or has not replied within {@code
    * timeout}.
    */
   public CompletionStage<Done> prepareToStop(
@@ -258,7 +270,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
                         system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
   }
 
-  private static CompletionStage<Done> whenAllEnded(Stream<? extends CompletionStage<Done>> stages) {
+  private static CompletionStage<Done> whenAllEnded(
+      Stream<? extends CompletionStage<Done>> stages) {
     return CompletableFuture.allOf(
             stages
                 .map(stage -> stage.exceptionally(noReply -> Done.done()).toCompletableFuture())
@@ -295,7 +308,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
   }
 
-  private static IllegalStateException alreadyRunning(PeerKey peerKey, ActorRef<RaftMessage> other) {
+  private static IllegalStateException alreadyRunning(
+      PeerKey peerKey, ActorRef<RaftMessage> other) {
     return new IllegalStateException(
         "Peer "
             + peerKey.peer()

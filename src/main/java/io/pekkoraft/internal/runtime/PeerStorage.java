@@ -39,7 +39,10 @@ public final class PeerStorage {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 
-  /** Supplies the peer's snapshot store. The store is opened on first use, because opening it blocks. */
+  /**
+   * Supplies the peer's snapshot store. The store is opened on first use, because opening it
+   * blocks.
+   */
   static Supplier<SnapshotStore> snapshotsOf(String group, PeerId id, RaftSettings settings) {
     return new Supplier<>() {
       private SnapshotStore opened;

@@ -101,8 +101,8 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   /**
-   * Caches the most recently decoded manifest strings, because the commands, events and states of
-   * a group usually have only a few types.
+   * Caches the most recently decoded manifest strings, because the commands, events and states of a
+   * group usually have only a few types.
    */
   private static final class ManifestCache {
     private static final int MAX_CACHED = 8;

@@ -16,9 +16,9 @@ import java.util.Map;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes peer messages and store events as CBOR. The manifests below are stored on
- * disk and sent between nodes, so they must never change. A changed record gets a new manifest, and
- * the old one must remain readable (see {@link RaftCbor}).
+ * Serializes peer messages and store events as CBOR. The manifests below are stored on disk and
+ * sent between nodes, so they must never change. A changed record gets a new manifest, and the old
+ * one must remain readable (see {@link RaftCbor}).
  *
  * <p>{@link EntriesAppended}, by far the most frequent and largest event, has its own binary
  * format, from which the entries can be read without copying them. All numbers are big endian:

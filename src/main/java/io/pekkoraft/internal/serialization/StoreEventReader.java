@@ -19,7 +19,8 @@ public final class StoreEventReader {
       throw new IllegalArgumentException(
           "unknown journal event: \""
               + PrintableText.line(manifest)
-              + "\". A newer version of Pekko Raft may have written it. In that case the journal is not damaged: read it with that version");
+              + "\". A newer version of Pekko Raft may have written it. In that case the journal is"
+              + " not damaged: read it with that version");
     }
     try {
       return (StoreEvent) RaftSerializer.read(bytes, type);

@@ -3,8 +3,10 @@ package io.pekkoraft.internal.session;
 import io.pekkoraft.Bytes;
 
 /**
- * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis §6.3). The buffer begins at the lowest sequence number whose reply the client may not have received yet. It can have gaps, because after a change of leader the
- * commands in flight may be applied in any order.
+ * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis
+ * §6.3). The buffer begins at the lowest sequence number whose reply the client may not have
+ * received yet. It can have gaps, because after a change of leader the commands in flight may be
+ * applied in any order.
  *
  * <pre>
  *   sequence    5   6   7   8   9
@@ -13,8 +15,8 @@ import io.pekkoraft.Bytes;
  */
 final class CachedReplies {
   /**
-   * The approximate memory that a cached reply needs in addition to its content. This value affects when sessions
-   * expire, so all peers have to use the same value and it must never change.
+   * The approximate memory that a cached reply needs in addition to its content. This value affects
+   * when sessions expire, so all peers have to use the same value and it must never change.
    */
   static final int OVERHEAD_BYTES = 64;
 
@@ -22,6 +24,7 @@ final class CachedReplies {
 
   /** The length is a power of two. */
   private Bytes[] ring = new Bytes[INITIAL_CAPACITY];
+
   private long lowest;
   private long highest;
   private int count;

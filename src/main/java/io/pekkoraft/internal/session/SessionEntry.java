@@ -9,8 +9,8 @@ import io.pekkoraft.Term;
 import java.util.Objects;
 
 /**
- * A log entry about a client session. Each entry carries the leader's timestamp, so that all peers expire the
- * same sessions at the same index.
+ * A log entry about a client session. Each entry carries the leader's timestamp, so that all peers
+ * expire the same sessions at the same index.
  */
 public sealed interface SessionEntry {
   /**

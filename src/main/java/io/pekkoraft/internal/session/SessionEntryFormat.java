@@ -8,9 +8,9 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format needs a new
- * format version. Below, {@code stamp:8} is a field of 8 bytes: the leader's timestamp. Times are
- * in milliseconds.
+ * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format
+ * needs a new format version. Below, {@code stamp:8} is a field of 8 bytes: the leader's timestamp.
+ * Times are in milliseconds.
  *
  * <pre>
  *   OPEN_SESSION     version:1 stamp:8 session:8 limits
@@ -69,7 +69,8 @@ final class SessionEntryFormat {
               .array());
     }
     var close = (SessionEntry.Close) entry;
-    return Bytes.wrap(allocateWithHeader(entry, Long.BYTES).putLong(close.session().value()).array());
+    return Bytes.wrap(
+        allocateWithHeader(entry, Long.BYTES).putLong(close.session().value()).array());
   }
 
   private static ByteBuffer allocateWithHeader(SessionEntry entry, int bodyBytes) {
@@ -120,7 +121,8 @@ final class SessionEntryFormat {
   }
 
   private static Bytes remainingBytes(Bytes payload, ByteBuffer in) {
-    var remainingBytes = new Bytes(payload.array(), payload.offset() + in.position(), in.remaining());
+    var remainingBytes =
+        new Bytes(payload.array(), payload.offset() + in.position(), in.remaining());
     in.position(in.limit());
     return remainingBytes;
   }

@@ -12,7 +12,8 @@ final class SessionLimitsFormat {
   /**
    * Reads the limits at the position of {@code in}.
    *
-   * @param malformed creates the exception for invalid limits. It receives the end of a sentence ("has invalid limits: ...") and puts the name of the table or entry in front
+   * @param malformed creates the exception for invalid limits. It receives the end of a sentence
+   *     ("has invalid limits: ...") and puts the name of the table or entry in front
    */
   static SessionLimits read(ByteBuffer in, Function<String, IllegalArgumentException> malformed) {
     var expireAfterMillis = in.getLong();
@@ -22,7 +23,8 @@ final class SessionLimitsFormat {
     try {
       return new SessionLimits(expireAfterMillis, maxSessions, maxTotalReplyBytes, maxInFlight);
     } catch (IllegalArgumentException ignored) {
-      // This exception is not kept as the cause, because its message reports a wrong setting, whereas the real problem is damaged data.
+      // This exception is not kept as the cause, because its message reports a wrong setting,
+      // whereas the real problem is damaged data.
       throw malformed.apply(
           String.format(
               Locale.ROOT,

@@ -18,7 +18,9 @@ import java.util.Map;
  * clock of a new leader is behind.
  *
  * <p><b>Expiry.</b> A session expires when its client has sent nothing for {@link
- * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently used sessions expire. Session ids are never reused, so later commands of an expired session are refused as expired.
+ * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently
+ * used sessions expire. Session ids are never reused, so later commands of an expired session are
+ * refused as expired.
  */
 public final class SessionTable {
   /** A placeholder: the leader's limits replace it when the first session is opened. */
@@ -64,7 +66,8 @@ public final class SessionTable {
   }
 
   /**
-   * Opens a session. If a client's request to open a session is committed twice, two sessions are opened; the unused one expires.
+   * Opens a session. If a client's request to open a session is committed twice, two sessions are
+   * opened; the unused one expires.
    *
    * @param limits the leader's limits, which apply to all sessions from now on
    * @param stamp the leader's timestamp, in milliseconds
@@ -77,7 +80,8 @@ public final class SessionTable {
   }
 
   /**
-   * Decides whether a committed command is applied. If the decision is {@link SessionDecision.Kind#APPLY}, the next call must be {@link #applied} or {@link #notApplied}.
+   * Decides whether a committed command is applied. If the decision is {@link
+   * SessionDecision.Kind#APPLY}, the next call must be {@link #applied} or {@link #notApplied}.
    *
    * @param stamp the leader's timestamp, in milliseconds
    */
@@ -105,7 +109,8 @@ public final class SessionTable {
   /**
    * Stores the reply to the command for which {@link #decide} returned {@code APPLY}.
    *
-   * @param reply the serialized reply, or the serialized failure if the state machine threw. The bytes are not copied, so their whole backing array stays in memory and must not change
+   * @param reply the serialized reply, or the serialized failure if the state machine threw. The
+   *     bytes are not copied, so their whole backing array stays in memory and must not change
    * @throws IllegalStateException when {@code number} is not the command that is being applied
    */
   public void applied(SerialNumber number, Bytes reply) {
@@ -154,7 +159,10 @@ public final class SessionTable {
     }
   }
 
-  /** Advances the clock to {@code stamp}, in milliseconds, and expires idle sessions. An earlier timestamp leaves the clock unchanged. */
+  /**
+   * Advances the clock to {@code stamp}, in milliseconds, and expires idle sessions. An earlier
+   * timestamp leaves the clock unchanged.
+   */
   public void advance(long stamp) {
     requireNotApplying();
     clock = Math.max(clock, stamp);
@@ -200,7 +208,10 @@ public final class SessionTable {
     replyBytes += session.replies().bytes();
   }
 
-  /** Records a request of the session's client, and discards the replies that the client no longer needs. Returns null if the session is not open. */
+  /**
+   * Records a request of the session's client, and discards the replies that the client no longer
+   * needs. Returns null if the session is not open.
+   */
   private Session touch(SessionId id, long lowestUnanswered, long stamp) {
     advance(stamp);
     var session = byLastHeard.get(id);
@@ -260,7 +271,8 @@ public final class SessionTable {
       /** A late copy of a command whose reply the client no longer needs. */
       STALE,
       /**
-       * Not applied: the session has too many commands in flight. The client may send the command again when earlier commands have been answered.
+       * Not applied: the session has too many commands in flight. The client may send the command
+       * again when earlier commands have been answered.
        */
       TOO_FAR_AHEAD,
       /**

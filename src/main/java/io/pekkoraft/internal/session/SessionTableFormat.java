@@ -9,9 +9,11 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 
 /**
- * The binary format of the session table in a snapshot, on disk and on the wire. Every change of the format needs
- * a new format version. Below, {@code clock:8} is a field of 8 bytes, and {@code session*} is any
- * number of sessions. Times are in milliseconds. The least recently used session comes first. Replies are ordered by sequence number, and a reply's offset is its sequence number minus {@code lowest-unanswered}.
+ * The binary format of the session table in a snapshot, on disk and on the wire. Every change of
+ * the format needs a new format version. Below, {@code clock:8} is a field of 8 bytes, and {@code
+ * session*} is any number of sessions. Times are in milliseconds. The least recently used session
+ * comes first. Replies are ordered by sequence number, and a reply's offset is its sequence number
+ * minus {@code lowest-unanswered}.
  *
  * <pre>
  *   table    version:1 clock:8 limits session-count:4 session*
@@ -130,7 +132,10 @@ final class SessionTableFormat {
           offset >= minOffset && offset < SessionLimits.MAX_IN_FLIGHT,
           "has a reply at an invalid offset: %s",
           offset);
-      check(lowest < Long.MAX_VALUE - offset, "has a reply whose sequence number overflows at offset %s", offset);
+      check(
+          lowest < Long.MAX_VALUE - offset,
+          "has a reply whose sequence number overflows at offset %s",
+          offset);
       replies.put(lowest + offset, readReply(in));
       minOffset = offset + 1;
     }

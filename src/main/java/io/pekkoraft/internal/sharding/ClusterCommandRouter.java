@@ -17,8 +17,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. Each node registers one such service for each entity type. The response tells the sending {@link EntityRegion} only whether the command
- * was handled; the entity's reply goes directly to the command's {@code replyTo}.
+ * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. Each node
+ * registers one such service for each entity type. The response tells the sending {@link
+ * EntityRegion} only whether the command was handled; the entity's reply goes directly to the
+ * command's {@code replyTo}.
  */
 public final class ClusterCommandRouter implements CommandRouter, NodeService {
   private static final String SERVICE_PREFIX = "raft-region/";
@@ -121,8 +123,7 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
     var outcome = new CompletableFuture<StatusReply<PeerId>>();
     region.tell(
         new EntityRegion.FromOtherNode(
-            CommandDelivery.of(
-                envelope.entityId(), envelope.command(), listener(outcome), timeout),
+            CommandDelivery.of(envelope.entityId(), envelope.command(), listener(outcome), timeout),
             envelope.stream()));
     return Optional.of(outcome);
   }

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands to entities that can't be sent to their group's leader yet, in the order in which they arrived at this node. Not
- * thread-safe.
+ * Commands to entities that can't be sent to their group's leader yet, in the order in which they
+ * arrived at this node. Not thread-safe.
  */
 final class CommandBuffer {
   private final int capacity;
@@ -76,8 +76,8 @@ final class CommandBuffer {
   }
 
   /**
-   * Calls {@code send} for each waiting command of a group, in order of arrival. Stops at the
-   * first result that makes all commands of the group wait.
+   * Calls {@code send} for each waiting command of a group, in order of arrival. Stops at the first
+   * result that makes all commands of the group wait.
    *
    * @return the last result; {@code WAIT_FOR_EARLIER} if no command waits
    */

@@ -13,7 +13,8 @@ import java.util.function.LongSupplier;
  *
  * @param clock the clock of this node, in nanoseconds
  * @param deadline when the sender stops waiting, in nanoseconds of that clock
- * @param arrivalNumber the position of the command in the order of arrival at this node's region, starting with 1; 0 until the region has numbered it, and for a command from another node
+ * @param arrivalNumber the position of the command in the order of arrival at this node's region,
+ *     starting with 1; 0 until the region has numbered it, and for a command from another node
  * @param retries how often the command handler had to run again because another writer had changed
  *     the entity
  * @param state the progress of the command; shared by all copies of the delivery
@@ -115,7 +116,8 @@ public record CommandDelivery(
   /**
    * Cancels the command unless it was started.
    *
-   * @return the error for the sender, which says why the command was not started; empty if the command was started, in which case its outcome is unknown
+   * @return the error for the sender, which says why the command was not started; empty if the
+   *     command was started, in which case its outcome is unknown
    */
   public Optional<RaftException> cancel() {
     return switch (state.updateAndGet(DeliveryState::cancelled)) {

@@ -43,7 +43,8 @@ public interface CommandRouter {
       };
 
   /**
-   * Starts the entity type's peers on this node. From then on, {@code region} receives the commands that other nodes send to this node.
+   * Starts the entity type's peers on this node. From then on, {@code region} receives the commands
+   * that other nodes send to this node.
    */
   void start(ActorRef<EntityRegion.Message> region);
 
@@ -62,7 +63,8 @@ public interface CommandRouter {
   /**
    * Sends a command to the node of the peer that leads its group.
    *
-   * @return empty if the command was not sent. Otherwise a stage that completes with the peer that handled the command, or with the failure
+   * @return empty if the command was not sent. Otherwise a stage that completes with the peer that
+   *     handled the command, or with the failure
    */
   Optional<CompletionStage<StatusReply<PeerId>>> send(
       PeerId leader, CommandStream stream, CommandDelivery delivery);

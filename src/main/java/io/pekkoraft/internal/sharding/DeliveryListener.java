@@ -4,8 +4,8 @@ import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Is told whether a command to an entity was handled or has failed. The entity's reply goes directly to the command's {@code
- * replyTo}, not through this listener.
+ * Is told whether a command to an entity was handled or has failed. The entity's reply goes
+ * directly to the command's {@code replyTo}, not through this listener.
  */
 public interface DeliveryListener {
   /** Ignores the outcome; for commands that were sent with {@code tell}. */

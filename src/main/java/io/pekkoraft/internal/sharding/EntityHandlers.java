@@ -59,7 +59,8 @@ public record EntityHandlers<Command, Event, State>(
    */
   State load(byte[] serializedState, List<byte[]> serializedEvents, PayloadCodec payloadCodec) {
     @SuppressWarnings("unchecked") // The state belongs to this entity.
-    var state = serializedState.length == 0 ? emptyState : (State) payloadCodec.decode(serializedState);
+    var state =
+        serializedState.length == 0 ? emptyState : (State) payloadCodec.decode(serializedState);
     var events = new ArrayList<Event>(serializedEvents.size());
     for (var event : serializedEvents) {
       @SuppressWarnings("unchecked") // An entity can handle every event that it persists.

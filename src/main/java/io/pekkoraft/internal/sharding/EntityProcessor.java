@@ -42,9 +42,9 @@ import java.util.function.Supplier;
  *
  * <p>If the entity can't be loaded, the phase is UNLOADED again.
  *
- * <p>A mismatch means that a command was decided on an outdated version of the entity. In DRAINING, the processor decides no commands and waits for the group's results of the
- * pending ones. Commands that certainly had no effect may then be decided again, after the entity
- * has been reloaded.
+ * <p>A mismatch means that a command was decided on an outdated version of the entity. In DRAINING,
+ * the processor decides no commands and waits for the group's results of the pending ones. Commands
+ * that certainly had no effect may then be decided again, after the entity has been reloaded.
  */
 final class EntityProcessor<Command, Event, State> {
   private final String id;
@@ -60,7 +60,9 @@ final class EntityProcessor<Command, Event, State> {
   /** Present from {@link #stopDeciding} until the next {@link #deliver}. */
   private Optional<Consumer<CommandDelivery>> returnToSender = Optional.empty();
 
-  /** Commands that are decided and not answered yet, by the number of their request to the group. */
+  /**
+   * Commands that are decided and not answered yet, by the number of their request to the group.
+   */
   private final Map<Long, Pending> pending = new LinkedHashMap<>();
 
   private Phase phase = Phase.UNLOADED;
@@ -68,7 +70,10 @@ final class EntityProcessor<Command, Event, State> {
   private long lastRequestBeforeStop;
 
   /**
-   * The latest version that is known to be committed. It is updated after each committed write, not only when the entity is loaded. Otherwise it would stay {@code NONE} in a processor that has created the entity. A deleted entity also has the version {@code NONE}, so that processor would not notice a deletion by another node.
+   * The latest version that is known to be committed. It is updated after each committed write, not
+   * only when the entity is loaded. Otherwise it would stay {@code NONE} in a processor that has
+   * created the entity. A deleted entity also has the version {@code NONE}, so that processor would
+   * not notice a deletion by another node.
    */
   private EntityVersion committedVersion = EntityVersion.NONE;
 
@@ -152,8 +157,8 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Whether this node has lost the leadership ({@link #stopDeciding}) and the processor has no command
-   * left.
+   * Whether this node has lost the leadership ({@link #stopDeciding}) and the processor has no
+   * command left.
    */
   boolean isStoppedAndIdle() {
     return returnToSender.isPresent() && isIdle();
@@ -164,7 +169,8 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Whether each command from before the last {@link #stopDeciding} has been answered or returned to its sender. From then on, later commands can't overtake these commands.
+   * Whether each command from before the last {@link #stopDeciding} has been answered or returned
+   * to its sender. From then on, later commands can't overtake these commands.
    */
   boolean isReleased() {
     return (returnToSender.isEmpty() || waiting.isEmpty())
@@ -172,8 +178,10 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Stops deciding commands, because this node has lost the leadership. Waiting commands are passed to {@code returnToSender} at once. A pending command is passed to it only when the command is known to have had no effect. After the next call of {@link #deliver}, commands
-   * are decided here again.
+   * Stops deciding commands, because this node has lost the leadership. Waiting commands are passed
+   * to {@code returnToSender} at once. A pending command is passed to it only when the command is
+   * known to have had no effect. After the next call of {@link #deliver}, commands are decided here
+   * again.
    */
   void stopDeciding(Consumer<CommandDelivery> returnToSender) {
     this.returnToSender = Optional.of(returnToSender);
@@ -237,7 +245,8 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Adds the entity's id to the error for a write that is too large. The group's own message mentions only the Raft command, not the entity or its events.
+   * Adds the entity's id to the error for a write that is too large. The group's own message
+   * mentions only the Raft command, not the entity or its events.
    */
   private Throwable asWriteFailure(Throwable failure) {
     return failure instanceof CommandRefused refused
@@ -444,7 +453,10 @@ final class EntityProcessor<Command, Event, State> {
     delivery.handled();
   }
 
-  /** Handles a command that writes nothing. Runs {@code reply} when the group has confirmed that the state on which the command was decided is committed and current. */
+  /**
+   * Handles a command that writes nothing. Runs {@code reply} when the group has confirmed that the
+   * state on which the command was decided is committed and current.
+   */
   private void confirmRead(CommandDelivery delivery, Runnable reply) {
     pending.put(++lastRequest, new Pending(delivery, false, reply));
     group.read(this, lastRequest, new GroupCommand.Check(id));
@@ -482,7 +494,8 @@ final class EntityProcessor<Command, Event, State> {
     }
     var toRetry = new ArrayDeque<CommandDelivery>();
     // Another writer has changed the entity only if the first command without effect reports a
-    // mismatch. If that command has failed instead, the mismatches of the later commands are only a consequence: they were decided on a state that included the failed command's events.
+    // mismatch. If that command has failed instead, the mismatches of the later commands are only a
+    // consequence: they were decided on a state that included the failed command's events.
     var isConflict =
         all.stream()
             .skip(lastCommittedWrite + 1)
@@ -493,7 +506,9 @@ final class EntityProcessor<Command, Event, State> {
     var isUnconfirmed = false;
     for (var i = 0; i < all.size(); i++) {
       var next = all.get(i);
-      // A committed write confirms all commands before it, even those whose own requests failed: their events are committed, and their reads saw committed state. After the last committed write, the first unsuccessful command and all commands behind it are unconfirmed.
+      // A committed write confirms all commands before it, even those whose own requests failed:
+      // their events are committed, and their reads saw committed state. After the last committed
+      // write, the first unsuccessful command and all commands behind it are unconfirmed.
       isUnconfirmed |= i > lastCommittedWrite && next.outcome != Outcome.DONE;
       if (!isUnconfirmed) {
         next.reply.run();

@@ -34,8 +34,10 @@ import org.apache.pekko.pattern.StatusReply;
  * Receives the commands of an entity type on this node and sends them to the node that leads the
  * entity's group.
  *
- * <p>At the start, commands wait until the configured number of groups has been compared with the number that the cluster has stored. If the numbers differ, all commands fail, because entities would be
- * hashed to the wrong groups and appear to be empty. Commands also wait while their group has no leader.
+ * <p>At the start, commands wait until the configured number of groups has been compared with the
+ * number that the cluster has stored. If the numbers differ, all commands fail, because entities
+ * would be hashed to the wrong groups and appear to be empty. Commands also wait while their group
+ * has no leader.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /** The maximum number of commands to entities of one type that may wait on this node. */
@@ -45,7 +47,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private static final long LOCAL_STREAM = 0;
 
   /**
-   * How long the command that opens a {@link CommandStream} may be unanswered. After this time the command may be lost, so the next waiting command opens a new stream.
+   * How long the command that opens a {@link CommandStream} may be unanswered. After this time the
+   * command may be lost, so the next waiting command opens a new stream.
    */
   private static final Duration OPENING_TIMEOUT = Duration.ofMillis(500);
 
@@ -94,7 +97,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    */
   record CommandsReturned(int group, Set<String> busy) implements Message {}
 
-  /** The entity is no longer busy: all commands that it handled on this node before the leader change are answered or returned. */
+  /**
+   * The entity is no longer busy: all commands that it handled on this node before the leader
+   * change are answered or returned.
+   */
   record Released(int group, String entityId) implements Message {}
 
   /**
@@ -147,7 +153,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       var failures = context.messageAdapter(PeerFailed.class, LocalPeerFailed::new);
       events.tell(new EventStream.Subscribe<>(PeerFailed.class, failures));
     }
-    // This call starts the peers. It comes after the subscriptions, because a peer reports each leader change only once.
+    // This call starts the peers. It comes after the subscriptions, because a peer reports each
+    // leader change only once.
     commandRouter.start(context.getSelf());
   }
 
@@ -155,7 +162,9 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     return commandRouter.spansNodes()
         ? Optional.of(
             new LeaderCache(
-                () -> commandRouter.peers(group), LEADER_SEARCH_BACKOFF.toNanos(), OPENING_TIMEOUT.toNanos()))
+                () -> commandRouter.peers(group),
+                LEADER_SEARCH_BACKOFF.toNanos(),
+                OPENING_TIMEOUT.toNanos()))
         : Optional.empty();
   }
 
@@ -172,7 +181,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
-                timers -> new EntityRegion(context, timers, groupNamePrefix, processors, commandRouter)));
+                timers ->
+                    new EntityRegion(context, timers, groupNamePrefix, processors, commandRouter)));
   }
 
   /** The number of an entity's group. The result is the same on every node and never changes. */
@@ -255,12 +265,15 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   // Routing.
 
   /**
-   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is known and the send queue has room, the command may bypass the buffer. This is safe because every command that is still buffered then waits only for earlier commands to its own entity.
+   * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is
+   * known and the send queue has room, the command may bypass the buffer. This is safe because
+   * every command that is still buffered then waits only for earlier commands to its own entity.
    */
   private void forward(CommandDelivery delivery) {
     var group = groupOf(delivery);
     var canBeSent = group.hasLeader() && !group.isWaitingForRoom();
-    var waitReason = group.isWaitingForRoom() ? SendResult.WAIT_FOR_ROOM : SendResult.WAIT_FOR_LEADER;
+    var waitReason =
+        group.isWaitingForRoom() ? SendResult.WAIT_FOR_ROOM : SendResult.WAIT_FOR_LEADER;
     var result =
         canBeSent || !commandBuffer.hasWaiting(group.number()) ? send(group, delivery) : waitReason;
     if (result == SendResult.WAIT_FOR_ROOM) {
@@ -453,7 +466,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    */
   private void sendWaiting(GroupRoute group, String entityId) {
     var last =
-        commandBuffer.sendWaiting(group.number(), entityId, delivery -> sendOrExpire(group, delivery));
+        commandBuffer.sendWaiting(
+            group.number(), entityId, delivery -> sendOrExpire(group, delivery));
     if (last == SendResult.WAIT_FOR_ROOM) {
       group.setWaitingForRoom(true);
     }
@@ -496,7 +510,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   /**
-   * Updates the route, and tells the group's processor if this node has gained or lost the leadership.
+   * Updates the route, and tells the group's processor if this node has gained or lost the
+   * leadership.
    *
    * @param report the role and leader that this node's peer reports; empty if the peer has failed
    */

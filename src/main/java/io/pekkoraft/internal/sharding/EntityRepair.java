@@ -21,7 +21,8 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * Lets an operator list, export, replace and delete entities of one type, typically entities that are set aside because they can't be loaded.
+ * Lets an operator list, export, replace and delete entities of one type, typically entities that
+ * are set aside because they can't be loaded.
  *
  * @param groups the groups of the type, by their numbers
  * @param handlersById returns the handlers for an entity id
@@ -54,7 +55,8 @@ public record EntityRepair(
   /**
    * Reads the serialized state and events of an entity.
    *
-   * @return a stage that fails with an {@link IllegalArgumentException} when there is no such entity
+   * @return a stage that fails with an {@link IllegalArgumentException} when there is no such
+   *     entity
    */
   public CompletionStage<SerializedEntity> export(String id) {
     return groupOf(id)
@@ -78,14 +80,16 @@ public record EntityRepair(
    * Replaces the state and events of an entity. Afterwards the entity is no longer set aside.
    *
    * @param replacement the new state and events, with the version that {@link #export} returned
-   * @return a stage that fails with an {@link IllegalStateException} when the entity has changed since the
-   *     export
+   * @return a stage that fails with an {@link IllegalStateException} when the entity has changed
+   *     since the export
    * @throws IllegalArgumentException when the replacement can't be loaded
    */
   public CompletionStage<Done> replace(SerializedEntity replacement) {
     try {
       synchronized (payloadCodec) {
-        handlersById.apply(replacement.entityId()).load(replacement.state(), replacement.events(), payloadCodec);
+        handlersById
+            .apply(replacement.entityId())
+            .load(replacement.state(), replacement.events(), payloadCodec);
       }
     } catch (ApplicationFailure e) {
       throw new IllegalArgumentException(
@@ -104,14 +108,15 @@ public record EntityRepair(
   /**
    * Deletes an entity.
    *
-   * @return a stage that fails with an {@link IllegalStateException} when the entity has changed since the
-   *     export
+   * @return a stage that fails with an {@link IllegalStateException} when the entity has changed
+   *     since the export
    */
   public CompletionStage<Done> delete(SerializedEntity exported) {
     return proposeChange(exported, new Delete(exported.entityId(), exported.version()));
   }
 
-  private CompletionStage<Done> proposeChange(SerializedEntity entity, Command<GroupResult> command) {
+  private CompletionStage<Done> proposeChange(
+      SerializedEntity entity, Command<GroupResult> command) {
     return groupOf(entity.entityId())
         .propose(command)
         .thenApply(

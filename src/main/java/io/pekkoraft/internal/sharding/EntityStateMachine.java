@@ -30,7 +30,9 @@ import java.util.function.BiFunction;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The state machine of a group: stores the serialized states and events of its entities. It runs no application code: the leader's {@link EntityProcessor} runs the handlers, and proposes only the serialized result.
+ * The state machine of a group: stores the serialized states and events of its entities. It runs no
+ * application code: the leader's {@link EntityProcessor} runs the handlers, and proposes only the
+ * serialized result.
  */
 public final class EntityStateMachine extends StateMachine<EntityTable> {
   private final BiFunction<EntityTable, Write, Effect<GroupResult, EntityTable>> writeIfCurrent =
@@ -57,9 +59,13 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
     Effect<GroupResult, EntityTable> handle(EntityTable table, StoredEntity current, C change);
   }
 
-  /** Wraps a handler so that it refuses a change whose base version is not the entity's current version. */
+  /**
+   * Wraps a handler so that it refuses a change whose base version is not the entity's current
+   * version.
+   */
   private <C extends EntityChange>
-      BiFunction<EntityTable, C, Effect<GroupResult, EntityTable>> ifCurrent(ChangeHandler<C> handler) {
+      BiFunction<EntityTable, C, Effect<GroupResult, EntityTable>> ifCurrent(
+          ChangeHandler<C> handler) {
     return (table, change) -> {
       var current = table.find(change.entityId());
       return current.version().equals(change.base())

@@ -11,12 +11,14 @@ import scala.jdk.javaapi.CollectionConverters;
  * The entities of a group in serialized form. Immutable, so that a snapshot can be written while
  * commands are applied.
  *
- * @param groups the number of groups of the entity type. Only the first group stores it; the value is 0 in the other groups, and in the first group until the number is stored
+ * @param groups the number of groups of the entity type. Only the first group stores it; the value
+ *     is 0 in the other groups, and in the first group until the number is stored
  * @param setAside the ids of the entities that can't be loaded, each with the reason
  */
 record EntityTable(
     int groups, HashMap<String, StoredEntity> byId, SortedMap<String, String> setAside) {
-  static final EntityTable EMPTY = new EntityTable(0, new HashMap<>(), Collections.emptySortedMap());
+  static final EntityTable EMPTY =
+      new EntityTable(0, new HashMap<>(), Collections.emptySortedMap());
 
   EntityTable withGroups(int count) {
     return new EntityTable(count, byId, setAside);

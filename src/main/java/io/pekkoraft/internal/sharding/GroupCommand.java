@@ -12,7 +12,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** The Raft commands and queries of {@link EntityStateMachine}, which stores the entities of a group. */
+/**
+ * The Raft commands and queries of {@link EntityStateMachine}, which stores the entities of a
+ * group.
+ */
 public sealed interface GroupCommand {
   /** A command that has no effect unless {@code base} is the current version of the entity. */
   sealed interface EntityChange extends GroupCommand, Command<GroupResult> {
@@ -91,7 +94,8 @@ public sealed interface GroupCommand {
    * Replaces the stored state and events of an entity.
    *
    * @param base the version that is replaced
-   * @param writerEpoch the epoch of the entity processor. An operator's repair uses a new epoch, so that events that were decided on the old state are refused
+   * @param writerEpoch the epoch of the entity processor. An operator's repair uses a new epoch, so
+   *     that events that were decided on the old state are refused
    * @param state the serialized state
    * @param events the serialized events after {@code state}
    */

@@ -35,8 +35,11 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serializes the commands and results of groups of entities. The format is compact, because every write to an entity is kept in the Raft log, in memory and on disk. The format of a manifest never changes: a record that changes gets a new manifest, and the old manifest stays readable. Below, {@code
- * epoch:8} is a field of 8 bytes, and {@code event*} is any number of events. {@code 0:1} and {@code 1:1} are a tag of one byte with the value 0 or 1.
+ * Serializes the commands and results of groups of entities. The format is compact, because every
+ * write to an entity is kept in the Raft log, in memory and on disk. The format of a manifest never
+ * changes: a record that changes gets a new manifest, and the old manifest stays readable. Below,
+ * {@code epoch:8} is a field of 8 bytes, and {@code event*} is any number of events. {@code 0:1}
+ * and {@code 1:1} are a tag of one byte with the value 0 or 1.
  *
  * <pre>
  *   persist           := id base epoch:8 events
@@ -263,7 +266,8 @@ final class GroupCommandSerializer extends ManifestSerializer {
   private static boolean readBoolean(ByteBuffer in) throws IOException {
     var value = in.get();
     if (value != 0 && value != 1) {
-      throw new IOException("The tag of an element of a batch must be 0 or 1, but is " + value + ".");
+      throw new IOException(
+          "The tag of an element of a batch must be 0 or 1, but is " + value + ".");
     }
     return value == 1;
   }

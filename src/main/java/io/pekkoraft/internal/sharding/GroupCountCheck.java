@@ -13,7 +13,9 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Checks that an entity type is configured with the same number of groups as at its first start. The type's first group stores that number, and the check is retried until this group answers. Used only for entity types whose peers all run in one actor system.
+ * Checks that an entity type is configured with the same number of groups as at its first start.
+ * The type's first group stores that number, and the check is retried until this group answers.
+ * Used only for entity types whose peers all run in one actor system.
  */
 public final class GroupCountCheck {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
@@ -24,7 +26,8 @@ public final class GroupCountCheck {
   private final int configured;
   private final CompletableFuture<Done> checked = new CompletableFuture<>();
 
-  private GroupCountCheck(ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
+  private GroupCountCheck(
+      ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
     this.system = system;
     this.type = type;
     this.firstGroup = firstGroup;
@@ -34,7 +37,8 @@ public final class GroupCountCheck {
   /**
    * Stores the configured number of groups if no number is stored yet, and compares the two.
    *
-   * @return a stage that completes if the stored number equals the configured one, and otherwise fails with {@link GroupCountMismatchException}
+   * @return a stage that completes if the stored number equals the configured one, and otherwise
+   *     fails with {@link GroupCountMismatchException}
    */
   public static CompletionStage<Done> run(
       ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
@@ -50,7 +54,9 @@ public final class GroupCountCheck {
   private void onResult(GroupCountFixed result, Throwable failure) {
     if (failure instanceof RaftException
         && !system.getWhenTerminated().toCompletableFuture().isDone()) {
-      system.scheduler().scheduleOnce(RETRY_INTERVAL, this::propose, RaftDispatchers.clients(system));
+      system
+          .scheduler()
+          .scheduleOnce(RETRY_INTERVAL, this::propose, RaftDispatchers.clients(system));
     } else if (failure != null) {
       checked.completeExceptionally(failure);
     } else if (result.groups() == configured) {

@@ -37,9 +37,11 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands of a group's entities on the node that leads the group. It keeps an {@link EntityProcessor} for each active entity, and proposes their writes in batches.
+ * Handles the commands of a group's entities on the node that leads the group. It keeps an {@link
+ * EntityProcessor} for each active entity, and proposes their writes in batches.
  *
- * <p>For a short time, two nodes may both believe that they lead the group. This is safe, because the group refuses events that were decided on an outdated version of an entity.
+ * <p>For a short time, two nodes may both believe that they lead the group. This is safe, because
+ * the group refuses events that were decided on an outdated version of an entity.
  */
 public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Message> {
   private static final PassivateIdle PASSIVATE_IDLE = new PassivateIdle();
@@ -124,7 +126,12 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
                 Behaviors.withTimers(
                     timers ->
                         new GroupProcessor(
-                            context, timers, leaderRouter, handlersById, settings, maxCommandBytes)));
+                            context,
+                            timers,
+                            leaderRouter,
+                            handlersById,
+                            settings,
+                            maxCommandBytes)));
     // After a restart, the states of the entities are loaded again from the group.
     return Behaviors.supervise(processor).onFailure(SupervisorStrategy.restart());
   }
@@ -215,12 +222,14 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   private void schedulePassivation() {
     if (!timers.isTimerActive(PASSIVATE_IDLE)) {
-      timers.startTimerWithFixedDelay(PASSIVATE_IDLE, PASSIVATE_IDLE, settings.passivateIdleAfter());
+      timers.startTimerWithFixedDelay(
+          PASSIVATE_IDLE, PASSIVATE_IDLE, settings.passivateIdleAfter());
     }
   }
 
   /**
-   * Removes the least recently used processors beyond {@code max-active-entities}, except those with unanswered commands.
+   * Removes the least recently used processors beyond {@code max-active-entities}, except those
+   * with unanswered commands.
    */
   private void limitProcessors() {
     var eldest = processors.values().iterator();
@@ -231,8 +240,11 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     }
   }
 
-  /** Returns a callback that sends the group's answer to this actor, as an {@link Answered} message. */
-  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answerCallback(List<Request> requests) {
+  /**
+   * Returns a callback that sends the group's answer to this actor, as an {@link Answered} message.
+   */
+  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answerCallback(
+      List<Request> requests) {
     var self = getContext().getSelf();
     return (result, failure) -> self.tell(new Answered(requests, result, failure));
   }
@@ -240,7 +252,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void propose(
       Command<GroupResult> command,
       BiConsumer<@Nullable GroupResult, @Nullable Throwable> callback) {
-    leaderRouter.askWithCallback(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo), callback);
+    leaderRouter.askWithCallback(
+        Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo), callback);
   }
 
   private <R extends GroupResult> void read(

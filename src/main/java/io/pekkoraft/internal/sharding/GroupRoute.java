@@ -11,7 +11,9 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The routing state that an {@link EntityRegion} keeps for one group: the group's leader, the open {@link CommandStream}s, and the entities whose new commands must wait so that they don't overtake earlier ones. Not thread-safe.
+ * The routing state that an {@link EntityRegion} keeps for one group: the group's leader, the open
+ * {@link CommandStream}s, and the entities whose new commands must wait so that they don't overtake
+ * earlier ones. Not thread-safe.
  */
 final class GroupRoute {
   private static final int MAX_ACCEPTED_STREAMS = 1000;
@@ -66,7 +68,8 @@ final class GroupRoute {
   /**
    * Records a change of the leader.
    *
-   * @param roleChange the role and leader that this node's peer reports; empty if the peer has failed
+   * @param roleChange the role and leader that this node's peer reports; empty if the peer has
+   *     failed
    */
   void leaderChanged(Optional<RoleChanged> roleChange, long nowNanos) {
     lastRoleChange = roleChange;
@@ -128,9 +131,14 @@ final class GroupRoute {
 
   // Commands from other nodes.
 
-  /** Returns whether a command from another node belongs to an open stream. If the command is the first of its stream, the stream is opened. */
+  /**
+   * Returns whether a command from another node belongs to an open stream. If the command is the
+   * first of its stream, the stream is opened.
+   */
   boolean admit(CommandStream stream) {
-    if (stream.opens() && acceptedStreams.add(stream.id()) && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
+    if (stream.opens()
+        && acceptedStreams.add(stream.id())
+        && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
       // The next command of the oldest stream is refused, and its sender opens another stream.
       acceptedStreams.remove(acceptedStreams.iterator().next());
     }

@@ -24,7 +24,8 @@ public final class PayloadCodec {
   }
 
   /**
-   * Serializes a value and checks that it can be read back (deserialized), because the serialized form may become the only copy of the value.
+   * Serializes a value and checks that it can be read back (deserialized), because the serialized
+   * form may become the only copy of the value.
    *
    * @throws RuntimeException when the value can't be serialized or read back
    */

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Collects the writes of a group's entities into batches. A batch is one Raft command, so
- * its writes share the work of proposing, decoding and answering that command. Not thread-safe.
+ * Collects the writes of a group's entities into batches. A batch is one Raft command, so its
+ * writes share the work of proposing, decoding and answering that command. Not thread-safe.
  *
  * @param <R> identifies the request that waits for the result of a write
  */
@@ -26,7 +26,8 @@ final class WriteBatcher<R> {
   private long bytes = GroupCommandSerializer.MAX_BATCH_OVERHEAD;
 
   /**
-   * @param maxCommandBytes the maximum size of a Raft command. A write that may exceed this size is proposed alone, so that its refusal does not affect other writes
+   * @param maxCommandBytes the maximum size of a Raft command. A write that may exceed this size is
+   *     proposed alone, so that its refusal does not affect other writes
    * @param propose receives each batch, with the requests in the order of the writes
    */
   WriteBatcher(int maxCommandBytes, BiConsumer<List<Write>, List<R>> propose) {

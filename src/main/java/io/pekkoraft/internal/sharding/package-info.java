@@ -1,7 +1,8 @@
 /**
- * Event-sourced entities that are distributed over Raft groups, modelled on Pekko Cluster Sharding. {@code EntityRegion} sends a command to the node that leads the entity's
- * group, {@code EntityProcessor} decides it there (runs the command handler), and {@code
- * EntityStateMachine} stores the result on every peer.
+ * Event-sourced entities that are distributed over Raft groups, modelled on Pekko Cluster Sharding.
+ * {@code EntityRegion} sends a command to the node that leads the entity's group, {@code
+ * EntityProcessor} decides it there (runs the command handler), and {@code EntityStateMachine}
+ * stores the result on every peer.
  *
  * <p>Each write names the version of the entity that it was decided on. Peers refuse a write whose
  * version is not the current one, so that a former leader can't overwrite newer events.

@@ -28,8 +28,8 @@ class ApplierTest {
       new Applier<>(new RecordingStateMachine(), new TextCodec());
 
   /**
-   * Appends each command to the state as command, index and term, such as {@code a1@1}. Some commands
-   * fail instead.
+   * Appends each command to the state as command, index and term, such as {@code a1@1}. Some
+   * commands fail instead.
    */
   private final class RecordingStateMachine extends StateMachine<String> {
     @Override

@@ -84,7 +84,8 @@ class SessionApplierTest {
 
   private LogEntry command(long sequence, long lowestUnanswered, long stamp, String command) {
     var number = new SerialNumber(SESSION, sequence, lowestUnanswered);
-    return new SessionEntry.Command(number, stamp, codec.encode(new Text(command))).toLogEntry(TERM);
+    return new SessionEntry.Command(number, stamp, codec.encode(new Text(command)))
+        .toLogEntry(TERM);
   }
 
   private static LogEntry keepAlive(long lowestUnanswered, long stamp) {
@@ -127,7 +128,8 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName("a keep-alive postpones the expiry of a session, and an expired session applies no commands")
+  @DisplayName(
+      "a keep-alive postpones the expiry of a session, and an expired session applies no commands")
   void expires() {
     peer.apply(open(0));
     assertThat(peer.apply(keepAlive(1, 900)).result()).isEqualTo(SESSION);

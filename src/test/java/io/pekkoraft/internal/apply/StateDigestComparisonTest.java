@@ -20,7 +20,8 @@ class StateDigestComparisonTest {
   }
 
   @Test
-  @DisplayName("a follower whose digest differs from the leader's at the same index is reported once")
+  @DisplayName(
+      "a follower whose digest differs from the leader's at the same index is reported once")
   void differs() {
     assertThat(comparison.add(P2, at(5), 7)).isEmpty();
     assertThat(comparison.add(P1, at(5), 7)).isEmpty();
@@ -40,11 +41,13 @@ class StateDigestComparisonTest {
   void followerFirst() {
     comparison.add(P2, at(5), 1);
     comparison.add(P3, at(5), 7);
-    assertThat(comparison.add(P1, at(5), 7)).containsExactly(new Difference(P2, LogIndex.ZERO, at(5)));
+    assertThat(comparison.add(P1, at(5), 7))
+        .containsExactly(new Difference(P2, LogIndex.ZERO, at(5)));
   }
 
   @Test
-  @DisplayName("a digest is not compared if the leader's digest at that index is missing or was discarded")
+  @DisplayName(
+      "a digest is not compared if the leader's digest at that index is missing or was discarded")
   void otherIndexes() {
     comparison.add(P1, at(5), 7);
     assertThat(comparison.add(P2, at(6), 1)).isEmpty();

@@ -83,7 +83,8 @@ class LeaderCacheTest {
   }
 
   @Test
-  @DisplayName("an overloaded peer does not become the cached leader, but an overloaded leader stays cached")
+  @DisplayName(
+      "an overloaded peer does not become the cached leader, but an overloaded leader stays cached")
   void overloaded() {
     assertAsks(0, P1);
     assertThat(cache.markOverloaded(P1, 0)).isTrue();

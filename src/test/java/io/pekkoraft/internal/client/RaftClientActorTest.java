@@ -182,8 +182,8 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "a command is sent again after its leader has stepped down, and fails with OutcomeUnknown if"
-            + " no result arrives")
+        "a command is sent again after its leader has stepped down, and fails with OutcomeUnknown"
+            + " if no result arrives")
     void deposed() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");

@@ -40,9 +40,7 @@ class RequestRetrierTest {
   /** The requests without a reply, oldest first. */
   private final Deque<Sent> sent = new ArrayDeque<>();
 
-  /**
-   * The outcomes of the requests. Each is a reply, an exception or a {@link TimedOut}.
-   */
+  /** The outcomes of the requests. Each is a reply, an exception or a {@link TimedOut}. */
   private final List<Object> outcomes = new ArrayList<>();
 
   private final RequestRetrier requests =

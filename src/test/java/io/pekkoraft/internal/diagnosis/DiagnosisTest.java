@@ -64,7 +64,8 @@ class DiagnosisTest {
     return explain(
         Role.LEADER,
         Optional.of(
-            new PeerFacts.LeaderFacts(silent, LogIndex.of(90), pending, successor, stateDifferences)));
+            new PeerFacts.LeaderFacts(
+                silent, LogIndex.of(90), pending, successor, stateDifferences)));
   }
 
   private Explanation explainAs(Role role) {
@@ -128,7 +129,9 @@ class DiagnosisTest {
     assertProgressing(explainLeader(), new Diagnostic.FollowerSilent(P3, ABOVE_TIMEOUT));
 
     p2SilentFor = ABOVE_TIMEOUT;
-    assertBlocked(explainLeader(), new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT, P3, ABOVE_TIMEOUT))));
+    assertBlocked(
+        explainLeader(),
+        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT, P3, ABOVE_TIMEOUT))));
     assertThat(explainLeader().description())
         .isEqualTo(
             "p1 (LEADER) has no quorum: there has been no reply from p2 for 2100 ms, p3 for 2100"
@@ -226,7 +229,8 @@ class DiagnosisTest {
   @DisplayName("state divergence is reported as an obstacle, although the group still commits")
   void statesDiffer() {
     stateDifferences = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
-    assertBlocked(explainLeader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
+    assertBlocked(
+        explainLeader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
   }
 
   @Test

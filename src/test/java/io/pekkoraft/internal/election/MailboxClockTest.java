@@ -37,7 +37,8 @@ class MailboxClockTest {
   }
 
   @Test
-  @DisplayName("the clock omits the delay of a late timer, even if another timer replaces that timer")
+  @DisplayName(
+      "the clock omits the delay of a late timer, even if another timer replaces that timer")
   void replacedTimer() {
     var began = clock.now();
     clock.expect(Duration.ofNanos(100));

@@ -230,7 +230,9 @@ class EmbeddedJournalTest {
     probe.expectMessage("stored");
   }
 
-  /** Simulates a stalled disk: blocks the end of each sync until {@code SYNC_PERMITS} has a permit. */
+  /**
+   * Simulates a stalled disk: blocks the end of each sync until {@code SYNC_PERMITS} has a permit.
+   */
   public static final class StallingMetrics implements JournalMetrics, JournalMetrics.Factory {
     private static final Semaphore SYNC_PERMITS = new Semaphore(1000);
     private static final Semaphore SYNC_REACHED = new Semaphore(0);
@@ -292,7 +294,10 @@ class EmbeddedJournalTest {
     }
   }
 
-  /** A persistent actor that stores words. A line with several words is one atomic write of several events. */
+  /**
+   * A persistent actor that stores words. A line with several words is one atomic write of several
+   * events.
+   */
   private static final class WordList extends EventSourcedBehavior<String, Object, String> {
     private final ActorRef<String> listener;
 

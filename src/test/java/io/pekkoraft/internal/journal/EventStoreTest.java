@@ -68,8 +68,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName(
-      "the highest sequence number survives the deletion of all events and a restart")
+  @DisplayName("the highest sequence number survives the deletion of all events and a restart")
   void deleteKeepsHighest() {
     try (EventStore store = open(directory)) {
       append(store, "a", 1, 5);

@@ -47,7 +47,10 @@ final class JournalFixture {
     return new String(object.bytes(), StandardCharsets.UTF_8);
   }
 
-  /** Appends the events with the sequence numbers {@code from} to {@code to} (inclusive), each in its own write. */
+  /**
+   * Appends the events with the sequence numbers {@code from} to {@code to} (inclusive), each in
+   * its own write.
+   */
   static void append(EventStore store, String id, long from, long to) {
     for (long sequenceNr = from; sequenceNr <= to; sequenceNr++) {
       await(store.append(List.of(event(id, sequenceNr))));

@@ -3,7 +3,10 @@ package io.pekkoraft.internal.journal;
 import io.pekkoraft.journal.JournalException;
 import java.nio.file.Path;
 
-/** The main class of the second JVM in {@link JournalLockTest}. Tries to open the journal in the directory given as its argument, and prints "opened" or the error. */
+/**
+ * The main class of the second JVM in {@link JournalLockTest}. Tries to open the journal in the
+ * directory given as its argument, and prints "opened" or the error.
+ */
 final class OtherProcess {
   private OtherProcess() {}
 

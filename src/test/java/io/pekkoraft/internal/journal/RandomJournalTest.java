@@ -57,7 +57,9 @@ class RandomJournalTest {
     assertThat(replayed(store, id))
         .as(id)
         .isEqualTo(LongStream.rangeClosed(range.first(), range.last()).boxed().toList());
-    assertThat(await(store.highestSequenceNr(id))).as("highest sequence number of %s", id).isEqualTo(range.last());
+    assertThat(await(store.highestSequenceNr(id)))
+        .as("highest sequence number of %s", id)
+        .isEqualTo(range.last());
   }
 
   private void appendOrDelete(EventStore store, Random random) {
@@ -76,7 +78,10 @@ class RandomJournalTest {
     }
   }
 
-  /** Simulates a crash during a write: writes an event, then resets some pages of the file to their earlier content. */
+  /**
+   * Simulates a crash during a write: writes an event, then resets some pages of the file to their
+   * earlier content.
+   */
   private void interruptWrite(Random random) throws IOException {
     byte[] before;
     Path file;

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the event store is reopened after a failed write. The tests make writes fail by moving the directory away, so that no new segment can be created. */
+/**
+ * Tests that the event store is reopened after a failed write. The tests make writes fail by moving
+ * the directory away, so that no new segment can be created.
+ */
 class ReopeningEventStoreTest {
   private static final String LARGE_PAYLOAD = "x".repeat(50_000);
 
@@ -61,7 +64,8 @@ class ReopeningEventStoreTest {
   }
 
   private List<Long> read() {
-    return await(reopening.use(store -> CompletableFuture.supplyAsync(() -> replayed(store, "id"))));
+    return await(
+        reopening.use(store -> CompletableFuture.supplyAsync(() -> replayed(store, "id"))));
   }
 
   /**

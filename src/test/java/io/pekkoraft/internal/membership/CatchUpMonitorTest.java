@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests when a new voter counts as caught up (thesis §4.2.1). All times are in nanoseconds. */
 class CatchUpMonitorTest {
-  /** A round is slow above 100 ns. A peer is too slow after 3 slow rounds or 1000 ns without progress. */
+  /**
+   * A round is slow above 100 ns. A peer is too slow after 3 slow rounds or 1000 ns without
+   * progress.
+   */
   private static final Limits LIMITS = new Limits(3, 100, 1_000);
 
   private final CatchUpMonitor monitor = new CatchUpMonitor(LogIndex.of(10), 0, LIMITS);

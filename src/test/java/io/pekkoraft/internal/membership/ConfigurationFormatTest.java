@@ -23,7 +23,10 @@ class ConfigurationFormatTest {
           .withIncarnations(
               Map.of(PeerId.of("a"), Incarnation.of(-2), PeerId.of("dd"), Incarnation.of(300)));
 
-  /** The encoding of {@link #JOINT} at index 7. Existing journals contain this format, so it must not change. */
+  /**
+   * The encoding of {@link #JOINT} at index 7. Existing journals contain this format, so it must
+   * not change.
+   */
   private static final String GOLDEN =
       "0000000000000007"
           + "01"

@@ -15,7 +15,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks the rules of membership changes exhaustively, for all configurations of three to five peers. */
+/**
+ * Checks the rules of membership changes exhaustively, for all configurations of three to five
+ * peers.
+ */
 class EveryConfigurationTest {
   // Each configuration and each change is encoded as a number with one digit for each peer.
 
@@ -29,7 +32,10 @@ class EveryConfigurationTest {
   private static final int LEARNER = 2;
   private static final int REMOVED = 3;
 
-  /** The peers whose digit equals {@code digit}. Peer i has the i-th digit of {@code number}, written in {@code base}. */
+  /**
+   * The peers whose digit equals {@code digit}. Peer i has the i-th digit of {@code number},
+   * written in {@code base}.
+   */
   private static SortedSet<PeerId> peersWithDigit(int digit, int base, int number, int peerCount) {
     var found = new TreeSet<PeerId>();
     for (var i = 0; i < peerCount; i++) {
@@ -69,7 +75,10 @@ class EveryConfigurationTest {
     return all;
   }
 
-  /** For each set of peers, whether it is a majority. An array index encodes a set: bit i stands for peer i. */
+  /**
+   * For each set of peers, whether it is a majority. An array index encodes a set: bit i stands for
+   * peer i.
+   */
   private static boolean[] majorities(Configuration configuration, int peerCount) {
     var majorities = new boolean[1 << peerCount];
     for (var set = 0; set < majorities.length; set++) {
@@ -93,7 +102,9 @@ class EveryConfigurationTest {
   void majoritiesOverlap() {
     var peerCount = 5;
     var votersOnly =
-        nonJointConfigurations(peerCount).stream().filter(configuration -> configuration.learners().isEmpty()).toList();
+        nonJointConfigurations(peerCount).stream()
+            .filter(configuration -> configuration.learners().isEmpty())
+            .toList();
     assertThat(votersOnly).hasSize(31);
 
     var unsafeWithoutJoint = 0;
@@ -136,7 +147,8 @@ class EveryConfigurationTest {
                 .withLearners(next.learners()));
       }
     }
-    var majorities = all.stream().map(configuration -> majorities(configuration, peerCount)).toList();
+    var majorities =
+        all.stream().map(configuration -> majorities(configuration, peerCount)).toList();
     for (var i = 0; i < all.size(); i++) {
       for (var j = 0; j < all.size(); j++) {
         if (all.get(j).mayFollow(all.get(i))

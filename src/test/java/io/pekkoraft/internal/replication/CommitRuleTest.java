@@ -17,7 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CommitRuleTest {
-  @ParameterizedTest(name = "terms [{0}], commit index {1}, term {2}, match indexes [{3}]: commits {4}")
+  @ParameterizedTest(
+      name = "terms [{0}], commit index {1}, term {2}, match indexes [{3}]: commits {4}")
   @DisplayName(
       "§5.4.2 an entry is committed if a majority has stored it and it is of the leader's term")
   @CsvSource({

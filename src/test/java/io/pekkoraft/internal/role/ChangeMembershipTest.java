@@ -74,7 +74,8 @@ class ChangeMembershipTest {
     return peer.status().configuration().configuration();
   }
 
-  private static void assertRefused(TestInbox<StatusReply<VersionedConfiguration>> reply, Reason reason) {
+  private static void assertRefused(
+      TestInbox<StatusReply<VersionedConfiguration>> reply, Reason reason) {
     assertThat(reply.receiveMessage().getError())
         .isInstanceOfSatisfying(
             ChangeRefused.class, refusal -> assertThat(refusal.reason()).isEqualTo(reason));
@@ -128,7 +129,9 @@ class ChangeMembershipTest {
       assertRefused(requestChange(leader, change().add("p4").remove("p4")), Reason.MALFORMED);
       assertRefused(requestChange(leader, change().remove("p9")), Reason.NO_SUCH_PEER);
       assertRefused(requestChange(leader, change().add("p2")), Reason.ALREADY_MEMBER);
-      assertRefused(requestChange(leader, change().remove("p1").remove("p2").remove("p3")), Reason.NO_VOTER_LEFT);
+      assertRefused(
+          requestChange(leader, change().remove("p1").remove("p2").remove("p3")),
+          Reason.NO_VOTER_LEFT);
       assertRefused(requestChange(leader, changeFrom(7).remove("p3")), Reason.STALE);
       assertThat(leader.lastIndex()).isEqualTo(1);
       assertThat(configurationOf(leader).peers()).isEqualTo(FOUNDERS.peers());
@@ -269,7 +272,8 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName("thesis §4.2.2 does not replicate to itself if it is elected after its own removal")
+    @DisplayName(
+        "thesis §4.2.2 does not replicate to itself if it is elected after its own removal")
     void electedAfterItsRemoval() {
       var joint = withIncarnations(FOUNDERS.changedBy(change().remove("p1")));
       var leader = given().withEntries(entry(0, joint), entry(0, joint.leaveJoint())).leader();
@@ -323,12 +327,14 @@ class ChangeMembershipTest {
     @DisplayName("refuses to change the members or to return them")
     void refusesMembershipRequests() {
       assertThat(requestMembers(given().follower()).getError()).isInstanceOf(NotLeader.class);
-      assertThat(requestChange(given().follower(), change().remove("p3")).receiveMessage().getError())
+      assertThat(
+              requestChange(given().follower(), change().remove("p3")).receiveMessage().getError())
           .isInstanceOf(NotLeader.class);
     }
 
     @Test
-    @DisplayName("uses a configuration as soon as its entry is appended, and until the entry is truncated")
+    @DisplayName(
+        "uses a configuration as soon as its entry is appended, and until the entry is truncated")
     void usesAConfigurationUntilItIsTruncated() {
       var follower = given().inTerm(1).follower();
       follower.receives(append(1, P2, at(0, 0), entry(1, "a"), entry(1, joint)));
@@ -367,8 +373,7 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName(
-        "thesis §4.2.1 does not become a candidate as a learner, even on TimeoutNow")
+    @DisplayName("thesis §4.2.1 does not become a candidate as a learner, even on TimeoutNow")
     void learnerDoesNotCampaign() {
       var learner =
           given()

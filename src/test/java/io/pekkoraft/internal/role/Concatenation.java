@@ -11,9 +11,11 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A state machine for tests. Its state is the texts of all commands, joined with commas; a query returns the state.
+ * A state machine for tests. Its state is the texts of all commands, joined with commas; a query
+ * returns the state.
  *
- * <p>Three texts make the command handler and the query handler fail: "!" throws an exception, "overflow" throws a {@code StackOverflowError}, and "null" returns null.
+ * <p>Three texts make the command handler and the query handler fail: "!" throws an exception,
+ * "overflow" throws a {@code StackOverflowError}, and "null" returns null.
  */
 final class Concatenation extends StateMachine<String> {
   @Override

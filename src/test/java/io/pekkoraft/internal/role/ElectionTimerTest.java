@@ -132,7 +132,8 @@ class ElectionTimerTest {
   @Test
   @DisplayName("the peer with the lowest leader priority waits longer than an election timeout")
   void lowPriorityWaitsLonger() {
-    var lowestPriority = given().withSettings("leadership.priorities { p3 = 2, p2 = 1 }").follower();
+    var lowestPriority =
+        given().withSettings("leadership.priorities { p3 = 2, p2 = 1 }").follower();
     lowestPriority.electionTimerExpires();
     assertThat(lowestPriority.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
     lowestPriority.receivesNothingFor(Duration.ofMillis(300));

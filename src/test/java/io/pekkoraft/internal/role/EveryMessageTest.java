@@ -56,7 +56,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Sends each type of message to each role, so that a new message can't be left without a handler. */
+/**
+ * Sends each type of message to each role, so that a new message can't be left without a handler.
+ */
 class EveryMessageTest {
   private static final Term TERM = Term.of(1);
   private static final SnapshotMeta META = SampleSnapshots.meta(5, SampleSnapshots.content(10));

@@ -41,7 +41,8 @@ class ExplanationTest {
     assertThat(diagnosticsOf(follower)).isEmpty();
     follower.receivesEndOf(P2);
     follower.advanceTime(Duration.ofMillis(10));
-    assertThat(diagnosticsOf(follower)).containsExactly(new Diagnostic.NoLeader(Duration.ofMillis(10)));
+    assertThat(diagnosticsOf(follower))
+        .containsExactly(new Diagnostic.NoLeader(Duration.ofMillis(10)));
     assertThat(diagnosticsOf(given().candidate()))
         .contains(new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
   }

@@ -44,7 +44,9 @@ class FollowerReadsTest {
   }
 
   @Test
-  @DisplayName("a follower answers a read when it has applied the log through the read index that its leader returned")
+  @DisplayName(
+      "a follower answers a read when it has applied the log through the read index that its leader"
+          + " returned")
   void waitsForTheReadIndex() {
     var follower = follower("");
     var read = follower.receivesRead("?", FOLLOWER_READ);
@@ -86,7 +88,8 @@ class FollowerReadsTest {
   }
 
   @Test
-  @DisplayName("a follower repeats an unanswered ReadIndexRequest when it next hears from the leader")
+  @DisplayName(
+      "a follower repeats an unanswered ReadIndexRequest when it next hears from the leader")
   void repeatsTheRequest() {
     var follower = follower("");
     follower.receivesRead("?", FOLLOWER_READ);
@@ -165,7 +168,9 @@ class FollowerReadsTest {
   }
 
   @Test
-  @DisplayName("a follower measures staleness from the time of its ReadIndexRequest, not of the leader's reply")
+  @DisplayName(
+      "a follower measures staleness from the time of its ReadIndexRequest, not of the leader's"
+          + " reply")
   void measuresStalenessFromTheRequest() {
     var follower = follower("");
     var stale = ReadConsistency.stale(Duration.ofMillis(100));

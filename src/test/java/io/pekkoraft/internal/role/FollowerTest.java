@@ -50,7 +50,9 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("2. a request that would leave a gap is rejected, and the reply contains the log's last position")
+    @DisplayName(
+        "2. a request that would leave a gap is rejected, and the reply contains the log's last"
+            + " position")
     void rejectsAGap() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
       follower.receives(append(1, P2, at(1, 5), entry(1, "x")));
@@ -59,7 +61,9 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("2. if the entry at the previous index has another term, the rejection's hint skips all entries of that term")
+    @DisplayName(
+        "2. if the entry at the previous index has another term, the rejection's hint skips all"
+            + " entries of that term")
     void rejectsAnotherTerm() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 1, 3, 3, 3).follower();
       follower.receives(append(4, P2, at(2, 5), entry(4, "x")));
@@ -81,7 +85,8 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("3. a delayed request with entries that the log already has does not truncate the log")
+    @DisplayName(
+        "3. a delayed request with entries that the log already has does not truncate the log")
     void keepsMatchingEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1, 1).follower();
       follower.receives(append(1, P2, at(0, 0), entry(1, "c1")));

@@ -93,7 +93,9 @@ final class GivenPeer {
     return this;
   }
 
-  /** @param base the last discarded position; the entries of {@link #withEntries} follow it */
+  /**
+   * @param base the last discarded position; the entries of {@link #withEntries} follow it
+   */
   GivenPeer withSnapshot(SnapshotMeta meta, State state, LogPosition base) {
     this.snapshot = Optional.of(new Loaded(meta, state));
     this.base = base;
@@ -125,7 +127,9 @@ final class GivenPeer {
     return this;
   }
 
-  /** @param config settings in HOCON, relative to {@code pekko-raft} */
+  /**
+   * @param config settings in HOCON, relative to {@code pekko-raft}
+   */
   GivenPeer withSettings(String config) {
     settings = config;
     return this;
@@ -236,6 +240,7 @@ final class GivenPeer {
   }
 
   private static SnapshotStore noSnapshotStore() {
-    throw new UnsupportedOperationException("PeerUnderTest does not run the snapshot actors, so it has no snapshot store");
+    throw new UnsupportedOperationException(
+        "PeerUnderTest does not run the snapshot actors, so it has no snapshot store");
   }
 }

@@ -41,7 +41,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** How a peer with an empty disk founds a group or joins one, and how the peers of an existing group answer it. */
+/**
+ * How a peer with an empty disk founds a group or joins one, and how the peers of an existing group
+ * answer it.
+ */
 class GroupFormationTest {
   private static final Configuration THREE_FOUNDERS = Configuration.of(List.of(P1, P2, P3));
   private static final Incarnation P1_INCARNATION = incarnationOf(P1);
@@ -53,7 +56,8 @@ class GroupFormationTest {
   }
 
   /**
-   * The message with which the founder {@code from} reports that its disk is empty. The sender knows the incarnations of all founders.
+   * The message with which the founder {@code from} reports that its disk is empty. The sender
+   * knows the incarnations of all founders.
    *
    * @param heard the incarnation of p1 that the sender knows
    */
@@ -77,7 +81,10 @@ class GroupFormationTest {
   @DisplayName("no message is sent before the incarnation is durable")
   void incarnationIsDurableFirst() {
     var peer = given().withoutGroup(THREE_FOUNDERS, Optional.empty()).onStalledDisk().follower();
-    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), append(1, P3, at(0, 0)), new RetryDiscovery());
+    peer.receives(
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        append(1, P3, at(0, 0)),
+        new RetryDiscovery());
     peer.sendsNothing();
     peer.diskRecovers();
     assertThat(peer.written()).hasSize(1).first().isInstanceOf(PeerCreated.class);
@@ -95,7 +102,8 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("the founder with the lowest id founds the group when all others have reported an empty disk")
+  @DisplayName(
+      "the founder with the lowest id founds the group when all others have reported an empty disk")
   void allAreEmpty() {
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
@@ -112,14 +120,16 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a group is founded without a silent founder that is being replaced, if a majority of the founders has reported an empty disk")
+      "a group is founded without a silent founder that is being replaced, if a majority of the"
+          + " founders has reported an empty disk")
   void foundsWithoutAReplacedFounder() {
     var p0 = PeerId.of("p0");
     var founders = Configuration.of(List.of(p0, P1, P2));
     var without = founders.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2)));
     var report =
         new Envelope(
-            GroupId.NONE, new DiscoverGroup(P2, incarnationOf(P2), without, Optional.of(P1_INCARNATION)));
+            GroupId.NONE,
+            new DiscoverGroup(P2, incarnationOf(P2), without, Optional.of(P1_INCARNATION)));
     var peer = newPeer(founders);
     peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), report);
     retriesFor(Duration.ofSeconds(10), peer);
@@ -147,7 +157,9 @@ class GroupFormationTest {
       "a founder's report that is addressed to an earlier incarnation of this peer does not count")
   void reportToEarlierIncarnation() {
     var peer = newPeer(THREE_FOUNDERS);
-    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, THREE_FOUNDERS, OTHER_INCARNATION));
+    peer.receives(
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        emptyDiskReport(P3, THREE_FOUNDERS, OTHER_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.sentTo(P3, DiscoverGroup.class))
         .last()
@@ -197,7 +209,9 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a peer warns of missing founders only after a minute in which no further founder has started")
+  @DisplayName(
+      "a peer warns of missing founders only after a minute in which no further founder has"
+          + " started")
   void foundersStartLater() {
     var peer = newPeer(THREE_FOUNDERS);
     retriesFor(Duration.ofSeconds(50), peer);
@@ -232,8 +246,11 @@ class GroupFormationTest {
   @DisplayName("founders that have all lost their disks do not form a second group")
   void allFoundersLostTheirDisks() {
     var peer = newPeer(THREE_FOUNDERS);
-    peer.receives(envelope(GROUP, new IncarnationMismatch(P4, Term.of(1), LogIndex.ZERO, P1_INCARNATION)));
-    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
+    peer.receives(
+        envelope(GROUP, new IncarnationMismatch(P4, Term.of(1), LogIndex.ZERO, P1_INCARNATION)));
+    peer.receives(
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.written()).containsExactly(new StoreEvent.IncarnationMismatch(GROUP));
     assertThat(peer.sentTo(P2, DiscoverGroup.class))
@@ -243,13 +260,18 @@ class GroupFormationTest {
 
     var restarted =
         given()
-            .withoutGroup(THREE_FOUNDERS, Optional.of(PeerIdentity.of(P1_INCARNATION).mismatchReportedBy(GROUP)))
+            .withoutGroup(
+                THREE_FOUNDERS,
+                Optional.of(PeerIdentity.of(P1_INCARNATION).mismatchReportedBy(GROUP)))
             .follower();
-    restarted.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
+    restarted.receives(
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(restarted.role()).isEqualTo(Role.JOINING);
     assertThat(restarted.status().incarnationMismatch()).isTrue();
 
-    restarted.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, Configuration.NONE)));
+    restarted.receives(
+        envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, Configuration.NONE)));
     assertThat(restarted.status().groupId()).isEqualTo(GROUP);
   }
 
@@ -258,7 +280,9 @@ class GroupFormationTest {
       "a founder that knows that the group exists keeps the others from founding another one")
   void founderKnowsTheGroup() {
     var peer = newPeer(THREE_FOUNDERS);
-    peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), emptyDiskReport(P3, Configuration.NONE, P1_INCARNATION));
+    peer.receives(
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        emptyDiskReport(P3, Configuration.NONE, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.status().groupProblem().orElseThrow())
         .contains("p3 waits to join an existing one");
@@ -268,10 +292,13 @@ class GroupFormationTest {
   @DisplayName("a founder's report from before another founder lost its disk does not count")
   void reportBeforeTheLoss() {
     var peer = newPeer(THREE_FOUNDERS);
-    var before = THREE_FOUNDERS.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, OTHER_INCARNATION));
+    var before =
+        THREE_FOUNDERS.withIncarnations(
+            Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, OTHER_INCARNATION));
     peer.receives(
         new Envelope(
-            GroupId.NONE, new DiscoverGroup(P2, incarnationOf(P2), before, Optional.of(P1_INCARNATION))),
+            GroupId.NONE,
+            new DiscoverGroup(P2, incarnationOf(P2), before, Optional.of(P1_INCARNATION))),
         emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
@@ -279,7 +306,8 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a founder that joins the new group answers the leader only when GroupJoined is durable")
+  @DisplayName(
+      "a founder that joins the new group answers the leader only when GroupJoined is durable")
   void joinsDurablyBeforeAnswering() {
     var founded = withIncarnations(THREE_FOUNDERS);
     var peer = newPeer(THREE_FOUNDERS);
@@ -301,12 +329,16 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a peer ignores GroupDiscovered from a founder that has lost its disk since it sent the message")
+      "a peer ignores GroupDiscovered from a founder that has lost its disk since it sent the"
+          + " message")
   void founderLostItsDiskMeanwhile() {
-    var founded = THREE_FOUNDERS.withIncarnations(Map.of(P1, P1_INCARNATION, P2, OTHER_INCARNATION, P3, incarnationOf(P3)));
+    var founded =
+        THREE_FOUNDERS.withIncarnations(
+            Map.of(P1, P1_INCARNATION, P2, OTHER_INCARNATION, P3, incarnationOf(P3)));
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
-        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION), envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
   }
 
@@ -338,7 +370,10 @@ class GroupFormationTest {
   @DisplayName("a founder that returns with an empty disk is told that it has lost its disk")
   void founderLostItsDisk() {
     var peer = given().follower();
-    peer.receives(envelope(GroupId.NONE, new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
+    peer.receives(
+        envelope(
+            GroupId.NONE,
+            new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
     peer.sends(P3, new IncarnationMismatch(P1, Term.ZERO, LogIndex.ZERO, OTHER_INCARNATION));
   }
 
@@ -347,7 +382,10 @@ class GroupFormationTest {
       "a removed founder that returns with an empty disk is told that it has lost its disk")
   void removedFounderLostItsDisk() {
     var peer = peerAfterRemovalOfP3();
-    peer.receives(envelope(GroupId.NONE, new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
+    peer.receives(
+        envelope(
+            GroupId.NONE,
+            new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
     peer.sends(P3, new IncarnationMismatch(P1, Term.of(1), LogIndex.ZERO, OTHER_INCARNATION));
   }
 
@@ -357,7 +395,8 @@ class GroupFormationTest {
     var peer = peerAfterRemovalOfP3();
     peer.receives(
         envelope(
-            GroupId.NONE, new DiscoverGroup(P3, OTHER_INCARNATION, Configuration.NONE, Optional.empty())));
+            GroupId.NONE,
+            new DiscoverGroup(P3, OTHER_INCARNATION, Configuration.NONE, Optional.empty())));
     peer.sends(P3, new OtherGroup(P1));
   }
 
@@ -395,7 +434,9 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("messages of another group have no effect, and their sender is answered and reported only once")
+  @DisplayName(
+      "messages of another group have no effect, and their sender is answered and reported only"
+          + " once")
   void otherGroup() {
     var other = GroupId.of(7);
     var peer = given().inTerm(3).follower();

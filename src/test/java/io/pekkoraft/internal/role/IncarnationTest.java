@@ -31,8 +31,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * A peer that has lost its disk comes back as another incarnation. The votes and acknowledgements of
- * that incarnation do not count.
+ * A peer that has lost its disk comes back as another incarnation. The votes and acknowledgements
+ * of that incarnation do not count.
  */
 class IncarnationTest {
   private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);
@@ -55,7 +55,8 @@ class IncarnationTest {
   }
 
   @Test
-  @DisplayName("a candidate ignores both the vote and the newer term in a reply of another incarnation")
+  @DisplayName(
+      "a candidate ignores both the vote and the newer term in a reply of another incarnation")
   void ignoresVotesOfAnotherIncarnation() {
     var candidate = given().candidate();
     candidate.receives(new VoteReply(P2, Term.of(1), true, OTHER_INCARNATION));
@@ -69,7 +70,8 @@ class IncarnationTest {
 
   @Test
   @DisplayName(
-      "a leader counts only the incarnation with which a peer first replied, even before the log records it")
+      "a leader counts only the incarnation with which a peer first replied, even before the log"
+          + " records it")
   void firstIncarnationCounts() {
     var leader = given().withoutIncarnations().leader();
     leader.receives(accepted(P2, 0));

@@ -48,7 +48,8 @@ class LeaderCommandsTest {
   void answeredRequestsDoNotCount() {
     var leader =
         given()
-            .withSettings("proposals { max-pending = 2, max-pending-size = 10, max-command-size = 10 }")
+            .withSettings(
+                "proposals { max-pending = 2, max-pending-size = 10, max-command-size = 10 }")
             .leader();
     for (var index = 2; index < 20; index++) {
       var reply = leader.receivesProposal("12345678");
@@ -59,10 +60,13 @@ class LeaderCommandsTest {
 
   @Test
   @DisplayName(
-      "entries that wait for the leader's disk count towards max-pending-size, even if they are committed")
+      "entries that wait for the leader's disk count towards max-pending-size, even if they are"
+          + " committed")
   void slowDisk() {
     var leader =
-        given().withSettings("proposals { max-pending-size = 100, max-command-size = 100 }").leader();
+        given()
+            .withSettings("proposals { max-pending-size = 100, max-command-size = 100 }")
+            .leader();
     leader.diskStalls();
     var refused = 0;
     for (var i = 0; i < 50; i++) {

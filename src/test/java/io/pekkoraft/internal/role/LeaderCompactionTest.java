@@ -55,7 +55,9 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("after a follower has installed a snapshot, the leader keeps the later entries until the follower has them")
+    @DisplayName(
+        "after a follower has installed a snapshot, the leader keeps the later entries until the"
+            + " follower has them")
     void keepsEntriesAfterTheTransfer() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
@@ -76,7 +78,8 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("the leader keeps no entries for a follower that falls silent after installing a snapshot")
+    @DisplayName(
+        "the leader keeps no entries for a follower that falls silent after installing a snapshot")
     void followerSilentAfterTheTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(LENGTH, Decision.INSTALLED));
@@ -87,7 +90,8 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("the leader keeps no entries for a follower that falls silent while receiving a snapshot")
+    @DisplayName(
+        "the leader keeps no entries for a follower that falls silent while receiving a snapshot")
     void followerSilentDuringTheTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
@@ -98,7 +102,8 @@ class LeaderCompactionTest {
     }
 
     @Test
-    @DisplayName("a snapshot file that is being sent is kept, even if the leader has taken a newer snapshot")
+    @DisplayName(
+        "a snapshot file that is being sent is kept, even if the leader has taken a newer snapshot")
     void keepsTheFile() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);

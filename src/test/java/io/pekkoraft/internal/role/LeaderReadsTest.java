@@ -43,7 +43,9 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("a read is answered only when a quorum has confirmed a heartbeat round that began after the read arrived")
+  @DisplayName(
+      "a read is answered only when a quorum has confirmed a heartbeat round that began after the"
+          + " read arrived")
   void waitsForANewRound() {
     var leader = leader("");
     leader.receivesProposal("x");
@@ -72,7 +74,8 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "with many reads, a round is sent only to the fastest quorum, and the next heartbeat reaches the other followers")
+      "with many reads, a round is sent only to the fastest quorum, and the next heartbeat reaches"
+          + " the other followers")
   void asksTheFastestMajority() {
     var leader = leader("");
     leader.receivesRead("?");
@@ -110,7 +113,8 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "lease reads are answered at once until the lease ends, counted from the sending of the heartbeat")
+      "lease reads are answered at once until the lease ends, counted from the sending of the"
+          + " heartbeat")
   void answersDuringTheLease() {
     var leader = leader("reads { lease = on, max-clock-drift = 0 }");
     leader.heartbeats();
@@ -161,7 +165,9 @@ class LeaderReadsTest {
   }
 
   @Test
-  @DisplayName("a stale read is answered at once if a quorum has confirmed the leader within the allowed staleness")
+  @DisplayName(
+      "a stale read is answered at once if a quorum has confirmed the leader within the allowed"
+          + " staleness")
   void answersStaleReads() {
     var leader = leader("");
     leader.heartbeats();

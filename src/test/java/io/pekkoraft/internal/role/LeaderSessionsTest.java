@@ -82,7 +82,9 @@ class LeaderSessionsTest {
   }
 
   @Test
-  @DisplayName("a repeated command takes effect once, and each copy is answered with the first result and its own log index")
+  @DisplayName(
+      "a repeated command takes effect once, and each copy is answered with the first result and"
+          + " its own log index")
   void repeatedCommandTakesEffectOnce() {
     var leader = leaderWithSession("");
     var first = receivesCommand(leader, session, 1, "a");
@@ -104,7 +106,8 @@ class LeaderSessionsTest {
   }
 
   @Test
-  @DisplayName("a session expires when the leader's clock shows no activity of its client for expire-after")
+  @DisplayName(
+      "a session expires when the leader's clock shows no activity of its client for expire-after")
   void expiresByTheLeadersClock() {
     var leader = leaderWithSession("sessions.expire-after = 1000ms");
     leader.advanceTime(Duration.ofMillis(999));
@@ -124,7 +127,9 @@ class LeaderSessionsTest {
     var leader = given().inTerm(1).withEntries(old).leader();
     leader.advanceTime(Duration.ofMillis(10));
     receivesOpenSession(leader);
-    assertThat(openSessionTimestamps(leader)).as("before the last timestamp is applied").endsWith(0L);
+    assertThat(openSessionTimestamps(leader))
+        .as("before the last timestamp is applied")
+        .endsWith(0L);
     leader.receives(accepted(P2, Term.of(2), 3));
     leader.advanceTime(Duration.ofMillis(10));
     leader.clearOutput();
@@ -147,14 +152,16 @@ class LeaderSessionsTest {
     assertThat(receivesCommand(leader, session, 1, "12345678901").receiveMessage().getError())
         .isInstanceOf(CommandRefused.class);
     receivesOpenSession(leader);
-    assertThat(receivesOpenSession(leader).receiveMessage().getError()).isInstanceOf(Overloaded.class);
+    assertThat(receivesOpenSession(leader).receiveMessage().getError())
+        .isInstanceOf(Overloaded.class);
   }
 
   @Test
   @DisplayName("a follower refuses to open a session")
   void followerRefuses() {
     var follower = given().follower();
-    assertThat(receivesOpenSession(follower).receiveMessage().getError()).isInstanceOf(NotLeader.class);
+    assertThat(receivesOpenSession(follower).receiveMessage().getError())
+        .isInstanceOf(NotLeader.class);
   }
 
   @Test

@@ -67,7 +67,8 @@ class LeaderSnapshotsTest {
   class Sending {
     @Test
     @DisplayName(
-        "if a follower's next entry is discarded, the leader probes with an empty chunk how much of the snapshot the follower has")
+        "if a follower's next entry is discarded, the leader probes with an empty chunk how much of"
+            + " the snapshot the follower has")
     void beginsWithAProbe() {
       var leader = leaderWithEmptyFollower();
       assertThat(chunksSentToP2(leader))
@@ -143,7 +144,9 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("the leader does not probe the follower again while it waits for its own disk to read a chunk")
+    @DisplayName(
+        "the leader does not probe the follower again while it waits for its own disk to read a"
+            + " chunk")
     void slowReading() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));
@@ -163,7 +166,9 @@ class LeaderSnapshotsTest {
       leader.clearOutput();
       leader.heartbeats();
       leader.heartbeats();
-      assertThat(chunksSentToP2(leader)).singleElement().matches(chunk -> chunk.content().size() == 0);
+      assertThat(chunksSentToP2(leader))
+          .singleElement()
+          .matches(chunk -> chunk.content().size() == 0);
     }
 
     @Test
@@ -179,7 +184,8 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("when the follower has installed the snapshot, the leader sends the entries after it")
+    @DisplayName(
+        "when the follower has installed the snapshot, the leader sends the entries after it")
     void sendsEntriesAfterInstallation() {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
@@ -197,7 +203,8 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a reply changes nothing if it belongs to another transfer or comes from a follower that is not being sent a snapshot")
+        "a reply changes nothing if it belongs to another transfer or comes from a follower that is"
+            + " not being sent a snapshot")
     void otherTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(
@@ -232,13 +239,15 @@ class LeaderSnapshotsTest {
       leader.heartbeats();
       assertThat(chunksSentToP2(leader)).isEmpty();
       leader.heartbeats();
-      assertThat(chunksSentToP2(leader)).singleElement().matches(chunk -> chunk.content().size() == 0);
+      assertThat(chunksSentToP2(leader))
+          .singleElement()
+          .matches(chunk -> chunk.content().size() == 0);
     }
 
     @Test
     @DisplayName(
-        "a follower that answers again keeps receiving the old snapshot if the log still has the entries"
-            + " after it")
+        "a follower that answers again keeps receiving the old snapshot if the log still has the"
+            + " entries after it")
     void continuesAfterASilence() {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
@@ -249,8 +258,8 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a follower that answers again is sent the newest snapshot if the log no longer has the entries"
-            + " after the old one")
+        "a follower that answers again is sent the newest snapshot if the log no longer has the"
+            + " entries after the old one")
     void newestAfterASilence() {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
@@ -278,7 +287,11 @@ class LeaderSnapshotsTest {
       var known = VersionedConfiguration.bootstrap(configuration);
       var first = snapshot(at(1, 5), "a,b,c,d,e", known);
       var leader =
-          given().inTerm(1).withSettings(SETTINGS).withSnapshot(first, state("a"), at(1, 5)).leader();
+          given()
+              .inTerm(1)
+              .withSettings(SETTINGS)
+              .withSnapshot(first, state("a"), at(1, 5))
+              .leader();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(2, 9), "more", known)));
       leader.heartbeats();
@@ -337,7 +350,9 @@ class LeaderSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a failed transfer starts again with the next heartbeat, not with the next batch of entries")
+    @DisplayName(
+        "a failed transfer starts again with the next heartbeat, not with the next batch of"
+            + " entries")
     void failedTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.TAKEN));

@@ -99,7 +99,8 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("the leader's own copy of an entry counts towards the quorum only when it is durable")
+    @DisplayName(
+        "the leader's own copy of an entry counts towards the quorum only when it is durable")
     void ownCopyWaitsForTheDisk() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));
@@ -159,7 +160,8 @@ class LeaderTest {
   @DisplayName("While leading")
   class WhileLeading {
     @Test
-    @DisplayName("a leader rejects AppendEntries of an older term, and the reply contains the newer term")
+    @DisplayName(
+        "a leader rejects AppendEntries of an older term, and the reply contains the newer term")
     void refusesAnOldLeader() {
       var leader = given().inTerm(4).leader();
       leader.receives(append(3, P2, at(0, 0)));
@@ -236,7 +238,8 @@ class LeaderTest {
 
     @Test
     @DisplayName(
-        "a leader does not step down while a follower keeps replying, even if each reply takes longer than an election timeout")
+        "a leader does not step down while a follower keeps replying, even if each reply takes"
+            + " longer than an election timeout")
     void staysWithASlowFollower() {
       // Given: p3 answers each round 8 rounds (400 ms) later. Until p3's first reply, p2 answers at
       // once.
@@ -261,7 +264,8 @@ class LeaderTest {
 
     @Test
     @DisplayName(
-        "after a process pause, a leader does not step down, because its followers' replies may be in its mailbox")
+        "after a process pause, a leader does not step down, because its followers' replies may be"
+            + " in its mailbox")
     void staysAfterAPause() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));

@@ -21,8 +21,8 @@ import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 
 /**
- * Creates a leader of term 2 that has replaced entries 1 to 5 with a snapshot. The leader's no-op is
- * entry 6. The follower p3 has the whole log.
+ * Creates a leader of term 2 that has replaced entries 1 to 5 with a snapshot. The leader's no-op
+ * is entry 6. The follower p3 has the whole log.
  */
 final class LeaderWithSnapshot {
   static final SnapshotMeta SNAPSHOT = snapshot(at(1, 5), "a,b,c,d,e");

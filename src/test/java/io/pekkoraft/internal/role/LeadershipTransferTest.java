@@ -52,7 +52,9 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a former leader that hears of no new leader within an election timeout reports an unknown outcome")
+  @DisplayName(
+      "a former leader that hears of no new leader within an election timeout reports an unknown"
+          + " outcome")
   void noPeerWins() {
     var leader = given().replicatingLeader();
     var reply = leader.receivesTransferTo(P2);
@@ -93,7 +95,8 @@ class LeadershipTransferTest {
   }
 
   @Test
-  @DisplayName("a transfer is cancelled after an election timeout, and the leader accepts commands again")
+  @DisplayName(
+      "a transfer is cancelled after an election timeout, and the leader accepts commands again")
   void timesOut() {
     var leader = given().leader();
     leader.receives(accepted(P3, 1));

@@ -64,7 +64,9 @@ class LeasePromiseTest {
   }
 
   @Test
-  @DisplayName("after a restart, a peer grants no vote for the whole lease duration that its journal records")
+  @DisplayName(
+      "after a restart, a peer grants no vote for the whole lease duration that its journal"
+          + " records")
   void promiseSurvivesARestart() {
     var voter = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
     voter.receivesNothingFor(Duration.ofMillis(990));

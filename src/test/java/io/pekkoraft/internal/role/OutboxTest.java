@@ -57,7 +57,9 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("a follower with a stalled disk answers each heartbeat round at once, and acknowledges only its durable entries")
+  @DisplayName(
+      "a follower with a stalled disk answers each heartbeat round at once, and acknowledges only"
+          + " its durable entries")
   void answersRoundsAtOnce() {
     var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
     follower.diskStalls();
@@ -93,7 +95,8 @@ class OutboxTest {
   }
 
   @Test
-  @DisplayName("a reply that waits for the disk is not replaced by a reply to an older heartbeat round")
+  @DisplayName(
+      "a reply that waits for the disk is not replaced by a reply to an older heartbeat round")
   void roundsOutOfOrder() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 /** The events that a peer publishes. */
 class PeerEventLogTest {
   @Test
-  @DisplayName("RoleChanged is published once for each role, however many pre-votes remain unanswered")
+  @DisplayName(
+      "RoleChanged is published once for each role, however many pre-votes remain unanswered")
   void publishesEachRoleOnce() {
     var isolated = given().follower();
     for (var i = 0; i < 3; i++) {

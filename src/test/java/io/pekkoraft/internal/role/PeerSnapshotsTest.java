@@ -63,7 +63,9 @@ class PeerSnapshotsTest {
   @DisplayName("Taking a snapshot")
   class Taking {
     @Test
-    @DisplayName("a snapshot is taken when it is due, with the state, the sessions and the configuration at the same index")
+    @DisplayName(
+        "a snapshot is taken when it is due, with the state, the sessions and the configuration at"
+            + " the same index")
     void whenDue() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 2);
@@ -172,7 +174,8 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a failed snapshot that was due because of max-size is tried again after min-entries entries or after retry-after")
+        "a failed snapshot that was due because of max-size is tried again after min-entries"
+            + " entries or after retry-after")
     void retriesWhenDueBySize() {
       var peer =
           follower(

@@ -49,7 +49,11 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Runs the peer p1 synchronously in a {@link BehaviorTestKit}, with a simulated network, clock and disk, and records the peer's output. Journal writes finish at once unless the test stalls the disk. */
+/**
+ * Runs the peer p1 synchronously in a {@link BehaviorTestKit}, with a simulated network, clock and
+ * disk, and records the peer's output. Journal writes finish at once unless the test stalls the
+ * disk.
+ */
 final class PeerUnderTest {
   /** The uid that the failure detector reports for every running peer. */
   static final long UID = 1;
@@ -135,7 +139,10 @@ final class PeerUnderTest {
     settle();
   }
 
-  /** Finishes the pending writes, unless the disk is stalled, and delivers the peer's messages to itself, until neither is left. */
+  /**
+   * Finishes the pending writes, unless the disk is stalled, and delivers the peer's messages to
+   * itself, until neither is left.
+   */
   private void settle() {
     while (true) {
       pendingWrites.addAll(store().getAllReceived());
@@ -188,7 +195,8 @@ final class PeerUnderTest {
   }
 
   /**
-   * Advances the clock in steps of 7 ms, and delivers only a tick of the election timer after each step. The duration is rounded down to whole steps.
+   * Advances the clock in steps of 7 ms, and delivers only a tick of the election timer after each
+   * step. The duration is rounded down to whole steps.
    */
   void receivesNothingFor(Duration duration) {
     var step = Duration.ofMillis(7);
@@ -308,7 +316,10 @@ final class PeerUnderTest {
     return coalesced.stream().map(Sent::to).toList();
   }
 
-  /** Asserts that exactly these messages were sent to {@code to}, and then forgets them. Heartbeat round numbers are not compared. */
+  /**
+   * Asserts that exactly these messages were sent to {@code to}, and then forgets them. Heartbeat
+   * round numbers are not compared.
+   */
   void sends(PeerId to, PeerMessage... messages) {
     assertThat(
             sent.stream()

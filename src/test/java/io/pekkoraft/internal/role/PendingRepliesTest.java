@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 
 class PendingRepliesTest {
   @Test
-  @DisplayName("a client receives only the outcome of its own entry, and applying a later entry first is a SafetyViolation")
+  @DisplayName(
+      "a client receives only the outcome of its own entry, and applying a later entry first is a"
+          + " SafetyViolation")
   void repliesOnlyWithTheMatchingOutcome() {
     var client = TestInbox.<StatusReply<Object>>create();
     var pending = new PendingReplies(new Proposals(1, 1, 1));

@@ -22,17 +22,23 @@ class PreferredLeaderPolicyTest {
 
   private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
 
-  /** Reports a heartbeat to the policy, and returns the peer to which leadership should be transferred now.
+  /**
+   * Reports a heartbeat to the policy, and returns the peer to which leadership should be
+   * transferred now.
    *
    * @param upToDateSuccessor the preferred peer if it is up to date; otherwise omitted
    */
   private Optional<PeerId> heartbeatAt(long second, PeerId... upToDateSuccessor) {
     return policy.onHeartbeat(
-        Stream.of(upToDateSuccessor).findFirst(), RETURN_LEADERSHIP_AFTER, Duration.ofSeconds(second).toNanos());
+        Stream.of(upToDateSuccessor).findFirst(),
+        RETURN_LEADERSHIP_AFTER,
+        Duration.ofSeconds(second).toNanos());
   }
 
   @Test
-  @DisplayName("leadership is transferred when the preferred peer has been up to date for the waiting time (return-leadership-after)")
+  @DisplayName(
+      "leadership is transferred when the preferred peer has been up to date for the waiting time"
+          + " (return-leadership-after)")
   void keepsUp() {
     assertThat(heartbeatAt(5, P2)).isEmpty();
     assertThat(heartbeatAt(14, P2)).isEmpty();
@@ -59,7 +65,8 @@ class PreferredLeaderPolicyTest {
   }
 
   @Test
-  @DisplayName("the waiting time doubles after each failed transfer, up to 64 times its initial length")
+  @DisplayName(
+      "the waiting time doubles after each failed transfer, up to 64 times its initial length")
   void failedTransfers() {
     var waits = new ArrayList<Long>();
     var last = 0L;
@@ -75,7 +82,9 @@ class PreferredLeaderPolicyTest {
   // Tests of a leader that uses this policy.
 
   @Test
-  @DisplayName("a leader transfers leadership to a preferred peer that has been up to date for return-leadership-after")
+  @DisplayName(
+      "a leader transfers leadership to a preferred peer that has been up to date for"
+          + " return-leadership-after")
   void returnsLeadership() {
     var leader = leaderThatPrefersP3();
     for (var i = 0; i <= 10; i++) {
@@ -106,7 +115,8 @@ class PreferredLeaderPolicyTest {
   }
 
   @Test
-  @DisplayName("leadership is not returned to the preferred peer unless return-leadership-after is set")
+  @DisplayName(
+      "leadership is not returned to the preferred peer unless return-leadership-after is set")
   void returnIsOff() {
     var leader = given().withSettings("leadership.priorities.p3 = 1").replicatingLeader();
     for (var i = 0; i < 100; i++) {

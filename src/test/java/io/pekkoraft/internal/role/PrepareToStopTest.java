@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 
 /** A peer that is about to be stopped transfers leadership and does not become leader. */
 class PrepareToStopTest {
-  /** @param leaving the ids of all peers that will be stopped at the same time */
+  /**
+   * @param leaving the ids of all peers that will be stopped at the same time
+   */
   private static TestInbox<Done> preparesToStop(PeerUnderTest peer, String... leaving) {
     var inbox = TestInbox.<Done>create();
     peer.receives(new PrepareToStop(PeerId.setOf(leaving), inbox.getRef()));
@@ -65,7 +67,8 @@ class PrepareToStopTest {
 
   @Test
   @DisplayName(
-      "a leader that is about to be stopped transfers leadership and replies when the transfer has ended")
+      "a leader that is about to be stopped transfers leadership and replies when the transfer has"
+          + " ended")
   void stoppingLeader() {
     var leader = given().replicatingLeader();
     var ready = preparesToStop(leader, "p1", "p3");

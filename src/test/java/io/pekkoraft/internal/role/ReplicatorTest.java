@@ -109,7 +109,8 @@ class ReplicatorTest {
     @Test
     @DisplayName("the in-flight window limits the number of messages in flight")
     void limitsMessagesInFlight() {
-      var leader = given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
+      var leader =
+          given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       for (var i = 0; i < 5; i++) {
         leader.receivesProposal("c" + i);
       }
@@ -130,7 +131,8 @@ class ReplicatorTest {
     @Test
     @DisplayName("after a probe, replication begins with an empty in-flight window")
     void windowAfterRejection() {
-      var leader = given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
+      var leader =
+          given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       leader.receivesProposal("a");
       leader.receivesProposal("b");
       leader.receives(rejected(P2, 3, at(1, 1)), accepted(P2, 2));
@@ -145,7 +147,8 @@ class ReplicatorTest {
   class Heartbeats {
     @Test
     @DisplayName(
-        "a heartbeat to a follower with the whole log contains the leader's last position and the commit index")
+        "a heartbeat to a follower with the whole log contains the leader's last position and the"
+            + " commit index")
     void heartbeatContents() {
       var leader = given().replicatingLeader();
       leader.heartbeats();
@@ -154,7 +157,8 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("a heartbeat that is due is sent with the next command, without waiting for the timer")
+    @DisplayName(
+        "a heartbeat that is due is sent with the next command, without waiting for the timer")
     void heartbeatDueAtACommand() {
       var leader = given().replicatingLeader();
       var request = proposal("x");
@@ -167,7 +171,8 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("a heartbeat that is due is sent with the next read, without waiting for the timer")
+    @DisplayName(
+        "a heartbeat that is due is sent with the next read, without waiting for the timer")
     void heartbeatDueAtARead() {
       var leader = given().replicatingLeader();
       leader.advanceTime(Duration.ofMillis(51));
@@ -199,7 +204,9 @@ class ReplicatorTest {
       leader.receivesRead("?");
       leader.advanceTime(Duration.ofMillis(50));
       leader.receivesProposal("a");
-      assertThat(leader.sent(AppendEntries.class)).as("the read has started a round").hasSizeGreaterThan(4);
+      assertThat(leader.sent(AppendEntries.class))
+          .as("the read has started a round")
+          .hasSizeGreaterThan(4);
       assertThat(leader.coalescedTo()).isEmpty();
     }
   }
@@ -211,7 +218,8 @@ class ReplicatorTest {
     @DisplayName(
         "after lost messages the leader probes again, and the follower receives all entries")
     void lostMessages() {
-      var leader = given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
+      var leader =
+          given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       leader.receivesProposal("a");
       leader.receivesProposal("b");
       leader.receivesProposal("c");
@@ -243,7 +251,8 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("late replies to messages from before a probe neither end the probe nor start another one")
+    @DisplayName(
+        "late replies to messages from before a probe neither end the probe nor start another one")
     void lateReplies() {
       var leader = given().withSettings("replication.max-batch-size = 1").leader();
       leader.receives(accepted(P2, 1));
@@ -288,7 +297,9 @@ class ReplicatorTest {
     }
 
     @Test
-    @DisplayName("repeated rejections by a follower that has lost acknowledged entries trigger no new messages")
+    @DisplayName(
+        "repeated rejections by a follower that has lost acknowledged entries trigger no new"
+            + " messages")
     void followerThatLostItsDisk() {
       var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
       leader.receives(accepted(P2, Term.of(2), 4));

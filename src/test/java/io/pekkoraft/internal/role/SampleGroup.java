@@ -37,7 +37,10 @@ final class SampleGroup {
   static final PeerId P4 = PeerId.of("p4");
   static final PeerId P5 = PeerId.of("p5");
 
-  /** The default heartbeat round of a reply. It is higher than any real round number, so a leader treats the reply as one to its latest round. */
+  /**
+   * The default heartbeat round of a reply. It is higher than any real round number, so a leader
+   * treats the reply as one to its latest round.
+   */
   private static final long LATEST_ROUND = Long.MAX_VALUE;
 
   private SampleGroup() {}
@@ -147,7 +150,8 @@ final class SampleGroup {
   }
 
   static AppendRejected rejected(PeerId from, Term term, long previous, LogPosition hint) {
-    return new AppendRejected(from, term, LogIndex.of(previous), hint, LATEST_ROUND, incarnationOf(from));
+    return new AppendRejected(
+        from, term, LogIndex.of(previous), hint, LATEST_ROUND, incarnationOf(from));
   }
 
   static AppendRejected inRound(long round, AppendRejected reply) {
@@ -180,7 +184,8 @@ final class SampleGroup {
    * @param voterTerm the voter's current term
    * @param requestTerm the term of the request
    */
-  static PreVoteReply preVoteReply(PeerId voter, Term voterTerm, Term requestTerm, boolean granted) {
+  static PreVoteReply preVoteReply(
+      PeerId voter, Term voterTerm, Term requestTerm, boolean granted) {
     return new PreVoteReply(voter, voterTerm, requestTerm, granted, incarnationOf(voter));
   }
 }

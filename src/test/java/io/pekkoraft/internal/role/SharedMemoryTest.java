@@ -36,7 +36,9 @@ class SharedMemoryTest {
     peer.receives(append(1, P2, at(index == 1 ? 0 : 1, index - 1), index, entry(1, LARGE_COMMAND)));
   }
 
-  /** Sends large entries until the peer rejects one. The peer's snapshot never finishes meanwhile. */
+  /**
+   * Sends large entries until the peer rejects one. The peer's snapshot never finishes meanwhile.
+   */
   private void fillsMemory(PeerUnderTest peer) {
     otherPeers.holds(1200 * KIB);
     otherPeers.answered();
@@ -48,7 +50,8 @@ class SharedMemoryTest {
 
   @Test
   @DisplayName(
-      "when memory is scarce, the peer with the largest log takes a snapshot and discards all entries that the snapshot includes")
+      "when memory is scarce, the peer with the largest log takes a snapshot and discards all"
+          + " entries that the snapshot includes")
   void largestLog() {
     var peer = given().inTerm(1).sharing(budget).follower();
     receivesLargeEntry(peer, 1);
@@ -81,7 +84,8 @@ class SharedMemoryTest {
 
   @Test
   @DisplayName(
-      "a follower whose snapshot is slow may exceed the budget, but rejects entries at a second, higher limit")
+      "a follower whose snapshot is slow may exceed the budget, but rejects entries at a second,"
+          + " higher limit")
   void followerRejectsEntries() {
     var peer = given().inTerm(1).sharing(budget).follower();
     fillsMemory(peer);

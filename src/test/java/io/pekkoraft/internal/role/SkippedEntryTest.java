@@ -40,7 +40,9 @@ class SkippedEntryTest {
   }
 
   @Test
-  @DisplayName("a follower that can't apply entries rejects further entries when its log reaches its size limit")
+  @DisplayName(
+      "a follower that can't apply entries rejects further entries when its log reaches its size"
+          + " limit")
   void boundedLog() {
     var stuck =
         given()
@@ -75,7 +77,9 @@ class SkippedEntryTest {
   }
 
   @Test
-  @DisplayName("a peer that has already applied a skipped command fails, so that its restart restores the state without the command")
+  @DisplayName(
+      "a peer that has already applied a skipped command fails, so that its restart restores the"
+          + " state without the command")
   void alreadyApplied() {
     follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
     assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP_INDEX_2)))

@@ -82,7 +82,9 @@ final class SnapshotDsl {
     return new InstallSnapshot(P2, transfer.term(), SnapshotChunk.of(meta, slice, bytes(content)));
   }
 
-  /** Acknowledges that the first {@code written} bytes of the snapshot are on the follower's disk. */
+  /**
+   * Acknowledges that the first {@code written} bytes of the snapshot are on the follower's disk.
+   */
   static SnapshotAck ack(SnapshotTransfer transfer, long written, Decision decision) {
     return new SnapshotAck(transfer, 0, written, written, decision);
   }

@@ -69,7 +69,9 @@ class SnapshotInstallerTest {
     return reply(ack(transfer(1), CONTENT.length(), Decision.INSTALLED));
   }
 
-  /** Delivers all chunks and confirms their writes. The follower has not read the snapshot back yet. */
+  /**
+   * Delivers all chunks and confirms their writes. The follower has not read the snapshot back yet.
+   */
   private static Attempt receivesAllChunks(PeerUnderTest follower) {
     follower.receives(probe(META));
     var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
@@ -288,7 +290,8 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("no heartbeat round is answered until the journal's record of the snapshot is durable")
+    @DisplayName(
+        "no heartbeat round is answered until the journal's record of the snapshot is durable")
     void roundsWait() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 1, 1).follower();
       var attempt = receivesAllChunks(follower);
@@ -300,7 +303,9 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("entries after the snapshot are removed if the log has another term at the snapshot's last index")
+    @DisplayName(
+        "entries after the snapshot are removed if the log has another term at the snapshot's last"
+            + " index")
     void conflictingTail() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 1, 1, 1).follower();
       installsSnapshot(follower);
@@ -311,7 +316,8 @@ class SnapshotInstallerTest {
     }
 
     @Test
-    @DisplayName("entries after the snapshot are kept if the log contains the snapshot's last entry")
+    @DisplayName(
+        "entries after the snapshot are kept if the log contains the snapshot's last entry")
     void matchingTail() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 2, 2, 2).follower();
       installsSnapshot(follower);

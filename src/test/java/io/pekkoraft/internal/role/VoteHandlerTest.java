@@ -22,7 +22,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** How a peer answers vote and pre-vote requests. The numbers 1 and 2 in the test names are those of the paper's Figure 2. */
+/**
+ * How a peer answers vote and pre-vote requests. The numbers 1 and 2 in the test names are those of
+ * the paper's Figure 2.
+ */
 class VoteHandlerTest {
   @Nested
   @DisplayName("RequestVote RPC, receiver (Figure 2)")
@@ -47,7 +50,9 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.2 a peer votes for one candidate per term, and grants that candidate's repeated request")
+    @DisplayName(
+        "§5.2 a peer votes for one candidate per term, and grants that candidate's repeated"
+            + " request")
     void votesOnce() {
       var voter = given().inTerm(3).follower();
       voter.receives(requestVote(P2, 3, at(0, 0)), requestVote(P3, 3, at(0, 0)));
@@ -66,7 +71,9 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.4.1 a voter refuses a candidate whose log ends in an older term, however long that log is")
+    @DisplayName(
+        "§5.4.1 a voter refuses a candidate whose log ends in an older term, however long that log"
+            + " is")
     void refusesAnOlderLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
       voter.receives(requestVote(P2, 4, at(1, 9)));
@@ -75,7 +82,8 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.4.1 a voter refuses a candidate whose log ends in the same term but is shorter")
+    @DisplayName(
+        "§5.4.1 a voter refuses a candidate whose log ends in the same term but is shorter")
     void refusesAShorterLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
       voter.receives(requestVote(P2, 4, at(2, 2)));
@@ -83,7 +91,9 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("§5.4.1 a voter votes for a candidate whose log ends in a later term, even if that log is shorter")
+    @DisplayName(
+        "§5.4.1 a voter votes for a candidate whose log ends in a later term, even if that log is"
+            + " shorter")
     void grantsALaterLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
       voter.receives(requestVote(P2, 4, at(3, 1)));
@@ -138,7 +148,8 @@ class VoteHandlerTest {
 
     @Test
     @DisplayName(
-        "a voter refuses pre-votes for the minimum election timeout after its vote, so that the winner has time to send a heartbeat")
+        "a voter refuses pre-votes for the minimum election timeout after its vote, so that the"
+            + " winner has time to send a heartbeat")
     void refusesAfterAVote() {
       var voter = given().inTerm(3).follower();
       voter.receives(requestVote(P3, 4, at(0, 0)));

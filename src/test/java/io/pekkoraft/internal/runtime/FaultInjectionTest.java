@@ -31,7 +31,8 @@ class FaultInjectionTest {
   @DisplayName("an isolated leader is replaced, and becomes a follower when it is connected again")
   void isolatedLeader() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "partitioned", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(
+            kit.system(), "partitioned", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
     var oldLeader = leaderOf(group).orElseThrow();
     var probe = kit.createTestProbe();
@@ -41,7 +42,8 @@ class FaultInjectionTest {
     assertThat(faultInjection.isolated("partitioned")).containsExactly(oldLeader);
     assertThat(faultInjection.isolated("other")).isEmpty();
     probe.awaitAssert(
-        TIMEOUT, () -> assertThat(leaderOf(group)).isPresent().isNotEqualTo(Optional.of(oldLeader)));
+        TIMEOUT,
+        () -> assertThat(leaderOf(group)).isPresent().isNotEqualTo(Optional.of(oldLeader)));
 
     faultInjection.heal("partitioned", oldLeader);
     assertThat(faultInjection.isolated("partitioned")).isEmpty();

@@ -52,7 +52,9 @@ class GuardedSnapshotFormatTest {
   }
 
   @Test
-  @DisplayName("the initial test of a snapshot format freezes the empty state, writes the frozen state and releases it")
+  @DisplayName(
+      "the initial test of a snapshot format freezes the empty state, writes the frozen state and"
+          + " releases it")
   void freezesEmptyState() {
     var kit = ActorTestKit.create();
     try {

@@ -59,8 +59,10 @@ class PekkoCommandCodecTest {
   @Test
   @DisplayName("a command that can't be serialized or deserialized causes a RuntimeException")
   void notSerializable() {
-    assertThatThrownBy(() -> codec.encode(new UnboundCommand("a"))).isInstanceOf(RuntimeException.class);
-    assertThatThrownBy(() -> codec.encode(new FailingCommand())).isInstanceOf(RuntimeException.class);
+    assertThatThrownBy(() -> codec.encode(new UnboundCommand("a")))
+        .isInstanceOf(RuntimeException.class);
+    assertThatThrownBy(() -> codec.encode(new FailingCommand()))
+        .isInstanceOf(RuntimeException.class);
     assertThatThrownBy(() -> codec.decode(payloadWithManifest("io.pekkoraft.NotHere")))
         .isInstanceOf(RuntimeException.class);
     assertThatThrownBy(() -> codec.decode(Bytes.wrap(new byte[3])))

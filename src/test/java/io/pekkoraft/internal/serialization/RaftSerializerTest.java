@@ -127,7 +127,8 @@ class RaftSerializerTest {
 
   @ParameterizedTest
   @MethodSource("examples")
-  @DisplayName("each example serializes to the bytes of its golden file, and is deserialized from them")
+  @DisplayName(
+      "each example serializes to the bytes of its golden file, and is deserialized from them")
   void matchesTheGoldenFile(Object record) throws IOException {
     var serializer = serializerOf(record);
     var manifest = serializer.manifest(record);
@@ -140,7 +141,8 @@ class RaftSerializerTest {
   @Test
   @DisplayName("the examples include every event and every peer message")
   void examplesAreComplete() {
-    var types = Stream.of(StoreEvent.class, PeerMessage.class).flatMap(RaftSerializerTest::recordTypes);
+    var types =
+        Stream.of(StoreEvent.class, PeerMessage.class).flatMap(RaftSerializerTest::recordTypes);
     assertThat(examples().stream().map(Object::getClass).toList())
         .containsExactlyInAnyOrderElementsOf(types.toList());
   }

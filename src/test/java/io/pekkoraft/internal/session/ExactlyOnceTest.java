@@ -8,10 +8,14 @@ import io.pekkoraft.internal.session.SessionTable.SessionDecision;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks that sessions deduplicate commands while clients crash and the network loses, duplicates and reorders messages. */
+/**
+ * Checks that sessions deduplicate commands while clients crash and the network loses, duplicates
+ * and reorders messages.
+ */
 class ExactlyOnceTest {
   /** With these limits, no session expires. */
-  private static final SessionLimits GENEROUS_LIMITS = new SessionLimits(1_000_000, 10_000, 10_000_000, 8);
+  private static final SessionLimits GENEROUS_LIMITS =
+      new SessionLimits(1_000_000, 10_000, 10_000_000, 8);
 
   /** With these limits, sessions expire while their clients still use them. */
   private static final SessionLimits TIGHT_LIMITS = new SessionLimits(150, 12, 4_000, 8);

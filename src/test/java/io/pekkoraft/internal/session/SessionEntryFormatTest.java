@@ -23,7 +23,9 @@ class SessionEntryFormatTest {
   private static final Term TERM = Term.of(7);
   private static final SessionId SESSION = SessionId.of(3);
 
-  /** A session entry and its expected encoding in a batch of entries: term, kind, size and payload. */
+  /**
+   * A session entry and its expected encoding in a batch of entries: term, kind, size and payload.
+   */
   private record Golden(SessionEntry entry, String hex) {
     @Override
     public String toString() {

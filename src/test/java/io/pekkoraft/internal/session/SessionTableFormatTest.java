@@ -114,7 +114,8 @@ class SessionTableFormatTest {
     assertRejected(withLong(FIRST_SESSION, 3), "contains session 3 twice.");
     assertRejected(withLong(FIRST_SESSION + LAST_HEARD, 41), "out of order");
     assertRejected(withLong(SECOND_SESSION + LAST_HEARD, 19), "out of order");
-    assertRejected(withLong(FIRST_SESSION + LOWEST_UNANSWERED, 0), "lowest unanswered sequence number: 0");
+    assertRejected(
+        withLong(FIRST_SESSION + LOWEST_UNANSWERED, 0), "lowest unanswered sequence number: 0");
     assertRejected(withLong(SECOND_SESSION + LOWEST_UNANSWERED, Long.MAX_VALUE - 2), "overflows");
     assertRejected(withInt(FIRST_SESSION + REPLY_COUNT, -1), "number of replies: -1");
     assertRejected(withInt(REPLY_OFFSET, 4), "invalid offset: 3");

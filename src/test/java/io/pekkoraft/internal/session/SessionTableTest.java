@@ -231,7 +231,8 @@ class SessionTableTest {
     assertThatThrownBy(() -> SessionId.of(0)).isInstanceOf(IllegalArgumentException.class);
 
     for (var invalid : new long[][] {{0, 1}, {1, 0}, {1, 2}, {-1, -1}, {Long.MAX_VALUE, 1}}) {
-      assertThatThrownBy(() -> new SerialNumber(a, invalid[0], invalid[1]), "%s %s", invalid[0], invalid[1])
+      assertThatThrownBy(
+              () -> new SerialNumber(a, invalid[0], invalid[1]), "%s %s", invalid[0], invalid[1])
           .isInstanceOf(IllegalArgumentException.class);
     }
     assertThat(new SerialNumber(a, 7, 7)).hasToString("1/7");

@@ -16,7 +16,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Simulates clients that send commands and may crash, on a network that loses, duplicates and reorders messages. Each delivered message is applied to the session tables of two peers and to a simple reference model, and all three must agree. */
+/**
+ * Simulates clients that send commands and may crash, on a network that loses, duplicates and
+ * reorders messages. Each delivered message is applied to the session tables of two peers and to a
+ * simple reference model, and all three must agree.
+ */
 final class UnreliableClients {
   private final Random random;
   private final SessionLimits limits;
@@ -25,8 +29,12 @@ final class UnreliableClients {
   private final Map<SerialNumber, Integer> effects = new LinkedHashMap<>();
   private final TreeMap<SessionId, SessionModel> model = new TreeMap<>();
   private final SessionTable firstTable = new SessionTable();
-  /** This table is sometimes replaced by a decoded copy of the first table, as if from a snapshot. */
+
+  /**
+   * This table is sometimes replaced by a decoded copy of the first table, as if from a snapshot.
+   */
   private SessionTable secondTable = new SessionTable();
+
   private long index;
   private long time;
   private long modelClock;
@@ -157,7 +165,9 @@ final class UnreliableClients {
     decisions.merge(expected, 1, Integer::sum);
     var decision = firstTable.decide(number, stamp);
     assertThat(decision.kind()).as("%s at index %s", number, index).isEqualTo(expected);
-    assertThat(secondTable.decide(number, stamp)).as("second table, %s", number).isEqualTo(decision);
+    assertThat(secondTable.decide(number, stamp))
+        .as("second table, %s", number)
+        .isEqualTo(decision);
     var reply = decision.kind() == SessionDecision.Kind.ALREADY_APPLIED ? decision.reply() : null;
     if (decision.kind() == SessionDecision.Kind.ALREADY_APPLIED) {
       assertThat(reply).isEqualTo(model.get(number.session()).replies.get(number.sequence()));

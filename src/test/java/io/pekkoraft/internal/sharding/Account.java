@@ -10,7 +10,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * An entity for tests: a bank account whose balance is never negative. Each event contains the number of earlier changes, so the event handler detects an event that is applied to the wrong state.
+ * An entity for tests: a bank account whose balance is never negative. Each event contains the
+ * number of earlier changes, so the event handler detects an event that is applied to the wrong
+ * state.
  */
 public final class Account extends RaftEntity<Account.Command, Account.Event, Account.Balance> {
   public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Account");
@@ -108,7 +110,8 @@ public final class Account extends RaftEntity<Account.Command, Account.Event, Ac
         .onEvent(
             Changed.class,
             (balance, changed) -> {
-              if (changed.earlierChanges() != balance.changes() || balance.amount() + changed.delta() < 0) {
+              if (changed.earlierChanges() != balance.changes()
+                  || balance.amount() + changed.delta() < 0) {
                 throw new AssertionError(
                     "The event was decided on another state: " + changed + ", " + balance);
               }

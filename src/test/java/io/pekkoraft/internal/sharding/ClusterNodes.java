@@ -35,7 +35,10 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 
-/** Starts and stops the nodes of a Pekko Cluster in one process, for tests with {@link Account} entities. */
+/**
+ * Starts and stops the nodes of a Pekko Cluster in one process, for tests with {@link Account}
+ * entities.
+ */
 final class ClusterNodes implements AutoCloseable {
   private static final String DEFAULT_SETTINGS =
       """
@@ -117,7 +120,9 @@ final class ClusterNodes implements AutoCloseable {
     return system;
   }
 
-  /** The seed node for {@code id}: another running node, or the node itself if no other one runs. */
+  /**
+   * The seed node for {@code id}: another running node, or the node itself if no other one runs.
+   */
   private Address seed(String id) {
     return systems.keySet().stream()
         .filter(other -> !other.equals(id))
@@ -173,8 +178,8 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /**
-   * Initializes the entity type on all nodes, and waits until they are ready. No node may be stopped earlier, because a new group waits for
-   * all its founders.
+   * Initializes the entity type on all nodes, and waits until they are ready. No node may be
+   * stopped earlier, because a new group waits for all its founders.
    */
   void initAll() throws Exception {
     var ready = new ArrayList<CompletionStage<Done>>();
@@ -198,14 +203,19 @@ final class ClusterNodes implements AutoCloseable {
     return RaftSharding.get(system(node)).entityRefFor(Account.KEY, id);
   }
 
-  /** Makes a deposit in each account, and requires that each account then has at least {@code minChanges} changes. */
+  /**
+   * Makes a deposit in each account, and requires that each account then has at least {@code
+   * minChanges} changes.
+   */
   void depositInEachAccount(String node, long minChanges) throws Exception {
     for (var i = 0; i < ACCOUNTS; i++) {
       assertThat(deposit(node, "e" + i).changes()).isGreaterThanOrEqualTo(minChanges);
     }
   }
 
-  /** Deposits 1 in an account. Retries after a failure, because a node may just have been killed. */
+  /**
+   * Deposits 1 in an account. Retries after a failure, because a node may just have been killed.
+   */
   Balance deposit(String node, String id) throws Exception {
     for (var tries = 1; ; tries++) {
       try {

@@ -106,7 +106,8 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "after a loss of leadership, waiting commands are returned and pending ones are still answered")
+      "after a loss of leadership, waiting commands are returned and pending ones are still"
+          + " answered")
   void leaderChange() {
     var returned = new ArrayList<CommandDelivery>();
     deposit(processor, 1);
@@ -203,7 +204,8 @@ class EntityProcessorTest {
     assertThat(group.answerNext())
         .isInstanceOf(Mismatch.class); // The event of the other processor.
     group.answerAll();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
+    assertThat(repliedBalances())
+        .containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
     assertThat(failureTypes()).isEmpty();
   }
 
@@ -220,7 +222,8 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "a write that is based on a lost write is refused, even if another write has led to the same version number")
+      "a write that is based on a lost write is refused, even if another write has led to the same"
+          + " version number")
   void eventsAfterLostOnes() {
     deposit(processor, 1);
     deposit(processor, 2);
@@ -244,7 +247,8 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.answerNext();
     group.failNext(new OutcomeUnknown("the leader left"));
-    assertThat(failureTypes()).isEmpty(); // The reply to the second write may still show the outcome.
+    assertThat(failureTypes())
+        .isEmpty(); // The reply to the second write may still show the outcome.
     group.answerAll();
     assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
     assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
@@ -274,7 +278,8 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1), new Balance(3, 2));
+    assertThat(repliedBalances())
+        .containsExactly(new Balance(1, 1), new Balance(1, 1), new Balance(3, 2));
   }
 
   @Test
@@ -446,7 +451,8 @@ class EntityProcessorTest {
       deposit(processor, 1);
     }
     group.failNext(new Overloaded("The log is full."));
-    assertThat(failureTypes()).containsExactly(Overloaded.class, Overloaded.class, Overloaded.class);
+    assertThat(failureTypes())
+        .containsExactly(Overloaded.class, Overloaded.class, Overloaded.class);
     assertThat(processor.isIdle()).isTrue();
   }
 

@@ -56,11 +56,14 @@ class EntityRegionTest {
     region.tell(new EntityRegion.Started(Optional.empty()));
   }
 
-  /** Spawns a region for one group with a new name. The region has not received {@code Started} yet. */
+  /**
+   * Spawns a region for one group with a new name. The region has not received {@code Started} yet.
+   */
   private void spawnRegion() throws InterruptedException {
     router = new ManualRouter(R1, R2, R3);
     router.disconnect(R1); // R1 runs on this node.
-    region = kit.spawn(EntityRegion.create(prefix(++regionCount), List.of(processor.getRef()), router));
+    region =
+        kit.spawn(EntityRegion.create(prefix(++regionCount), List.of(processor.getRef()), router));
     router.awaitStart();
   }
 
@@ -75,17 +78,24 @@ class EntityRegionTest {
 
   private void reportLeader(long term, PeerId leader) {
     var role = R1.equals(leader) ? Role.LEADER : Role.FOLLOWER;
-    var event = new RoleChanged(prefix(regionCount) + 0, R1, role, Term.of(term), Optional.of(leader));
+    var event =
+        new RoleChanged(prefix(regionCount) + 0, R1, role, Term.of(term), Optional.of(leader));
     kit.system().eventStream().tell(new EventStream.Publish<>(event));
   }
 
-  /** Reports that this node's peer leads, and requires that the region informs the group's processor. */
+  /**
+   * Reports that this node's peer leads, and requires that the region informs the group's
+   * processor.
+   */
   private void becomeLeader(long term) {
     reportLeader(term, R1);
     assertThat(processor.receiveMessage()).isEqualTo(new GroupProcessor.LeadershipGained(R1));
   }
 
-  /** Reports that another peer leads, and waits until the region names that leader in its refusal of a probe command. */
+  /**
+   * Reports that another peer leads, and waits until the region names that leader in its refusal of
+   * a probe command.
+   */
   private void learnLeader(long term, PeerId leader) throws Exception {
     reportLeader(term, leader);
     var reported = Optional.<PeerId>empty();
@@ -101,7 +111,10 @@ class EntityRegionTest {
     region.tell(new EntityRegion.FromOtherNode(delivery, stream));
   }
 
-  /** Expects that the processor is told of the lost leadership, and replies in its place that all commands are returned. */
+  /**
+   * Expects that the processor is told of the lost leadership, and replies in its place that all
+   * commands are returned.
+   */
   private void finishLeaderChange() {
     assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
     region.tell(new EntityRegion.CommandsReturned(0, Set.of()));
@@ -174,7 +187,8 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "without a known leader, only one command is sent to find the leader, and all commands keep their order")
+      "without a known leader, only one command is sent to find the leader, and all commands keep"
+          + " their order")
   void oneCommandSearchesForLeader() throws Exception {
     router.disconnect(R2, R3);
     for (var i = 0; i < 5; i++) {
@@ -242,7 +256,9 @@ class EntityRegionTest {
   }
 
   @Test
-  @DisplayName("when a former leader refuses many commands, the region does not scan its buffer for each one")
+  @DisplayName(
+      "when a former leader refuses many commands, the region does not scan its buffer for each"
+          + " one")
   void manyRefusedCommands() throws Exception {
     var count = 3000;
     var clockReads = new AtomicLong(); // The region reads the clock for each command it checks.
@@ -443,7 +459,8 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "a command that times out fails with NotLeader if it was not sent, and with OutcomeUnknown if it was")
+      "a command that times out fails with NotLeader if it was not sent, and with OutcomeUnknown if"
+          + " it was")
   void timeouts() throws Exception {
     router.disconnect(R2, R3);
     route("never", Duration.ofMillis(1));

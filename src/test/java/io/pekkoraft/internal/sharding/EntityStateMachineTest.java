@@ -108,7 +108,9 @@ class EntityStateMachineTest {
   }
 
   @Test
-  @DisplayName("a table restored from a snapshot has the same digest, and a different event changes the digest")
+  @DisplayName(
+      "a table restored from a snapshot has the same digest, and a different event changes the"
+          + " digest")
   void digest() throws IOException {
     var digests = new ArrayList<OptionalLong>();
     for (var event : List.of(EVENT, new byte[] {1, 2, 4})) {
@@ -126,10 +128,12 @@ class EntityStateMachineTest {
   void repairs() {
     var table = persist(machine.emptyState(), "a", EVENT);
     var state = new byte[] {7};
-    var outdatedReplace = new Replace("a", EntityVersion.NONE, new WriterEpoch(9), state, List.of());
+    var outdatedReplace =
+        new Replace("a", EntityVersion.NONE, new WriterEpoch(9), state, List.of());
     var context = new CommandContext(LogIndex.of(1), Term.of(1));
     var handler = machine.commandHandler();
-    assertThat(handler.handle(context, table, outdatedReplace).result()).isInstanceOf(Mismatch.class);
+    assertThat(handler.handle(context, table, outdatedReplace).result())
+        .isInstanceOf(Mismatch.class);
 
     var setAside = new SetAside("a", table.find("a").version(), "unreadable");
     table = handler.handle(context, table, setAside).newState().orElseThrow();
@@ -139,7 +143,8 @@ class EntityStateMachineTest {
     assertThat(machine.unavailableParts(table)).isEmpty();
     assertThat(load(table, "a").state()).isEqualTo(state);
     var outdatedDelete = new Delete("a", EntityVersion.NONE);
-    assertThat(handler.handle(context, table, outdatedDelete).result()).isInstanceOf(Mismatch.class);
+    assertThat(handler.handle(context, table, outdatedDelete).result())
+        .isInstanceOf(Mismatch.class);
     var delete = new Delete("a", table.find("a").version());
     table = handler.handle(context, table, delete).newState().orElseThrow();
     assertThat(table).isEqualTo(machine.emptyState());

@@ -89,7 +89,8 @@ class EntityWriterTest {
 
   @Test
   @DisplayName(
-      "events that were loaded with the entity count when the writer compares events with the state")
+      "events that were loaded with the entity count when the writer compares events with the"
+          + " state")
   void loadedEvents() {
     var events = List.of(new byte[3_000]);
     writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
@@ -106,13 +107,15 @@ class EntityWriterTest {
           .as("the state is not serialized")
           .isInstanceOf(Persist.class);
     }
-    assertThatThrownBy(() -> write(EVENT, new UnserializableEvent())).isInstanceOf(ApplicationFailure.class);
+    assertThatThrownBy(() -> write(EVENT, new UnserializableEvent()))
+        .isInstanceOf(ApplicationFailure.class);
   }
 
   @Test
   @DisplayName("a state that can't be serialized is refused")
   void unserializableState() {
-    assertThatThrownBy(() -> write(EVENT, new UnserializableEvent())).isInstanceOf(ApplicationFailure.class);
+    assertThatThrownBy(() -> write(EVENT, new UnserializableEvent()))
+        .isInstanceOf(ApplicationFailure.class);
   }
 
   @Test

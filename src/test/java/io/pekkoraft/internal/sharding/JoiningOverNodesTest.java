@@ -104,7 +104,8 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName(
-      "a disconnected node is downed when another node waits to join, and can rejoin after a restart")
+      "a disconnected node is downed when another node waits to join, and can rejoin after a"
+          + " restart")
   void downedForJoiner() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
@@ -125,7 +126,8 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName(
-      "a disconnected node is not downed if no node waits to join, and continues after reconnection")
+      "a disconnected node is not downed if no node waits to join, and continues after"
+          + " reconnection")
   void notDownedWithoutJoiner() throws Exception {
     try (var nodes = startThree()) {
       setNetwork(nodes, "n3", DISCONNECTED);
@@ -158,8 +160,10 @@ class JoiningOverNodesTest {
   private static void setNetwork(ClusterNodes nodes, String node, String mode) throws Exception {
     var transport = ((RARP) RARP.get(nodes.system(node))).provider().transport();
     var adapterClassName = ThrottlerTransportAdapter.class.getName();
-    var direction = (ThrottlerTransportAdapter.Direction) scalaObject(adapterClassName + "$Direction$Both$");
-    var throttle = (ThrottlerTransportAdapter.ThrottleMode) scalaObject(adapterClassName + "$" + mode);
+    var direction =
+        (ThrottlerTransportAdapter.Direction) scalaObject(adapterClassName + "$Direction$Both$");
+    var throttle =
+        (ThrottlerTransportAdapter.ThrottleMode) scalaObject(adapterClassName + "$" + mode);
     for (var other : List.of("n1", "n2", "n3")) {
       if (!other.equals(node)) {
         transport.managementCommand(
@@ -168,7 +172,9 @@ class JoiningOverNodesTest {
     }
   }
 
-  /** Looks up a nested Scala {@code object} by reflection, because Java source can't refer to it. */
+  /**
+   * Looks up a nested Scala {@code object} by reflection, because Java source can't refer to it.
+   */
   private static Object scalaObject(String name) throws ReflectiveOperationException {
     return Class.forName(name).getField("MODULE$").get(null);
   }

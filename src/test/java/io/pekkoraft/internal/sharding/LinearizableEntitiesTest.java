@@ -115,7 +115,8 @@ class LinearizableEntitiesTest {
    *
    * @return the number of operations with a result
    */
-  private CompletableFuture<Integer> runClient(String client, SplittableRandom random, int operationsLeft) {
+  private CompletableFuture<Integer> runClient(
+      String client, SplittableRandom random, int operationsLeft) {
     if (operationsLeft == 0) {
       return CompletableFuture.completedFuture(0);
     }
@@ -161,10 +162,16 @@ class LinearizableEntitiesTest {
     var group = sharding.groups(KEY).get(0);
     var done = 0;
     var leader = leaderAfter(Term.ZERO);
-    for (var round = 0; round < MIN_ROUNDS || (hasNoUnknownOutcome() && round < MAX_ROUNDS); round++) {
+    for (var round = 0;
+        round < MIN_ROUNDS || (hasNoUnknownOutcome() && round < MAX_ROUNDS);
+        round++) {
       var clients = new ArrayList<CompletableFuture<Integer>>();
       for (var i = 0; i < CLIENTS; i++) {
-        clients.add(runClient("c" + round + "-" + i, new SplittableRandom(round * 10 + i), OPERATIONS_PER_CLIENT));
+        clients.add(
+            runClient(
+                "c" + round + "-" + i,
+                new SplittableRandom(round * 10 + i),
+                OPERATIONS_PER_CLIENT));
       }
       if (round % 2 == 0) {
         FaultInjection.get(kit.system()).isolate("Account-0", leader.peer());
@@ -186,7 +193,8 @@ class LinearizableEntitiesTest {
   }
 
   /**
-   * Whether no operation has had an unknown outcome so far. Such an outcome needs a leader that happens to be isolated while it handles a command, so the test may need extra rounds.
+   * Whether no operation has had an unknown outcome so far. Such an outcome needs a leader that
+   * happens to be isolated while it handles a command, so the test may need extra rounds.
    */
   private boolean hasNoUnknownOutcome() {
     return unknownOutcomes.get() == 0;

@@ -10,7 +10,10 @@ import io.pekkoraft.sharding.EntityVersion;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A fake Raft group for entity processors. It queues their requests, and applies and answers a request only when the test calls for it. */
+/**
+ * A fake Raft group for entity processors. It queues their requests, and applies and answers a
+ * request only when the test calls for it.
+ */
 final class ManualGroup implements EntityProcessor.GroupClient {
   private final EntityStateMachine machine = new EntityStateMachine();
   private final List<Request> requests = new ArrayList<>();
@@ -42,7 +45,10 @@ final class ManualGroup implements EntityProcessor.GroupClient {
     apply(setAside);
   }
 
-  /** The requests without a reply, oldest first. A test may remove a request from this list to simulate its loss, or to answer it out of order. */
+  /**
+   * The requests without a reply, oldest first. A test may remove a request from this list to
+   * simulate its loss, or to answer it out of order.
+   */
   List<Request> requests() {
     return requests;
   }

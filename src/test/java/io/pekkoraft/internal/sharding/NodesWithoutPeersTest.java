@@ -26,7 +26,10 @@ class NodesWithoutPeersTest {
 
   @TempDir private Path directory;
 
-  /** Makes a deposit in at least one account of each group, and requires that each of these accounts then has received {@code changes} deposits. */
+  /**
+   * Makes a deposit in at least one account of each group, and requires that each of these accounts
+   * then has received {@code changes} deposits.
+   */
   private static void depositInEachGroup(ClusterNodes nodes, String node, long changes)
       throws Exception {
     for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
@@ -36,8 +39,8 @@ class NodesWithoutPeersTest {
     }
   }
 
-  private static void awaitReadinessProblems(ClusterNodes nodes, String node, Predicate<String> condition)
-      throws Exception {
+  private static void awaitReadinessProblems(
+      ClusterNodes nodes, String node, Predicate<String> condition) throws Exception {
     var health = Health.get(nodes.system(node));
     awaitValue(() -> await(health.ready()).problems().toString(), condition);
   }
@@ -49,7 +52,8 @@ class NodesWithoutPeersTest {
       nodes.startThree();
       nodes.startWithoutStore("web");
       var started = nodes.init("web");
-      awaitReadinessProblems(nodes, "web", problems -> problems.contains("nodes with a store are present"));
+      awaitReadinessProblems(
+          nodes, "web", problems -> problems.contains("nodes with a store are present"));
       assertThat(started.toCompletableFuture()).as("there is no placement yet").isNotDone();
 
       nodes.initAll();
@@ -70,7 +74,9 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node without a store still reaches entities after all other nodes have restarted with empty disks")
+  @DisplayName(
+      "a node without a store still reaches entities after all other nodes have restarted with"
+          + " empty disks")
   void emptiedStores() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
@@ -90,7 +96,8 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node without a store can join and send commands while another node is unreachable")
+  @DisplayName(
+      "a node without a store can join and send commands while another node is unreachable")
   void joinsWhileOneIsUnreachable() throws Exception {
     var noDowning = FOUR_GROUPS + ", pekko-raft.sharding.down-unreachable-after = 1h";
     try (var nodes = new ClusterNodes(directory, noDowning)) {
@@ -121,7 +128,8 @@ class NodesWithoutPeersTest {
                   RaftSettings.create(web));
       assertThatThrownBy(() -> await(started))
           .hasMessageContaining("pekko-raft.sharding.groups = 4");
-      awaitReadinessProblems(nodes, "web", problems -> problems.contains("pekko-raft.sharding.groups = 4"));
+      awaitReadinessProblems(
+          nodes, "web", problems -> problems.contains("pekko-raft.sharding.groups = 4"));
     }
   }
 

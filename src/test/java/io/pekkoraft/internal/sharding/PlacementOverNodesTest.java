@@ -33,7 +33,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that replicas move when nodes join, are drained or are lost, and that no acknowledged command is lost. */
+/**
+ * Tests that replicas move when nodes join, are drained or are lost, and that no acknowledged
+ * command is lost.
+ */
 class PlacementOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 8;
@@ -78,7 +81,8 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "new nodes get an equal share of the replicas, can replace all original nodes, and keep the data across a full restart")
+      "new nodes get an equal share of the replicas, can replace all original nodes, and keep the"
+          + " data across a full restart")
   void replacesAllNodes() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
@@ -93,7 +97,8 @@ class PlacementOverNodesTest {
           awaitPlacement(
               nodes,
               "n4",
-              status -> replicas(status).size() == 6 && status.balanced() && hasEvenLeaders(status));
+              status ->
+                  replicas(status).size() == 6 && status.balanced() && hasEvenLeaders(status));
       assertThat(replicas(grown).values()).containsOnly(GROUPS / 2);
 
       for (var id : List.of("n1", "n2", "n3")) {
@@ -103,7 +108,8 @@ class PlacementOverNodesTest {
           nodes,
           "n5",
           status ->
-              status.stores().stream().filter(store -> store.state() == State.DRAINED).count() == 3);
+              status.stores().stream().filter(store -> store.state() == State.DRAINED).count()
+                  == 3);
       nodes.depositInEachAccount("n1", 3);
       for (var id : List.of("n1", "n2", "n3")) {
         awaitUntil(() -> peersOn(nodes, id) == 0);
@@ -123,7 +129,8 @@ class PlacementOverNodesTest {
   }
 
   @Test
-  @DisplayName("the replicas of a lost store are recreated on other stores, and the store can rejoin later")
+  @DisplayName(
+      "the replicas of a lost store are recreated on other stores, and the store can rejoin later")
   void lostStore() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
@@ -200,7 +207,8 @@ class PlacementOverNodesTest {
   }
 
   @Test
-  @DisplayName("a callback on the result of init or of a placement request may block on another request")
+  @DisplayName(
+      "a callback on the result of init or of a placement request may block on another request")
   void blockingCallbacks() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n1");
@@ -265,7 +273,8 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "a node with the data of a one-node cluster is refused, and other nodes can still work and join")
+      "a node with the data of a one-node cluster is refused, and other nodes can still work and"
+          + " join")
   void otherClusterOfOneNode() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n4");

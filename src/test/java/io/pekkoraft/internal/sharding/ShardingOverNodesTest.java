@@ -79,7 +79,8 @@ class ShardingOverNodesTest {
     return outcomes.stream().filter(each -> each.join() == outcome).count();
   }
 
-  private static void requireBalanceMatchesOutcomes(Balance balance, List<CompletableFuture<Outcome>> outcomes) {
+  private static void requireBalanceMatchesOutcomes(
+      Balance balance, List<CompletableFuture<Outcome>> outcomes) {
     var done = count(outcomes, Outcome.DONE);
     assertThat(balance.amount()).isEqualTo(balance.changes());
     assertThat(balance.amount()).isBetween(done, done + count(outcomes, Outcome.UNKNOWN));
@@ -152,7 +153,8 @@ class ShardingOverNodesTest {
   }
 
   @Test
-  @DisplayName("a command that can't be sent to the leader's node is refused, and later commands succeed")
+  @DisplayName(
+      "a command that can't be sent to the leader's node is refused, and later commands succeed")
   void notSerializable() throws Exception {
     try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       assertThat(deposit(nodes.account("n1", "a")).get(40, TimeUnit.SECONDS))

@@ -37,7 +37,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Runs entities in the simulator, and checks that they are linearizable and keep the order of each sender's commands. The process of each peer runs the production {@link EntityRegion} and {@link GroupProcessor}.
+ * Runs entities in the simulator, and checks that they are linearizable and keep the order of each
+ * sender's commands. The process of each peer runs the production {@link EntityRegion} and {@link
+ * GroupProcessor}.
  */
 public final class SimulatedEntities {
   private static final int ENTITIES = 3;
@@ -86,7 +88,8 @@ public final class SimulatedEntities {
   /**
    * A command that adds its number to the entity, or only reads the entity.
    *
-   * @param isLarge whether the network treats the command as a large message, which later commands may overtake
+   * @param isLarge whether the network treats the command as a large message, which later commands
+   *     may overtake
    */
   record NumberedCommand(int number, boolean isRead, boolean isLarge) implements CborSerializable {}
 
@@ -155,7 +158,10 @@ public final class SimulatedEntities {
       return outcome == Outcome.DONE;
     }
 
-    /** The position of this command in the entity's history: the number of changes up to and including it. Empty if the position is unknown. */
+    /**
+     * The position of this command in the entity's history: the number of changes up to and
+     * including it. Empty if the position is unknown.
+     */
     private OptionalInt position(List<Integer> changes) {
       var positionOfChange = changes.indexOf(command.number()) + 1;
       return positionOfChange > 0
@@ -164,7 +170,10 @@ public final class SimulatedEntities {
     }
 
     /**
-     * Whether this command must take effect before {@code other}: it was answered before {@code other} was sent, or the same node sent it first and neither command is large. A read is exempt from the second rule if the outcome of {@code other} is unknown, because the read may be decided again and then see that command.
+     * Whether this command must take effect before {@code other}: it was answered before {@code
+     * other} was sent, or the same node sent it first and neither command is large. A read is
+     * exempt from the second rule if the outcome of {@code other} is unknown, because the read may
+     * be decided again and then see that command.
      */
     private boolean mustPrecede(Request other) {
       var isInOrder =
@@ -290,7 +299,8 @@ public final class SimulatedEntities {
     }
 
     /** Checks periodically whether the receiver has crashed, and then fails the request. */
-    private void failOnReceiverCrash(EntityNode receiver, CompletableFuture<StatusReply<PeerId>> reply) {
+    private void failOnReceiverCrash(
+        EntityNode receiver, CompletableFuture<StatusReply<PeerId>> reply) {
       cluster.later(
           CRASH_CHECK_INTERVAL,
           () -> {
@@ -340,7 +350,8 @@ public final class SimulatedEntities {
 
   private void chaos() {
     sendRequests(cluster.time().plus(CHAOS_DURATION));
-    // Chaos.run proposes commands of its own. FixGroupCount is used for them, because it affects no entity.
+    // Chaos.run proposes commands of its own. FixGroupCount is used for them, because it affects no
+    // entity.
     Chaos.run(cluster, CHAOS_DURATION, number -> new FixGroupCount(number + 1));
     if (!cluster.isLost()) {
       cluster.recover();
@@ -365,7 +376,8 @@ public final class SimulatedEntities {
         cluster.runFor(Duration.ofMillis(random.nextInt(1, 10)));
       }
     }
-    cluster.await("replies to all commands", TIMEOUT, () -> requests.stream().allMatch(Request::isDone));
+    cluster.await(
+        "replies to all commands", TIMEOUT, () -> requests.stream().allMatch(Request::isDone));
     check();
   }
 
@@ -404,14 +416,19 @@ public final class SimulatedEntities {
     }
   }
 
-  /** Requires that the changes of each entity have one order that is consistent with all replies. */
+  /**
+   * Requires that the changes of each entity have one order that is consistent with all replies.
+   */
   private void check() {
     requests.stream().collect(groupingBy(request -> request.entity)).values().forEach(this::check);
   }
 
   private void check(List<Request> all) {
     var changes =
-        all.stream().map(request -> request.seenChanges).max(comparingInt(List::size)).orElseThrow();
+        all.stream()
+            .map(request -> request.seenChanges)
+            .max(comparingInt(List::size))
+            .orElseThrow();
     for (var request : all) {
       var times = Collections.frequency(changes, request.command.number());
       require(

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.TestInstance;
 class UnreadableEntityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /** Simulates the deployed version of the application. The old version's event handler throws for a book with the name "new". */
+  /**
+   * Simulates the deployed version of the application. The old version's event handler throws for a
+   * book with the name "new".
+   */
   private static volatile boolean isNewVersion = true;
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
@@ -55,7 +58,8 @@ class UnreadableEntityTest {
   record AddedUnreadable() implements Event {}
 
   /**
-   * Jackson can serialize a list of items but can't deserialize it, because this interface has no type information.
+   * Jackson can serialize a list of items but can't deserialize it, because this interface has no
+   * type information.
    */
   interface Item {}
 
@@ -125,7 +129,9 @@ class UnreadableEntityTest {
     var settings = ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1);
     await(
         sharding.init(
-            Entity.of(key, context -> new CartEntity()), settings, RaftSettings.create(kit.system())));
+            Entity.of(key, context -> new CartEntity()),
+            settings,
+            RaftSettings.create(kit.system())));
     return key;
   }
 
@@ -198,7 +204,8 @@ class UnreadableEntityTest {
     var withoutLastEvent = exported.events().subList(0, exported.events().size() - 1);
     await(
         sharding.replaceEntity(
-            key, new SerializedEntity("x", exported.version(), exported.state(), withoutLastEvent, "")));
+            key,
+            new SerializedEntity("x", exported.version(), exported.state(), withoutLastEvent, "")));
     assertThat(ask(key, "x", Count::new)).as("without the last event").isEqualTo(1);
     awaitSetAside(key, List.of());
     assertThatThrownBy(() -> await(sharding.deleteEntity(key, exported)))

@@ -43,7 +43,8 @@ class WriteBatcherTest {
   }
 
   @Test
-  @DisplayName("writes are split into batches within max-command-size, and a larger write is proposed alone")
+  @DisplayName(
+      "writes are split into batches within max-command-size, and a larger write is proposed alone")
   void limitsBytes() {
     batcher = batcher(1000);
     add("a", 400);
