@@ -31,11 +31,10 @@ class GrowingClusterTest {
   private static final long FAULT_SECONDS = Long.getLong("nodes.seconds", 0);
   private static final int GROUPS = Integer.getInteger("nodes.groups", 12);
 
-  /**
-   * For measurements, set a longer warm-up than the default, so that the JIT compilers have
-   * finished.
-   */
-  private static final long WARM_UP_SECONDS = Long.getLong("nodes.warm-up", 3);
+  /** For how long the latency is measured before groups move. Use 30 s for reliable figures. */
+  private static final long BASELINE_SECONDS = Long.getLong("nodes.baseline-seconds", 1);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   private static final String[] SETTINGS =
       Stream.concat(
@@ -45,8 +44,7 @@ class GrowingClusterTest {
                   "-Dpekko-raft.node.unreachable-after=15s",
                   "-Dpekko-raft.election-timeout.min=4s",
                   "-Dpekko-raft.election-timeout.max=8s",
-                  "-Dpekko-raft.sharding.groups=" + GROUPS,
-                  "-Dpekko-raft.sharding.balance-leaders-after=3s"))
+                  "-Dpekko-raft.sharding.groups=" + GROUPS))
           .toArray(String[]::new);
 
   @TempDir private Path data;
@@ -61,17 +59,17 @@ class GrowingClusterTest {
   }
 
   private static Duration await(
-      NodeCluster cluster, String node, String what, Predicate<JsonNode> condition)
+      NodeCluster cluster, String node, String description, Predicate<JsonNode> condition)
       throws InterruptedException {
     var began = System.nanoTime();
     for (var now = placement(cluster, node); !condition.test(now); now = placement(cluster, node)) {
       assertThat(System.nanoTime() - began)
-          .as("waiting until %s; placement: %s%n%s", what, now, cluster.logs())
+          .as("waiting until %s; placement: %s%n%s", description, now, cluster.logs())
           .isLessThan(TIMEOUT.toNanos());
-      TimeUnit.MILLISECONDS.sleep(200);
+      TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
     }
     var took = Duration.ofNanos(System.nanoTime() - began);
-    System.out.println(what + " after " + took.toMillis() + " ms");
+    System.out.println(description + " after " + took.toMillis() + " ms");
     return took;
   }
 
@@ -111,34 +109,20 @@ class GrowingClusterTest {
       await(cluster, "n1", "three nodes are balanced", now -> isEven(now, 3));
       var load = new SeatLoad(cluster, SEED, Duration.ofSeconds(30));
 
-      // The new processes also get requests before they have replicas. The placement is paused
-      // while they start, so that the latency caused by moves can be told from that caused by three
-      // JVMs that start on the same cores.
-      post(cluster, "n1", "pause", "");
-      var added = List.of("n4", "n5", "n6");
-      for (var id : added) {
-        cluster.add(id);
-        cluster.start(id, "--sharding");
-      }
-      for (var id : added) {
-        cluster.awaitStarted(id);
-      }
-      TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
-      printP99Before(load);
-      post(cluster, "n2", "resume", "");
-      await(cluster, "n5", "six nodes are balanced", now -> isEven(now, 6));
-      System.out.println("p99 while groups move: " + load.takeP99().toMillis() + " ms");
+      TimeUnit.SECONDS.sleep(BASELINE_SECONDS); // The JIT compilers are busy at first.
+      printBaselineP99(load);
+      addNodes(cluster, load, List.of("n4", "n5", "n6"));
       if (FAULT_SECONDS > 0) {
         surviveFaults(cluster);
       }
 
-      printP99Before(load);
+      printBaselineP99(load);
       for (var id : List.of("n1", "n2", "n3")) {
         post(cluster, "n4", "drain", "{\"node\": \"" + id + "\"}");
       }
       await(
           cluster, "n4", "n1 to n3 are drained", now -> storesThatAre(now, "drained").size() == 3);
-      System.out.println("p99 while groups move: " + load.takeP99().toMillis() + " ms");
+      printP99(load, "while groups move");
       for (var id : List.of("n1", "n2", "n3")) {
         cluster.retire(id);
       }
@@ -153,10 +137,36 @@ class GrowingClusterTest {
     }
   }
 
-  private static void printP99Before(SeatLoad load) throws InterruptedException {
+  /**
+   * Starts nodes and waits until they have their share. They get requests as soon as they listen.
+   */
+  private static void addNodes(NodeCluster cluster, SeatLoad load, List<String> added)
+      throws InterruptedException {
+    var startedAt = System.nanoTime();
+    for (var id : added) {
+      cluster.add(id);
+      cluster.start(id, "--sharding");
+    }
+    added.forEach(cluster::awaitStarted);
+    await(cluster, "n1", "a move has begun", placement -> !placement.path("moves").isEmpty());
+    printP99(load, "while the new processes start");
+    await(cluster, "n5", "six nodes are balanced", placement -> isEven(placement, 6));
+    printP99(load, "while groups move");
+    System.out.println(
+        "balanced "
+            + Duration.ofNanos(System.nanoTime() - startedAt).toSeconds()
+            + " s after the new processes were started");
+  }
+
+  private static void printBaselineP99(SeatLoad load) throws InterruptedException {
     load.takeP99();
-    TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
-    System.out.println("p99 before: " + load.takeP99().toMillis() + " ms");
+    TimeUnit.SECONDS.sleep(BASELINE_SECONDS);
+    printP99(load, "before");
+  }
+
+  /** Prints the p99 of the requests since the previous measurement. */
+  private static void printP99(SeatLoad load, String phase) {
+    System.out.println("p99 " + phase + ": " + load.takeP99().toMillis() + " ms");
   }
 
   private static void surviveFaults(NodeCluster cluster) throws Exception {

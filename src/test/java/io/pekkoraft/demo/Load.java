@@ -30,7 +30,7 @@ abstract class Load<Request> {
   static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** The pause between two requests of a client. Nodes need processor time to start. */
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration PAUSE = Duration.ofMillis(Long.getLong("nodes.pause-millis", 100));
 
   private final NodeCluster cluster;
   private final StateMachine<?> model;
