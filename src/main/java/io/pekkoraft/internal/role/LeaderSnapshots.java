@@ -127,14 +127,14 @@ final class LeaderSnapshots {
     if (sender == null) {
       return Optional.empty();
     }
-    if (sender.isSilent() && isOutdated(sender.meta())) {
+    if (sender.hasTimedOut() && isOutdated(sender.meta())) {
       // The log was compacted while the follower was silent. After this snapshot the follower would
       // need another one, so send the newest snapshot instead.
       end(reply.from());
       begin(reply.from());
       return Optional.empty();
     }
-    sender.answered(reply.answer());
+    sender.onAck(reply.answer());
     if (sender.isInstalled()) {
       end(reply.from());
       return Optional.of(sender.meta().position().index());
@@ -189,7 +189,7 @@ final class LeaderSnapshots {
    */
   Collection<LogIndex> beingReceived() {
     return senders.values().stream()
-        .filter(sender -> !sender.isSilent())
+        .filter(sender -> !sender.hasTimedOut())
         .map(sender -> sender.meta().position().index())
         .toList();
   }

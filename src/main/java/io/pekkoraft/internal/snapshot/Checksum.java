@@ -4,8 +4,7 @@ import io.pekkoraft.Bytes;
 import java.util.zip.CRC32C;
 
 /**
- * A CRC-32C checksum that is computed incrementally. It detects accidental damage, not
- * manipulation.
+ * A CRC-32C checksum that is computed incrementally. It detects accidental damage, not tampering.
  */
 public final class Checksum {
   private final CRC32C crc = new CRC32C();

@@ -1,12 +1,11 @@
 package io.pekkoraft.internal.snapshot;
 
 /**
- * The progress of a follower that receives a snapshot.
+ * A follower's reply to a {@link SnapshotChunk}, which reports how much of the snapshot the follower has received.
  *
- * @param round the round of the chunk that is answered
- * @param accepted the offset of the next expected byte
- * @param written the number of bytes in the follower's file; the snapshot's whole length for {@link
- *     Decision#INSTALLED}
+ * @param round the {@link SnapshotChunk#round} of the chunk that is answered
+ * @param accepted the number of bytes that the follower has accepted, which is the offset of the next expected byte
+ * @param written the number of accepted bytes that the follower has written to its file; for {@link Decision#INSTALLED}, the length of the snapshot
  * @param decision how the follower has handled the chunk
  */
 public record SnapshotAck(

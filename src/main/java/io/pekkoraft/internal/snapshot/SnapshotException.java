@@ -15,8 +15,7 @@ public final class SnapshotException extends RuntimeException {
   }
 
   /**
-   * The message of a SnapshotException or ApplicationFailure; for any other exception, its type and
-   * message.
+   * Describes a failure for a log line. Returns the message of a {@code SnapshotException} or {@link ApplicationFailure}, and the type and message of any other exception.
    */
   public static String reason(Exception failure) {
     return failure instanceof SnapshotException || failure instanceof ApplicationFailure

@@ -15,7 +15,11 @@ public final class SnapshotReceiver {
   private State state = State.IDLE;
   private Attempt attempt;
   private SnapshotChunk latestChunk;
+
+  /** The number of bytes that were accepted for writing. */
   private long accepted;
+
+  /** The number of bytes in the file; {@code written <= accepted}. */
   private long written;
 
   private enum State {
@@ -78,10 +82,10 @@ public final class SnapshotReceiver {
    * Otherwise a late chunk would restart a transfer that has ended.
    */
   public Step onChunk(SnapshotChunk chunk) {
-    var outdated = latestChunk != null && latestChunk.transfer().isNewerThan(chunk.transfer());
+    var isOutdated = latestChunk != null && latestChunk.transfer().isNewerThan(chunk.transfer());
     // After a failure, chunks that are still in flight must not start the next attempt at once.
-    var late = latestChunk != null && state == State.IDLE && !chunk.isProbe();
-    if (outdated || late || !chunk.isValid()) {
+    var isLeftOver = latestChunk != null && state == State.IDLE && !chunk.isProbe();
+    if (isOutdated || isLeftOver || !chunk.isValid()) {
       return IGNORE;
     }
     // A later leader may continue with the same snapshot.
@@ -124,30 +128,30 @@ public final class SnapshotReceiver {
   /**
    * Records that the file is open and its existing content is valid.
    *
-   * @param next the offset of the next expected byte
+   * @param nextOffset the offset of the next expected byte
    * @return the reply for the leader; empty if the attempt is outdated
    */
-  public Optional<SnapshotAck> opened(Attempt ofAttempt, long next) {
-    if (state != State.OPENING || !ofAttempt.equals(attempt)) {
+  public Optional<SnapshotAck> opened(Attempt reportedAttempt, long nextOffset) {
+    if (state != State.OPENING || !reportedAttempt.equals(attempt)) {
       return Optional.empty();
     }
     state = State.RECEIVING;
-    accepted = next;
-    return writtenThrough(next);
+    accepted = nextOffset;
+    return recordWritten(nextOffset);
   }
 
   /**
-   * Records that the content before {@code through} is written.
+   * Records that the content before {@code endOffset} is written.
    *
    * @return the reply for the leader; empty if the attempt is outdated
    */
-  public Optional<SnapshotAck> written(Attempt ofAttempt, long through) {
-    return state == State.RECEIVING && ofAttempt.equals(attempt)
-        ? writtenThrough(through)
+  public Optional<SnapshotAck> written(Attempt reportedAttempt, long endOffset) {
+    return state == State.RECEIVING && reportedAttempt.equals(attempt)
+        ? recordWritten(endOffset)
         : Optional.empty();
   }
 
-  private Optional<SnapshotAck> writtenThrough(long offset) {
+  private Optional<SnapshotAck> recordWritten(long offset) {
     written = offset;
     if (written == latestChunk.meta().length()) {
       state = State.COMPLETE;
@@ -160,8 +164,8 @@ public final class SnapshotReceiver {
    *
    * @return the reply for the leader; empty if the attempt is outdated
    */
-  public Optional<SnapshotAck> installed(Attempt ofAttempt) {
-    if (state != State.COMPLETE || !ofAttempt.equals(attempt)) {
+  public Optional<SnapshotAck> installed(Attempt reportedAttempt) {
+    if (state != State.COMPLETE || !reportedAttempt.equals(attempt)) {
       return Optional.empty();
     }
     state = State.IDLE;
@@ -169,13 +173,13 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Records that an attempt has failed. Only a probe starts the next one, so that a faulty disk
+   * Records that an attempt has failed. Only a probe starts the next attempt, so that a faulty disk
    * does not cause a tight loop.
    *
    * @return the snapshot that was being received; empty if the attempt is outdated
    */
-  public Optional<SnapshotMeta> failed(Attempt ofAttempt) {
-    if (!ofAttempt.equals(attempt)) {
+  public Optional<SnapshotMeta> failed(Attempt reportedAttempt) {
+    if (!reportedAttempt.equals(attempt)) {
       return Optional.empty();
     }
     var failed = receiving();
@@ -184,8 +188,7 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * The reply of a peer whose disk already has all entries that the snapshot of {@code chunk}
-   * includes.
+   * The reply to {@code chunk} if the peer has already stored all entries that the snapshot includes.
    */
   public static SnapshotAck replyInstalled(SnapshotChunk chunk) {
     var length = chunk.meta().length();

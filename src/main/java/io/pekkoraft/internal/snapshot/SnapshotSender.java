@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * The leader's side of one snapshot transfer: decides what to send next (§7). The caller reads each
- * slice asynchronously, and then sends it unless it is outdated ({@link #isCurrent}).
+ * slice asynchronously, and then sends it if {@link #isCurrent} still holds.
  *
  * <p>Messages may be lost. A transfer starts with a probe, and so does each attempt to resume it
  * after a timeout. The reply to a probe contains the follower's progress.
@@ -16,11 +16,17 @@ public final class SnapshotSender {
   private final SnapshotMeta meta;
   private final SnapshotTransferLimits limits;
   private State state = State.PROBE;
+
+  /** The offset in bytes of the next chunk to send. */
   private long sent;
+
+  /** The number of bytes that the follower has reported as written; {@code written <= sent}. */
   private long written;
+
+  /** See {@link SnapshotChunk#round}. */
   private long round;
   private int ticksWithoutReply;
-  private boolean silent;
+  private boolean hasTimedOut;
 
   /** The range of a snapshot to send next; a slice of size 0 is a probe. */
   public record Slice(SnapshotTransfer transfer, long round, long offset, int size) {}
@@ -55,9 +61,9 @@ public final class SnapshotSender {
     return state == State.INSTALLED;
   }
 
-  /** Whether the last messages have timed out, so the follower may be down. */
-  public boolean isSilent() {
-    return silent;
+  /** Whether the follower has not replied since the last timeout, so it may be down. */
+  public boolean hasTimedOut() {
+    return hasTimedOut;
   }
 
   /** The fraction of the content that the follower has written, from 0 to 1. */
@@ -98,7 +104,7 @@ public final class SnapshotSender {
    * Handles a reply of the follower. A reply of an earlier round is ignored, unless a probe is
    * unanswered or the reply reports INSTALLED.
    */
-  public void answered(SnapshotAck ack) {
+  public void onAck(SnapshotAck ack) {
     if (!ack.transfer().equals(transfer) || isInstalled()) {
       return;
     }
@@ -118,7 +124,7 @@ public final class SnapshotSender {
 
   private void replyReceived() {
     ticksWithoutReply = 0;
-    silent = false;
+    hasTimedOut = false;
   }
 
   private void continueStream(SnapshotAck ack) {
@@ -131,7 +137,7 @@ public final class SnapshotSender {
       round++;
     }
     // Otherwise the follower has lost content that it had written. Its disk may fail at each
-    // attempt, so it is probed only after a timeout.
+    // attempt, so the leader waits for a timeout before it probes the follower again.
   }
 
   private void continueFrom(SnapshotAck ack) {
@@ -143,12 +149,12 @@ public final class SnapshotSender {
     return 0 <= ack.written() && ack.written() <= ack.accepted() && ack.accepted() <= meta.length();
   }
 
-  /** Counts the time without a reply. Must be called regularly, about once for each heartbeat. */
+  /** Counts the ticks without a reply, and schedules a new probe after {@code resendAfterHeartbeats} ticks. Call this method about once per heartbeat interval. */
   public void tick() {
     ticksWithoutReply++;
     if (ticksWithoutReply >= limits.resendAfterHeartbeats() && !isInstalled()) {
       ticksWithoutReply = 0;
-      silent = true;
+      hasTimedOut = true;
       round++;
       state = State.PROBE;
     }

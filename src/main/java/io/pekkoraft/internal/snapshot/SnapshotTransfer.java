@@ -3,10 +3,10 @@ package io.pekkoraft.internal.snapshot;
 import io.pekkoraft.Term;
 
 /**
- * Identifies one transfer of a snapshot from a leader to a follower. Chunks and replies contain it,
+ * Identifies one transfer of a snapshot from a leader to a follower. Each chunk and each reply names its transfer,
  * so that late messages of an earlier transfer are ignored.
  *
- * @param number the number of the transfer among those that the leader of {@code term} has started
+ * @param number increases with each transfer that the leader of {@code term} starts
  */
 public record SnapshotTransfer(Term term, long number) {
   /** Whether this transfer was started after {@code other}, by the same leader or a later one. */

@@ -7,12 +7,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
+/** Sample content and metadata of snapshots for tests. */
 public final class SampleSnapshots {
   public static final Bytes CONFIGURATION =
       Bytes.wrap("p1,p2,p3".getBytes(StandardCharsets.US_ASCII));
 
   private SampleSnapshots() {}
 
+  /** Random bytes, which are the same for the same {@code size}. */
   public static byte[] content(int size) {
     var content = new byte[size];
     new SplittableRandom(size).nextBytes(content);

@@ -19,17 +19,17 @@ class SnapshotReceiverTest {
   private static final byte[] CONTENT = content(40);
   private static final SnapshotMeta META = meta(9, CONTENT);
   private static final SnapshotTransfer TRANSFER = transfer(4, 1);
-  private static final Attempt FIRST = new Attempt(1);
-  private static final Attempt SECOND = new Attempt(2);
+  private static final Attempt FIRST_ATTEMPT = new Attempt(1);
+  private static final Attempt SECOND_ATTEMPT = new Attempt(2);
 
   private final SnapshotReceiver receiver = new SnapshotReceiver(new AtomicLong()::incrementAndGet);
 
   @Test
   @DisplayName("the first chunk opens a file, and the reply has the offset at which to continue")
   void opens() {
-    assertThat(receiver.onChunk(probe(TRANSFER, 0))).isEqualTo(new Step.Open(FIRST, META));
+    assertThat(receiver.onChunk(probe(TRANSFER, 0))).isEqualTo(new Step.Open(FIRST_ATTEMPT, META));
     assertThat(receiver.onChunk(probe(TRANSFER, 1))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.opened(FIRST, 20)).contains(reply(1, 20, 20, Decision.TAKEN));
+    assertThat(receiver.opened(FIRST_ATTEMPT, 20)).contains(reply(1, 20, 20, Decision.TAKEN));
     assertThat(receiver.progress()).isEqualTo(0.5);
   }
 
@@ -39,9 +39,9 @@ class SnapshotReceiverTest {
     openedAt(0);
 
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
-        .isEqualTo(new Step.Write(FIRST, 0, piece(CONTENT, 0, 10)));
+        .isEqualTo(new Step.Write(FIRST_ATTEMPT, 0, piece(CONTENT, 0, 10)));
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Write.class);
-    assertThat(receiver.written(FIRST, 10)).contains(reply(0, 20, 10, Decision.TAKEN));
+    assertThat(receiver.written(FIRST_ATTEMPT, 10)).contains(reply(0, 20, 10, Decision.TAKEN));
   }
 
   @Test
@@ -58,7 +58,7 @@ class SnapshotReceiverTest {
   }
 
   @Test
-  @DisplayName("chunks of an earlier transfer or round, and damaged ones, change nothing")
+  @DisplayName("chunks of an earlier transfer or round, and damaged chunks, are ignored")
   void ignores() {
     openedAt(0);
     receiver.onChunk(chunk(2, 0, 10));
@@ -89,19 +89,19 @@ class SnapshotReceiverTest {
 
   @Test
   @DisplayName(
-      "another snapshot starts from the beginning, and results of the previous one change nothing")
+      "a different snapshot starts a new attempt, and late results of the previous attempt are ignored")
   void anotherSnapshot() {
     openedAt(20);
     var other = meta(11, content(60));
     var first = SnapshotChunk.of(other, slice(transfer(4, 2), 0, 0, 0), Bytes.EMPTY);
-    assertThat(receiver.onChunk(first)).isEqualTo(new Step.Open(SECOND, other));
-    assertThat(receiver.written(FIRST, 30)).isEmpty();
-    assertThat(receiver.opened(FIRST, 20)).isEmpty();
+    assertThat(receiver.onChunk(first)).isEqualTo(new Step.Open(SECOND_ATTEMPT, other));
+    assertThat(receiver.written(FIRST_ATTEMPT, 30)).isEmpty();
+    assertThat(receiver.opened(FIRST_ATTEMPT, 20)).isEmpty();
 
-    receiver.failed(FIRST);
+    receiver.failed(FIRST_ATTEMPT);
     assertThat(receiver.receiving()).contains(other);
-    assertThat(receiver.opened(SECOND, 0)).isPresent();
-    assertThat(receiver.written(FIRST, 60)).isEmpty();
+    assertThat(receiver.opened(SECOND_ATTEMPT, 0)).isPresent();
+    assertThat(receiver.written(FIRST_ATTEMPT, 60)).isEmpty();
     assertThat(receiver.isComplete()).isFalse();
   }
 
@@ -113,11 +113,11 @@ class SnapshotReceiverTest {
     receiver.onChunk(chunk(0, 30, 10));
 
     assertThat(receiver.isComplete()).isFalse();
-    assertThat(receiver.written(FIRST, 40)).contains(reply(0, 40, 40, Decision.TAKEN));
+    assertThat(receiver.written(FIRST_ATTEMPT, 40)).contains(reply(0, 40, 40, Decision.TAKEN));
     assertThat(receiver.isComplete()).isTrue();
     assertThat(receiver.onChunk(probe(TRANSFER, 1)))
         .isEqualTo(new Step.Reply(reply(1, 40, 40, Decision.TAKEN)));
-    assertThat(receiver.installed(FIRST)).contains(reply(1, 40, 40, Decision.INSTALLED));
+    assertThat(receiver.installed(FIRST_ATTEMPT)).contains(reply(1, 40, 40, Decision.INSTALLED));
     assertThat(receiver.receiving()).isEmpty();
   }
 
@@ -126,7 +126,7 @@ class SnapshotReceiverTest {
   void empty() {
     var empty = meta(1, new byte[0]);
     receiver.onChunk(SnapshotChunk.of(empty, slice(TRANSFER, 0, 0, 0), Bytes.EMPTY));
-    receiver.opened(FIRST, 0);
+    receiver.opened(FIRST_ATTEMPT, 0);
 
     assertThat(receiver.isComplete()).isTrue();
   }
@@ -136,16 +136,16 @@ class SnapshotReceiverTest {
   void failure() {
     openedAt(0);
     receiver.onChunk(chunk(0, 0, 10));
-    receiver.failed(FIRST);
+    receiver.failed(FIRST_ATTEMPT);
 
-    assertThat(receiver.written(FIRST, 10)).isEmpty();
+    assertThat(receiver.written(FIRST_ATTEMPT, 10)).isEmpty();
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.onChunk(probe(TRANSFER, 1))).isEqualTo(new Step.Open(SECOND, META));
-    assertThat(receiver.opened(SECOND, 0)).contains(reply(1, 0, 0, Decision.TAKEN));
+    assertThat(receiver.onChunk(probe(TRANSFER, 1))).isEqualTo(new Step.Open(SECOND_ATTEMPT, META));
+    assertThat(receiver.opened(SECOND_ATTEMPT, 0)).contains(reply(1, 0, 0, Decision.TAKEN));
   }
 
   @Test
-  @DisplayName("a disk that refuses each write causes no further chunks before the next timeout")
+  @DisplayName("if each write of the follower fails, the leader sends no further chunks before the timeout")
   void faultyDisk() {
     var sender = new SnapshotSender(TRANSFER, META, new SnapshotTransferLimits(10, 20, 3));
     var sent = 0;
@@ -154,7 +154,7 @@ class SnapshotReceiverTest {
       var slice = next.get();
       var step = receiver.onChunk(chunk(slice.round(), slice.offset(), slice.size()));
       if (step instanceof Step.Open open) {
-        receiver.opened(open.attempt(), 0).ifPresent(sender::answered);
+        receiver.opened(open.attempt(), 0).ifPresent(sender::onAck);
       } else if (step instanceof Step.Write write) {
         receiver.failed(write.attempt());
       }
@@ -172,7 +172,7 @@ class SnapshotReceiverTest {
 
   private void openedAt(long offset) {
     receiver.onChunk(probe(TRANSFER, 0));
-    receiver.opened(FIRST, offset);
+    receiver.opened(FIRST_ATTEMPT, offset);
   }
 
   private static SnapshotChunk probe(SnapshotTransfer transfer, long round) {

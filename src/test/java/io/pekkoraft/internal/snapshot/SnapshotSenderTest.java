@@ -22,18 +22,18 @@ class SnapshotSenderTest {
   @Test
   @DisplayName("a transfer starts with a probe, and no chunk is sent before the reply")
   void probesFirst() {
-    assertThat(slices()).containsExactly(new Slice(TRANSFER, 0, 0, 0));
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 0, 0, 0));
+    assertThat(takeSlices()).isEmpty();
   }
 
   @Test
   @DisplayName("the transfer continues from the follower's offset, one window at a time")
   void resumes() {
     startAt(40);
-    assertThat(offsets()).containsExactly(40L, 50L, 60L);
+    assertThat(takeOffsets()).containsExactly(40L, 50L, 60L);
 
     reply(0, 70, 50, Decision.TAKEN);
-    assertThat(offsets()).containsExactly(70L);
+    assertThat(takeOffsets()).containsExactly(70L);
     assertThat(sender.progress()).isEqualTo(0.5);
   }
 
@@ -41,21 +41,21 @@ class SnapshotSenderTest {
   @DisplayName("the last chunk contains the remaining bytes")
   void lastChunk() {
     startAt(95);
-    assertThat(slices()).containsExactly(new Slice(TRANSFER, 0, 95, 5));
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 0, 95, 5));
+    assertThat(takeSlices()).isEmpty();
   }
 
   @Test
-  @DisplayName("after a gap, chunks are resent from the gap, but only once for several replies")
+  @DisplayName("after a gap, chunks are resent from the gap, but only once if several replies report the same gap")
   void gap() {
     startAt(0);
-    slices();
+    takeSlices();
     reply(0, 10, 0, Decision.GAP);
-    assertThat(slices())
+    assertThat(takeSlices())
         .containsExactly(new Slice(TRANSFER, 1, 10, 10), new Slice(TRANSFER, 1, 20, 10));
 
     reply(0, 10, 0, Decision.GAP);
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).isEmpty();
   }
 
   @Test
@@ -64,79 +64,79 @@ class SnapshotSenderTest {
           + " are dropped")
   void silentFollower() {
     startAt(0);
-    var read = slices();
+    var read = takeSlices();
     sender.tick();
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).isEmpty();
 
     sender.tick();
-    assertThat(slices()).containsExactly(new Slice(TRANSFER, 1, 0, 0));
+    assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 1, 0, 0));
     assertThat(read).noneMatch(sender::isCurrent);
 
     reply(1, 20, 10, Decision.TAKEN);
-    assertThat(offsets()).containsExactly(20L, 30L);
+    assertThat(takeOffsets()).containsExactly(20L, 30L);
   }
 
   @Test
-  @DisplayName("replies that arrive after the probe was repeated still count")
+  @DisplayName("a late reply to an earlier probe is accepted")
   void slowReplies() {
-    slices();
+    takeSlices();
     sender.tick();
     sender.tick();
-    slices();
+    takeSlices();
     reply(0, 0, 0, Decision.TAKEN);
 
-    assertThat(offsets()).containsExactly(0L, 10L, 20L);
+    assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
   }
 
   @Test
   @DisplayName("if a follower lost the written chunks, the transfer starts again after a timeout")
   void startsOver() {
     startAt(50);
-    slices();
+    takeSlices();
     reply(0, 0, 0, Decision.GAP);
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).isEmpty();
 
     sender.tick();
     sender.tick();
-    assertThat(slices()).hasSize(1);
+    assertThat(takeSlices()).hasSize(1);
 
     reply(1, 0, 0, Decision.TAKEN);
-    assertThat(offsets()).containsExactly(0L, 10L, 20L);
+    assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
     assertThat(sender.progress()).isZero();
   }
 
   @Test
-  @DisplayName("replies to an earlier transfer and impossible replies change nothing")
-  void ignoresOthers() {
-    slices();
-    sender.answered(new SnapshotAck(transfer(4, 0), 0, 100, 100, Decision.INSTALLED));
-    sender.answered(new SnapshotAck(transfer(3, 1), 0, 10, 10, Decision.TAKEN));
+  @DisplayName("replies to an earlier transfer and replies with invalid offsets are ignored")
+  void ignoresInvalidReplies() {
+    takeSlices();
+    sender.onAck(new SnapshotAck(transfer(4, 0), 0, 100, 100, Decision.INSTALLED));
+    sender.onAck(new SnapshotAck(transfer(3, 1), 0, 10, 10, Decision.TAKEN));
     reply(0, 101, 0, Decision.TAKEN);
     reply(0, 10, 20, Decision.TAKEN);
     reply(0, 10, -1, Decision.TAKEN);
 
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).isEmpty();
     assertThat(sender.isInstalled()).isFalse();
   }
 
   @Test
   @DisplayName(
       "a transfer ends when the follower has installed the snapshot, even if that reply is late")
-  void done() {
+  void endsWhenInstalled() {
     startAt(100);
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).isEmpty();
     assertThat(sender.isInstalled()).isFalse();
 
     sender.tick();
     sender.tick();
-    slices();
+    takeSlices();
     reply(0, 100, 100, Decision.INSTALLED);
     assertThat(sender.isInstalled()).isTrue();
     assertThat(sender.progress()).isEqualTo(1);
 
     sender.tick();
     sender.tick();
-    assertThat(slices()).isEmpty();
+    assertThat(takeSlices()).isEmpty();
   }
 
   @Test
@@ -147,19 +147,19 @@ class SnapshotSenderTest {
   }
 
   private void startAt(long offset) {
-    slices();
+    takeSlices();
     reply(0, offset, offset, Decision.TAKEN);
   }
 
   private void reply(long round, long accepted, long written, Decision decision) {
-    sender.answered(new SnapshotAck(TRANSFER, round, accepted, written, decision));
+    sender.onAck(new SnapshotAck(TRANSFER, round, accepted, written, decision));
   }
 
-  private List<Long> offsets() {
-    return slices().stream().map(Slice::offset).toList();
+  private List<Long> takeOffsets() {
+    return takeSlices().stream().map(Slice::offset).toList();
   }
 
-  private List<Slice> slices() {
+  private List<Slice> takeSlices() {
     var slices = new ArrayList<Slice>();
     for (var next = sender.next(); next.isPresent(); next = sender.next()) {
       slices.add(next.get());

@@ -25,28 +25,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TransferOverBadNetworkTest {
   @ParameterizedTest(name = "loss and duplication of {0} %")
   @DisplayName(
-      "§7 the content arrives although messages are lost, duplicated and delayed, and disks fail")
+      "§7 a snapshot is installed intact although messages are lost, duplicated and delayed, and disks fail")
   @ValueSource(ints = {0, 10, 40})
-  void arrives(int percent) {
+  void arrives(int faultPercent) {
     for (var seed = 0; seed < 300; seed++) {
-      new World(seed, percent).run();
+      new Simulation(seed, faultPercent).run();
     }
   }
 
-  /** One leader, one follower, and faults that are drawn from a seed. */
-  private static final class World {
-    private static final int BLOCK = 8;
-    private static final int WINDOW = 40;
+  /** One leader, one follower, and random faults that a seed determines. */
+  private static final class Simulation {
+    private static final int BLOCK_BYTES = 8;
+    private static final int WINDOW_BYTES = 40;
     private final SplittableRandom random;
-    private final int percent;
-    private final String name;
+    private final int faultPercent;
+    private final String description;
     private final List<Object> network = new ArrayList<>();
-    private final Deque<SnapshotSender.Slice> reads = new ArrayDeque<>();
-    private final Deque<Object> jobs = new ArrayDeque<>();
+    private final Deque<SnapshotSender.Slice> pendingReads = new ArrayDeque<>();
+    private final Deque<Object> diskJobs = new ArrayDeque<>();
     private byte[] content;
     private SnapshotSender sender;
     private SnapshotReceiver receiver = new SnapshotReceiver(new AtomicLong()::incrementAndGet);
-    private SnapshotMeta inFile;
+    private SnapshotMeta fileMeta;
     private ByteArrayOutputStream file = new ByteArrayOutputStream();
     private byte[] installed;
     private SnapshotMeta installedMeta;
@@ -55,10 +55,10 @@ class TransferOverBadNetworkTest {
 
     private record Commit(Attempt attempt) {}
 
-    World(int seed, int percent) {
+    Simulation(int seed, int faultPercent) {
       this.random = new SplittableRandom(seed);
-      this.percent = percent;
-      this.name = "seed " + seed + ", " + percent + " %";
+      this.faultPercent = faultPercent;
+      this.description = "seed " + seed + ", " + faultPercent + " %";
       takeSnapshot();
       beginTransfer();
     }
@@ -71,25 +71,25 @@ class TransferOverBadNetworkTest {
       var meta = meta(10 + content.length, content);
       sender =
           new SnapshotSender(
-              transfer(2, ++transfers), meta, new SnapshotTransferLimits(10, WINDOW, 3));
-      reads.clear();
+              transfer(2, ++transfers), meta, new SnapshotTransferLimits(10, WINDOW_BYTES, 3));
+      pendingReads.clear();
     }
 
     void run() {
       for (var step = 0; step < 400; step++) {
         injectFault();
-        step(percent);
+        step(faultPercent);
       }
       for (var step = 0; !sender.isInstalled(); step++) {
-        assertThat(step).as("steps, %s", name).isLessThan(20_000);
+        assertThat(step).as("steps, %s", description).isLessThan(20_000);
         step(0);
       }
-      assertThat(installed).as(name).isEqualTo(content);
-      assertThat(messages).as("messages, %s", name).isLessThan(8_000);
+      assertThat(installed).as(description).isEqualTo(content);
+      assertThat(messages).as("messages, %s", description).isLessThan(8_000);
     }
 
     private void injectFault() {
-      if (percent == 0) {
+      if (faultPercent == 0) {
         return;
       }
       switch (random.nextInt(150)) {
@@ -106,31 +106,31 @@ class TransferOverBadNetworkTest {
 
     private void crash() {
       receiver = new SnapshotReceiver(new AtomicLong()::incrementAndGet);
-      jobs.clear();
-      var whole = file.size() / BLOCK * BLOCK;
-      file = fileOf(Arrays.copyOf(file.toByteArray(), random.nextInt(whole / BLOCK + 1) * BLOCK));
+      diskJobs.clear();
+      var wholeBlockBytes = file.size() / BLOCK_BYTES * BLOCK_BYTES;
+      file = fileOf(Arrays.copyOf(file.toByteArray(), random.nextInt(wholeBlockBytes / BLOCK_BYTES + 1) * BLOCK_BYTES));
     }
 
     private void failDisk() {
-      if (jobs.peekFirst() instanceof Step.Write write) {
-        jobs.removeFirst();
+      if (diskJobs.peekFirst() instanceof Step.Write write) {
+        diskJobs.removeFirst();
         file.reset();
         receiver.failed(write.attempt());
       }
     }
 
-    private void step(int percent) {
+    private void step(int faultPercent) {
       switch (random.nextInt(8)) {
         case 0 -> sender.tick();
-        case 1 -> sender.next().ifPresent(reads::addLast);
-        case 2 -> read();
-        case 3 -> work();
-        default -> deliver(percent);
+        case 1 -> sender.next().ifPresent(pendingReads::addLast);
+        case 2 -> readAndSendChunk();
+        case 3 -> runDiskJob();
+        default -> deliver(faultPercent);
       }
     }
 
-    private void read() {
-      var slice = reads.pollFirst();
+    private void readAndSendChunk() {
+      var slice = pendingReads.pollFirst();
       if (slice != null && sender.isCurrent(slice)) {
         send(SnapshotChunk.of(sender.meta(), slice, piece(content, slice.offset(), slice.size())));
       }
@@ -141,18 +141,18 @@ class TransferOverBadNetworkTest {
       network.add(message);
     }
 
-    private void deliver(int percent) {
+    private void deliver(int faultPercent) {
       if (network.isEmpty()) {
         return;
       }
-      var at = percent == 0 ? 0 : random.nextInt(network.size());
-      var message = random.nextInt(100) < percent ? network.get(at) : network.remove(at);
-      if (random.nextInt(100) < percent) {
+      var at = faultPercent == 0 ? 0 : random.nextInt(network.size());
+      var message = random.nextInt(100) < faultPercent ? network.get(at) : network.remove(at);
+      if (random.nextInt(100) < faultPercent) {
         network.remove(message);
       } else if (message instanceof SnapshotChunk chunk) {
         receive(chunk);
       } else if (message instanceof SnapshotAck ack) {
-        sender.answered(ack);
+        sender.onAck(ack);
       }
     }
 
@@ -165,21 +165,21 @@ class TransferOverBadNetworkTest {
       if (step instanceof Step.Reply reply) {
         send(reply.ack());
       } else if (!(step instanceof Step.Ignore)) {
-        jobs.addLast(step);
+        diskJobs.addLast(step);
       }
-      var held =
-          jobs.stream()
+      var bufferedBytes =
+          diskJobs.stream()
               .mapToInt(job -> job instanceof Step.Write write ? write.content().size() : 0)
               .sum();
-      assertThat(held).as("bytes in memory, %s", name).isLessThanOrEqualTo(2 * WINDOW);
+      assertThat(bufferedBytes).as("bytes in memory, %s", description).isLessThanOrEqualTo(2 * WINDOW_BYTES);
     }
 
-    private void work() {
-      var job = jobs.pollFirst();
+    private void runDiskJob() {
+      var job = diskJobs.pollFirst();
       if (job instanceof Step.Open open) {
-        if (!open.meta().equals(inFile)) {
+        if (!open.meta().equals(fileMeta)) {
           file.reset();
-          inFile = open.meta();
+          fileMeta = open.meta();
         }
         receiver.opened(open.attempt(), file.size()).ifPresent(this::send);
         commitIfComplete(open.attempt());
@@ -187,11 +187,11 @@ class TransferOverBadNetworkTest {
         write(write);
       } else if (job instanceof Commit commit) {
         assertThat(Checksum.of(Bytes.wrap(file.toByteArray())))
-            .as(name)
-            .isEqualTo(inFile.checksum());
+            .as(description)
+            .isEqualTo(fileMeta.checksum());
         installed = file.toByteArray();
-        installedMeta = inFile;
-        inFile = null;
+        installedMeta = fileMeta;
+        fileMeta = null;
         receiver.installed(commit.attempt()).ifPresent(this::send);
       }
     }
@@ -208,7 +208,7 @@ class TransferOverBadNetworkTest {
 
     private void commitIfComplete(Attempt attempt) {
       if (receiver.isComplete()) {
-        jobs.addLast(new Commit(attempt));
+        diskJobs.addLast(new Commit(attempt));
       }
     }
 

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.snapshot.Checksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A reusable buffer for one block of a snapshot file. */
+/** A reusable buffer for one block of a snapshot file: a checksum, followed by the content. See {@link SnapshotFileFormat}. */
 final class BlockBuffer {
   private final byte[] bytes =
       new byte[SnapshotFileFormat.CRC_BYTES + SnapshotFileFormat.BLOCK_BYTES];
@@ -16,6 +16,7 @@ final class BlockBuffer {
     return bytes;
   }
 
+  /** The size of the content in bytes, without the checksum. */
   int size() {
     return size;
   }
@@ -24,21 +25,21 @@ final class BlockBuffer {
     size = 0;
   }
 
-  /** Copies as many bytes as fit into the block, and returns their number. */
+  /** Copies as many bytes as fit into the block, and returns the number of bytes copied. */
   int fill(byte[] array, int offset, int available) {
-    var taken = Math.min(available, SnapshotFileFormat.BLOCK_BYTES - size);
-    System.arraycopy(array, offset, bytes, SnapshotFileFormat.CRC_BYTES + size, taken);
-    size += taken;
-    return taken;
+    var copied = Math.min(available, SnapshotFileFormat.BLOCK_BYTES - size);
+    System.arraycopy(array, offset, bytes, SnapshotFileFormat.CRC_BYTES + size, copied);
+    size += copied;
+    return copied;
   }
 
   boolean isFull() {
     return size == SnapshotFileFormat.BLOCK_BYTES;
   }
 
-  void writeTo(FileAccess.Handle handle, long at, long blockNumber) throws IOException {
+  void writeTo(FileAccess.Handle handle, long fileOffset, long blockNumber) throws IOException {
     ByteBuffer.wrap(bytes).putInt(crc(blockNumber));
-    handle.write(ByteBuffer.wrap(bytes, 0, SnapshotFileFormat.CRC_BYTES + size), at);
+    handle.write(ByteBuffer.wrap(bytes, 0, SnapshotFileFormat.CRC_BYTES + size), fileOffset);
   }
 
   /**
@@ -46,11 +47,11 @@ final class BlockBuffer {
    *
    * @return whether the block is complete and its checksum is correct
    */
-  boolean readFrom(FileAccess.Handle handle, long at, long blockNumber, int blockSize)
+  boolean readFrom(FileAccess.Handle handle, long fileOffset, long blockNumber, int blockSize)
       throws IOException {
     size = blockSize;
     var buffer = ByteBuffer.wrap(bytes, 0, SnapshotFileFormat.CRC_BYTES + blockSize);
-    handle.read(buffer, at);
+    handle.read(buffer, fileOffset);
     return !buffer.hasRemaining() && buffer.getInt(0) == crc(blockNumber);
   }
 

@@ -38,18 +38,17 @@ interface FileAccess {
   /** An open file. */
   interface Handle extends AutoCloseable {
     /** Writes all remaining bytes. */
-    void write(ByteBuffer bytes, long at) throws IOException;
+    void write(ByteBuffer bytes, long fileOffset) throws IOException;
 
-    /** Fills the remaining space of {@code bytes}, or less at the end of the file. */
-    void read(ByteBuffer bytes, long at) throws IOException;
+    /** Reads until {@code bytes} is full or the file ends. */
+    void read(ByteBuffer bytes, long fileOffset) throws IOException;
 
     long size() throws IOException;
 
     void truncate(long size) throws IOException;
 
     /**
-     * Makes the content durable. After a failure the content of the disk is unknown, so the call
-     * must not be repeated.
+     * Makes the content durable. Do not retry after a failure: the operating system may have dropped the data, and a second sync could still succeed.
      */
     void sync() throws IOException;
 
@@ -61,17 +60,17 @@ interface FileAccess {
   static final class OperatingSystemFiles implements FileAccess {
     @Override
     public Handle create(Path file) throws IOException {
-      return new Channel(FileChannel.open(file, CREATE, TRUNCATE_EXISTING, READ, WRITE));
+      return new ChannelHandle(FileChannel.open(file, CREATE, TRUNCATE_EXISTING, READ, WRITE));
     }
 
     @Override
     public Handle reopen(Path file) throws IOException {
-      return new Channel(FileChannel.open(file, READ, WRITE));
+      return new ChannelHandle(FileChannel.open(file, READ, WRITE));
     }
 
     @Override
     public Handle read(Path file) throws IOException {
-      return new Channel(FileChannel.open(file, READ));
+      return new ChannelHandle(FileChannel.open(file, READ));
     }
 
     @Override
@@ -89,17 +88,17 @@ interface FileAccess {
       DataDirectory.sync(directory);
     }
 
-    private record Channel(FileChannel channel) implements Handle {
+    private record ChannelHandle(FileChannel channel) implements Handle {
       @Override
-      public void write(ByteBuffer bytes, long at) throws IOException {
-        for (var offset = at; bytes.hasRemaining(); ) {
+      public void write(ByteBuffer bytes, long fileOffset) throws IOException {
+        for (var offset = fileOffset; bytes.hasRemaining(); ) {
           offset += channel.write(bytes, offset);
         }
       }
 
       @Override
-      public void read(ByteBuffer bytes, long at) throws IOException {
-        for (var offset = at; bytes.hasRemaining(); ) {
+      public void read(ByteBuffer bytes, long fileOffset) throws IOException {
+        for (var offset = fileOffset; bytes.hasRemaining(); ) {
           var read = channel.read(bytes, offset);
           if (read < 0) {
             return;

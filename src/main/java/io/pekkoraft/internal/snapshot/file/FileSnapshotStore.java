@@ -42,13 +42,12 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Opens the directory. It is created if it does not exist, and incomplete files from before a
-   * crash that cannot be resumed are deleted.
+   * Opens and locks the directory, and creates it if necessary. Deletes incomplete snapshots of the peer's own state, because they cannot be resumed.
    *
    * @param syncBytes the number of bytes after which a file is synced
    * @param pause the pause after each {@code syncBytes} while a snapshot of the peer's own state is
    *     written
-   * @throws SnapshotException if another store uses the directory, or it cannot be used
+   * @throws SnapshotException if another store uses the directory, or the directory cannot be read or written
    */
   public static FileSnapshotStore open(Path directory, long syncBytes, WriteThrottle.Pause pause) {
     return open(new OperatingSystemFiles(), directory, syncBytes, pause);
@@ -68,7 +67,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       return store;
     } catch (IOException e) {
-      throw SnapshotErrors.notOpened(directory, e);
+      throw SnapshotErrors.unusableDirectory(directory, e);
     }
   }
 
@@ -93,14 +92,14 @@ public final class FileSnapshotStore implements SnapshotStore {
             file, meta, PartialSnapshotFile.resume(files, file, meta, syncBytes));
       }
     } catch (IOException e) {
-      throw SnapshotErrors.notWritten(file, e);
+      throw SnapshotErrors.unwritable(file, e);
     }
     var partial = PartialSnapshotFile.create(files, file, meta.configuration(), syncBytes);
     partial.writeHeader(meta);
     return new SnapshotFileReceiver(file, meta, partial);
   }
 
-  /** Compares the whole header, because the file name contains only a part of it. */
+  /** Compares the whole header, because the file name contains only the position and the checksum. */
   private boolean hasHeader(Path file, SnapshotMeta meta) throws IOException {
     if (!Files.exists(file)) {
       return false;
@@ -129,7 +128,7 @@ public final class FileSnapshotStore implements SnapshotStore {
                   && !kept.isEmpty()
                   && !isNewer(id(file), kept.last()));
     } catch (IOException e) {
-      throw SnapshotErrors.notOpened(directory, e);
+      throw SnapshotErrors.unusableDirectory(directory, e);
     }
   }
 
@@ -137,15 +136,15 @@ public final class FileSnapshotStore implements SnapshotStore {
     return SnapshotFileNames.id(file).orElseThrow();
   }
 
-  private static boolean isNewer(SnapshotId id, SnapshotId than) {
-    return id.position().index().isAfter(than.position().index());
+  private static boolean isNewer(SnapshotId id, SnapshotId other) {
+    return id.position().index().isAfter(other.position().index());
   }
 
   private List<Path> list(Predicate<Path> wanted) {
     try (var all = Files.list(directory)) {
       return all.filter(wanted).sorted().toList();
     } catch (IOException e) {
-      throw SnapshotErrors.notOpened(directory, e);
+      throw SnapshotErrors.unusableDirectory(directory, e);
     }
   }
 

@@ -8,9 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A snapshot file that is not complete yet. After a failed write or sync of its content, the file
- * is deleted: the operating system may have dropped the data and report the next sync as
- * successful.
+ * A snapshot file that is not complete yet. After a failed write or sync of its content, the file is deleted, because the operating system may have dropped the data and may still report the next sync as successful.
  */
 final class PartialSnapshotFile {
   private final FileAccess files;
@@ -20,8 +18,8 @@ final class PartialSnapshotFile {
   private final FileAccess.Handle handle;
   private final BlockBuffer block = new BlockBuffer();
   private final Checksum checksum = new Checksum();
-  private long blocks;
-  private long unsynced;
+  private long writtenBlocks;
+  private long unsyncedBytes;
   private boolean open = true;
 
   private PartialSnapshotFile(
@@ -38,7 +36,7 @@ final class PartialSnapshotFile {
     try {
       return new PartialSnapshotFile(files, file, configuration, syncBytes, files.create(file));
     } catch (IOException e) {
-      throw SnapshotErrors.notWritten(file, e);
+      throw SnapshotErrors.unwritable(file, e);
     }
   }
 
@@ -49,16 +47,16 @@ final class PartialSnapshotFile {
     try {
       handle = files.reopen(file);
     } catch (IOException e) {
-      throw SnapshotErrors.notWritten(file, e);
+      throw SnapshotErrors.unwritable(file, e);
     }
     var partial = new PartialSnapshotFile(files, file, meta.configuration(), syncBytes, handle);
-    partial.runOrDiscard(() -> partial.readBack(meta));
+    partial.runOrDiscard(() -> partial.recoverValidBlocks(meta));
     return partial;
   }
 
-  private void readBack(SnapshotMeta meta) throws IOException {
-    while (blocks < SnapshotFileFormat.blockCount(meta)
-        && readBlock(SnapshotFileFormat.sizeOfBlock(meta, blocks))) {
+  private void recoverValidBlocks(SnapshotMeta meta) throws IOException {
+    while (writtenBlocks < SnapshotFileFormat.blockCount(meta)
+        && readBlock(SnapshotFileFormat.sizeOfBlock(meta, writtenBlocks))) {
       checksum.add(block.array(), SnapshotFileFormat.CRC_BYTES, block.size());
       if (!block.isFull()) {
         // The last block of the snapshot is smaller. It stays in memory until commitAs writes it.
@@ -67,15 +65,15 @@ final class PartialSnapshotFile {
       // After a failed sync, the operating system may return data that is not on disk, and the next
       // sync stores only data that was written after the failure. So the block is written again.
       writeBlock();
-      blocks++;
+      writtenBlocks++;
       block.clear();
     }
-    handle.truncate(SnapshotFileFormat.blockAt(configuration, blocks));
+    handle.truncate(SnapshotFileFormat.blockOffset(configuration, writtenBlocks));
   }
 
   private boolean readBlock(int size) throws IOException {
     var valid =
-        block.readFrom(handle, SnapshotFileFormat.blockAt(configuration, blocks), blocks, size);
+        block.readFrom(handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks, size);
     if (!valid) {
       block.clear();
     }
@@ -84,7 +82,7 @@ final class PartialSnapshotFile {
 
   /** The size of the content in bytes. */
   long length() {
-    return blocks * SnapshotFileFormat.BLOCK_BYTES + block.size();
+    return writtenBlocks * SnapshotFileFormat.BLOCK_BYTES + block.size();
   }
 
   int checksum() {
@@ -101,7 +99,7 @@ final class PartialSnapshotFile {
         done += block.fill(array, offset + done, size - done);
         if (block.isFull()) {
           writeBlock();
-          blocks++;
+          writtenBlocks++;
           block.clear();
         }
       }
@@ -112,12 +110,12 @@ final class PartialSnapshotFile {
   }
 
   private void writeBlock() throws IOException {
-    block.writeTo(handle, SnapshotFileFormat.blockAt(configuration, blocks), blocks);
-    unsynced += block.size();
-    if (unsynced >= syncBytes) {
-      // A single sync at the end would delay the journal's syncs on the same disk.
+    block.writeTo(handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks);
+    unsyncedBytes += block.size();
+    if (unsyncedBytes >= syncBytes) {
+      // Sync regularly: one large sync at the end would delay the journal's syncs on the same disk.
       handle.sync();
-      unsynced = 0;
+      unsyncedBytes = 0;
     }
   }
 
@@ -125,7 +123,7 @@ final class PartialSnapshotFile {
     runOrDiscard(() -> handle.write(SnapshotFileFormat.header(meta), 0));
   }
 
-  /** Renames the file. When this method returns, the content and the new name are durable. */
+  /** Completes the file, syncs it and renames it. When this method returns, the content and the new name are durable. */
   void commitAs(Path name, SnapshotMeta meta) {
     runOrDiscard(
         () -> {
@@ -180,7 +178,7 @@ final class PartialSnapshotFile {
 
   private SnapshotException discardAfter(IOException reason) {
     discard();
-    return SnapshotErrors.notWritten(file, reason);
+    return SnapshotErrors.unwritable(file, reason);
   }
 
   private void closeQuietly() {

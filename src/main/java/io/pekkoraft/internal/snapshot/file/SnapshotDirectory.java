@@ -31,6 +31,7 @@ public final class SnapshotDirectory {
    * A file in the directory.
    *
    * @param id the id of the snapshot, if the file name contains it
+   * @param bytes the size of the file
    */
   public record Item(Path file, Kind kind, Optional<SnapshotId> id, long bytes) {}
 
@@ -63,7 +64,7 @@ public final class SnapshotDirectory {
   /**
    * Reads a snapshot completely to verify it.
    *
-   * @throws io.pekkoraft.internal.snapshot.SnapshotException if it is damaged or can't be read
+   * @throws io.pekkoraft.internal.snapshot.SnapshotException if the snapshot is damaged or can't be read
    */
   public static SnapshotMeta check(Path directory, SnapshotId id) {
     try (var reading = SnapshotFileReader.open(new OperatingSystemFiles(), directory, id)) {

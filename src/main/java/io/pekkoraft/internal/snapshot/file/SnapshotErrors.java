@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Creates the exceptions of a snapshot directory. */
+/** Creates the exceptions for failed operations on snapshot files and their directory. */
 final class SnapshotErrors {
   private SnapshotErrors() {}
 
@@ -19,7 +19,7 @@ final class SnapshotErrors {
             + ". Restore an undamaged copy, or replace the peer");
   }
 
-  static SnapshotException otherVersion(Path file, int version) {
+  static SnapshotException unsupportedVersion(Path file, int version) {
     return new SnapshotException(
         "the snapshot ["
             + file
@@ -41,7 +41,7 @@ final class SnapshotErrors {
         cause);
   }
 
-  static SnapshotException notAsAnnounced(Path file, String reason) {
+  static SnapshotException receivedContentMismatch(Path file, String reason) {
     return new SnapshotException(
         "the received snapshot ["
             + file
@@ -50,7 +50,7 @@ final class SnapshotErrors {
             + ". It was deleted, so that it can be sent again");
   }
 
-  static SnapshotException notWritten(Path file, IOException cause) {
+  static SnapshotException unwritable(Path file, IOException cause) {
     return new SnapshotException(
         "the snapshot ["
             + file
@@ -89,7 +89,7 @@ final class SnapshotErrors {
             + " own");
   }
 
-  static SnapshotException notOpened(Path directory, IOException cause) {
+  static SnapshotException unusableDirectory(Path directory, IOException cause) {
     return new SnapshotException(
         "the directory ["
             + directory

@@ -24,7 +24,7 @@ import java.util.Arrays;
  *                                            the crc covers the block's number and its content
  * </pre>
  *
- * <p>The header determines the size of the file. For a peer's own state the header is written last,
+ * <p>The header determines the size of the file. In a snapshot of the peer's own state, the header is written last,
  * because the length and the checksum of the content are known only then.
  */
 final class SnapshotFileFormat {
@@ -34,7 +34,7 @@ final class SnapshotFileFormat {
   static final byte VERSION = 1;
 
   /** The size of the header before the configuration. */
-  private static final int FIXED_BYTES =
+  private static final int FIXED_HEADER_BYTES =
       MAGIC.length + Byte.BYTES + 3 * Long.BYTES + 2 * Integer.BYTES;
 
   private static final int MAX_CONFIGURATION_BYTES = 16 * 1024 * 1024;
@@ -42,11 +42,11 @@ final class SnapshotFileFormat {
   private SnapshotFileFormat() {}
 
   static int headerSize(Bytes configuration) {
-    return FIXED_BYTES + configuration.size() + CRC_BYTES;
+    return FIXED_HEADER_BYTES + configuration.size() + CRC_BYTES;
   }
 
   /** The offset in the file of the block with the given number, counted from 0. */
-  static long blockAt(Bytes configuration, long block) {
+  static long blockOffset(Bytes configuration, long block) {
     return headerSize(configuration) + block * (CRC_BYTES + BLOCK_BYTES);
   }
 
@@ -94,11 +94,10 @@ final class SnapshotFileFormat {
   /**
    * Reads the header of a complete file.
    *
-   * @throws SnapshotException if the header is invalid, or the file has another size than the
-   *     header says
+   * @throws SnapshotException if the header is invalid, or the size of the file does not match the header
    */
   static SnapshotMeta readHeader(Path file, FileAccess.Handle handle) throws IOException {
-    var fixed = read(file, handle, FIXED_BYTES);
+    var fixed = read(file, handle, FIXED_HEADER_BYTES);
     var magic = new byte[MAGIC.length];
     fixed.get(magic);
     if (!Arrays.equals(magic, MAGIC)) {
@@ -106,22 +105,22 @@ final class SnapshotFileFormat {
     }
     var version = fixed.get();
     if (version != VERSION) {
-      throw SnapshotErrors.otherVersion(file, version);
+      throw SnapshotErrors.unsupportedVersion(file, version);
     }
-    var size = fixed.getInt(FIXED_BYTES - Integer.BYTES);
+    var size = fixed.getInt(FIXED_HEADER_BYTES - Integer.BYTES);
     if (size < 0 || size > MAX_CONFIGURATION_BYTES) {
       throw SnapshotErrors.damaged(file, "has an invalid configuration size of " + size + " bytes");
     }
-    var header = read(file, handle, FIXED_BYTES + size + CRC_BYTES);
-    header.position(FIXED_BYTES + size);
-    if (crc(header) != header.getInt(FIXED_BYTES + size)) {
+    var header = read(file, handle, FIXED_HEADER_BYTES + size + CRC_BYTES);
+    header.position(FIXED_HEADER_BYTES + size);
+    if (crc(header) != header.getInt(FIXED_HEADER_BYTES + size)) {
       throw SnapshotErrors.damaged(file, "has a header with a wrong checksum");
     }
     header.position(MAGIC.length + 1);
     var meta =
         new SnapshotMeta(
             LogPosition.of(header.getLong(), header.getLong()),
-            new Bytes(header.array(), FIXED_BYTES, size),
+            new Bytes(header.array(), FIXED_HEADER_BYTES, size),
             header.getLong(),
             header.getInt());
     if (handle.size() != fileSize(meta)) {

@@ -12,53 +12,53 @@ import java.util.regex.Pattern;
  * sorted by index.
  */
 final class SnapshotFileNames {
-  private static final String COMMITTED = ".snapshot";
-  private static final String RECEIVING = ".receiving";
-  private static final String WRITING = ".part";
-  private static final Pattern NAMED =
+  private static final String COMMITTED_SUFFIX = ".snapshot";
+  private static final String RECEIVING_SUFFIX = ".receiving";
+  private static final String WRITING_SUFFIX = ".part";
+  private static final Pattern NAME_WITH_ID =
       Pattern.compile("(\\d{19})-(\\d{19})-([0-9a-f]{8})(\\.snapshot|\\.receiving)");
 
   private SnapshotFileNames() {}
 
   static String committed(SnapshotId id) {
-    return named(id) + COMMITTED;
+    return idPrefix(id) + COMMITTED_SUFFIX;
   }
 
   static String receiving(SnapshotId id) {
-    return named(id) + RECEIVING;
+    return idPrefix(id) + RECEIVING_SUFFIX;
   }
 
   static String writing(LogPosition position) {
-    return at(position) + WRITING;
+    return positionPrefix(position) + WRITING_SUFFIX;
   }
 
-  private static String named(SnapshotId id) {
-    return String.format(Locale.ROOT, "%s-%08x", at(id.position()), id.checksum());
+  private static String idPrefix(SnapshotId id) {
+    return String.format(Locale.ROOT, "%s-%08x", positionPrefix(id.position()), id.checksum());
   }
 
-  private static String at(LogPosition position) {
+  private static String positionPrefix(LogPosition position) {
     return String.format(
         Locale.ROOT, "%019d-%019d", position.index().value(), position.term().value());
   }
 
   static boolean isCommitted(Path file) {
-    return id(file).isPresent() && name(file).endsWith(COMMITTED);
+    return id(file).isPresent() && name(file).endsWith(COMMITTED_SUFFIX);
   }
 
   static boolean isReceiving(Path file) {
-    return id(file).isPresent() && name(file).endsWith(RECEIVING);
+    return id(file).isPresent() && name(file).endsWith(RECEIVING_SUFFIX);
   }
 
   /**
    * Whether the file is an incomplete snapshot of the peer's own state, which cannot be resumed.
    */
   static boolean isWriting(Path file) {
-    return name(file).endsWith(WRITING);
+    return name(file).endsWith(WRITING_SUFFIX);
   }
 
   /** The id of the snapshot; empty if the name contains none. */
   static Optional<SnapshotId> id(Path file) {
-    var matcher = NAMED.matcher(name(file));
+    var matcher = NAME_WITH_ID.matcher(name(file));
     if (!matcher.matches()) {
       return Optional.empty();
     }

@@ -15,13 +15,13 @@ import java.nio.file.Path;
  * returned.
  */
 final class SnapshotFileReader implements SnapshotStore.Reading {
-  private static final int NONE = -1;
+  private static final int NO_BLOCK = -1;
 
   private final Path file;
   private final FileAccess.Handle handle;
   private final SnapshotMeta meta;
   private final BlockBuffer block = new BlockBuffer();
-  private long bufferedBlock = NONE;
+  private long bufferedBlock = NO_BLOCK;
 
   private SnapshotFileReader(Path file, FileAccess.Handle handle, SnapshotMeta meta) {
     this.file = file;
@@ -63,11 +63,11 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
     }
     var content = new byte[(int) Math.max(0, Math.min(max, meta.length() - offset))];
     for (var done = 0; done < content.length; ) {
-      var at = offset + done;
-      load(at / SnapshotFileFormat.BLOCK_BYTES);
-      var within = (int) (at % SnapshotFileFormat.BLOCK_BYTES);
-      var size = Math.min(content.length - done, block.size() - within);
-      System.arraycopy(block.array(), SnapshotFileFormat.CRC_BYTES + within, content, done, size);
+      var contentOffset = offset + done;
+      loadBlock(contentOffset / SnapshotFileFormat.BLOCK_BYTES);
+      var offsetInBlock = (int) (contentOffset % SnapshotFileFormat.BLOCK_BYTES);
+      var size = Math.min(content.length - done, block.size() - offsetInBlock);
+      System.arraycopy(block.array(), SnapshotFileFormat.CRC_BYTES + offsetInBlock, content, done, size);
       done += size;
     }
     return Bytes.wrap(content);
@@ -77,7 +77,7 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
   SnapshotMeta check() {
     var checksum = new Checksum();
     for (var number = 0L; number < SnapshotFileFormat.blockCount(meta); number++) {
-      load(number);
+      loadBlock(number);
       checksum.add(block.array(), SnapshotFileFormat.CRC_BYTES, block.size());
     }
     if (checksum.value() != meta.checksum()) {
@@ -86,21 +86,21 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
     return meta;
   }
 
-  private void load(long number) {
+  private void loadBlock(long number) {
     if (number == bufferedBlock) {
       return;
     }
-    bufferedBlock = NONE;
-    var at = SnapshotFileFormat.blockAt(meta.configuration(), number);
+    bufferedBlock = NO_BLOCK;
+    var fileOffset = SnapshotFileFormat.blockOffset(meta.configuration(), number);
     var size = SnapshotFileFormat.sizeOfBlock(meta, number);
     try {
-      if (!block.readFrom(handle, at, number, size)) {
+      if (!block.readFrom(handle, fileOffset, number, size)) {
         throw SnapshotErrors.damaged(
             file,
             "is damaged: the block of "
                 + size
                 + " bytes at offset "
-                + at
+                + fileOffset
                 + " has a wrong checksum");
       }
     } catch (IOException e) {

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Receives a snapshot from a leader. */
+/** Appends the chunks of a leader's snapshot to a file, and verifies the length and the checksum before the commit. */
 final class SnapshotFileReceiver implements SnapshotStore.Receiving {
   private final Path path;
   private final SnapshotMeta meta;
@@ -43,12 +43,12 @@ final class SnapshotFileReceiver implements SnapshotStore.Receiving {
   public SnapshotMeta commit() {
     if (next() != meta.length()) {
       file.discard();
-      throw SnapshotErrors.notAsAnnounced(
+      throw SnapshotErrors.receivedContentMismatch(
           path, "has only " + next() + " of " + meta.length() + " bytes");
     }
     if (file.checksum() != meta.checksum()) {
       file.discard();
-      throw SnapshotErrors.notAsAnnounced(
+      throw SnapshotErrors.receivedContentMismatch(
           path,
           String.format(
               Locale.ROOT,

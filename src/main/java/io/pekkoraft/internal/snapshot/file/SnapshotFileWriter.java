@@ -30,7 +30,7 @@ final class SnapshotFileWriter implements SnapshotStore.Writing {
   @Override
   public void write(byte[] array, int offset, int size) {
     file.append(array, offset, size);
-    throttle.wrote(size);
+    throttle.afterWrite(size);
   }
 
   @Override

@@ -5,13 +5,13 @@ import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.io.InputStream;
 import java.util.Objects;
 
-/** Reads the content of a snapshot as a stream. Closing it leaves {@code reading} open. */
+/** Reads the content of a snapshot as a stream. Closing the stream does not close the {@link SnapshotStore.Reading}. */
 public final class SnapshotInputStream extends InputStream {
-  private static final int PIECE_BYTES = 64 * 1024;
+  private static final int BUFFER_BYTES = 64 * 1024;
 
   private final SnapshotStore.Reading reading;
-  private Bytes piece = Bytes.EMPTY;
-  private int pieceOffset;
+  private Bytes buffer = Bytes.EMPTY;
+  private int bufferOffset;
   private long nextOffset;
 
   public SnapshotInputStream(SnapshotStore.Reading reading) {
@@ -20,7 +20,7 @@ public final class SnapshotInputStream extends InputStream {
 
   @Override
   public int read() {
-    return fillPiece() ? piece.array()[piece.offset() + pieceOffset++] & 0xFF : -1;
+    return fillBuffer() ? buffer.array()[buffer.offset() + bufferOffset++] & 0xFF : -1;
   }
 
   @Override
@@ -29,26 +29,26 @@ public final class SnapshotInputStream extends InputStream {
     if (length == 0) {
       return 0;
     }
-    if (!fillPiece()) {
+    if (!fillBuffer()) {
       return -1;
     }
-    var size = Math.min(length, piece.size() - pieceOffset);
-    System.arraycopy(piece.array(), piece.offset() + pieceOffset, array, offset, size);
-    pieceOffset += size;
+    var size = Math.min(length, buffer.size() - bufferOffset);
+    System.arraycopy(buffer.array(), buffer.offset() + bufferOffset, array, offset, size);
+    bufferOffset += size;
     return size;
   }
 
-  private boolean fillPiece() {
-    if (pieceOffset == piece.size()) {
-      piece = reading.read(nextOffset, PIECE_BYTES);
-      nextOffset += piece.size();
-      pieceOffset = 0;
+  private boolean fillBuffer() {
+    if (bufferOffset == buffer.size()) {
+      buffer = reading.read(nextOffset, BUFFER_BYTES);
+      nextOffset += buffer.size();
+      bufferOffset = 0;
     }
-    return piece.size() > 0;
+    return buffer.size() > 0;
   }
 
   @Override
   public int available() {
-    return piece.size() - pieceOffset;
+    return buffer.size() - bufferOffset;
   }
 }

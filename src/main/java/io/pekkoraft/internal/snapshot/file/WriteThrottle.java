@@ -12,13 +12,13 @@ public final class WriteThrottle {
 
   private final long bytesBetweenPauses;
   private final Pause pause;
-  private long written;
-  private long workStarted;
+  private long bytesSincePause;
+  private long workStartedNanos;
 
   WriteThrottle(long bytesBetweenPauses, Pause pause) {
     this.bytesBetweenPauses = bytesBetweenPauses;
     this.pause = pause;
-    this.workStarted = pause.clock().getAsLong();
+    this.workStartedNanos = pause.clock().getAsLong();
   }
 
   /**
@@ -35,16 +35,16 @@ public final class WriteThrottle {
   }
 
   /** Counts written bytes, and pauses when enough have been written since the last pause. */
-  void wrote(int bytes) {
-    written += bytes;
-    if (written < bytesBetweenPauses) {
+  void afterWrite(int bytes) {
+    bytesSincePause += bytes;
+    if (bytesSincePause < bytesBetweenPauses) {
       return;
     }
-    written = 0;
-    var nanos = (long) (pause.factor() * (pause.clock().getAsLong() - workStarted));
+    bytesSincePause = 0;
+    var nanos = (long) (pause.factor() * (pause.clock().getAsLong() - workStartedNanos));
     if (nanos > 0) {
       pause.sleep().accept(Math.min(nanos, MAX_PAUSE_NANOS));
     }
-    workStarted = pause.clock().getAsLong();
+    workStartedNanos = pause.clock().getAsLong();
   }
 }

@@ -19,19 +19,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class CrashTest {
-  private static final byte[] OLD = content(300);
-  private static final byte[] NEW = content(150_000);
-  private static final SnapshotMeta OLD_META = meta(7, OLD);
-  private static final SnapshotMeta NEW_META = meta(9, NEW);
+  private static final byte[] OLD_CONTENT = content(300);
+  private static final byte[] NEW_CONTENT = content(150_000);
+  private static final SnapshotMeta OLD_META = meta(7, OLD_CONTENT);
+  private static final SnapshotMeta NEW_META = meta(9, NEW_CONTENT);
 
   private enum Crash {
-    KILLED,
-    POWER_LOST_NAMES_KEPT,
-    POWER_AND_NAMES_LOST
+    PROCESS_KILLED,
+    POWER_LOST_KEEPING_UNSYNCED_NAMES,
+    POWER_LOST_DROPPING_UNSYNCED_NAMES
   }
 
-  private interface Work {
-    void on(SnapshotStore store);
+  private interface Operation {
+    void run(SnapshotStore store);
   }
 
   @TempDir Path temporary;
@@ -46,7 +46,7 @@ class CrashTest {
     crashAtEachStep(
         crash,
         store -> {
-          acknowledged = write(store, 9, NEW);
+          acknowledged = write(store, 9, NEW_CONTENT);
           store.retain(List.of(acknowledged.id()));
         });
   }
@@ -61,42 +61,42 @@ class CrashTest {
         crash,
         store -> {
           try (var receiving = store.receive(NEW_META)) {
-            receive(receiving, NEW, NEW.length);
+            receive(receiving, NEW_CONTENT, NEW_CONTENT.length);
             acknowledged = receiving.commit();
           }
           store.retain(List.of(acknowledged.id()));
         });
   }
 
-  private void crashAtEachStep(Crash crash, Work work) throws IOException {
+  private void crashAtEachStep(Crash crash, Operation operation) throws IOException {
     var killed = true;
     for (var step = 0; killed; step++) {
       var directory = temporary.resolve(Integer.toString(step));
-      killed = crashAt(step, directory, crash, work);
-      assertThat(step).as("steps without completing the work").isLessThan(100);
+      killed = crashAt(step, directory, crash, operation);
+      assertThat(step).as("steps without completing the operation").isLessThan(100);
     }
   }
 
-  private boolean crashAt(int step, Path directory, Crash crash, Work work) throws IOException {
+  private boolean crashAt(int step, Path directory, Crash crash, Operation operation) throws IOException {
     var files = new FaultyFiles();
     acknowledged = null;
     var killed = false;
     try (var store =
         FileSnapshotStore.open(files, directory, 64 * 1024, WriteThrottle.Pause.NONE)) {
-      write(store, 7, OLD);
+      write(store, 7, OLD_CONTENT);
       files.killAfter(step);
-      work.on(store);
+      operation.run(store);
     } catch (FaultyFiles.Killed expected) {
       killed = true;
     }
-    if (crash != Crash.KILLED) {
-      files.losePower(directory, crash == Crash.POWER_AND_NAMES_LOST);
+    if (crash != Crash.PROCESS_KILLED) {
+      files.losePower(directory, crash == Crash.POWER_LOST_DROPPING_UNSYNCED_NAMES);
     }
-    checkAfter(directory, "killed at step " + step);
+    assertRecovers(directory, "killed at step " + step);
     return killed;
   }
 
-  private void checkAfter(Path directory, String when) throws IOException {
+  private void assertRecovers(Path directory, String when) throws IOException {
     try (var store = SnapshotFiles.open(directory)) {
       assertThat(names(directory)).as(when).noneMatch(name -> name.endsWith(".part"));
       var committed = SnapshotFiles.committed(directory);
@@ -105,10 +105,10 @@ class CrashTest {
         assertThat(committed).as(when).contains(NEW_META);
       }
       try (var receiving = store.receive(NEW_META)) {
-        receive(receiving, NEW, NEW.length);
+        receive(receiving, NEW_CONTENT, NEW_CONTENT.length);
         receiving.commit();
       }
-      assertThat(read(store, NEW_META.id())).as(when).isEqualTo(NEW);
+      assertThat(read(store, NEW_META.id())).as(when).isEqualTo(NEW_CONTENT);
     }
   }
 }

@@ -83,7 +83,7 @@ class DamageTest {
     var meta = write(store, 9, content(3 * SnapshotFileFormat.BLOCK_BYTES));
     var bytes = Files.readAllBytes(file(meta));
     var size = SnapshotFileFormat.CRC_BYTES + SnapshotFileFormat.BLOCK_BYTES;
-    var first = (int) SnapshotFileFormat.blockAt(meta.configuration(), 0);
+    var first = (int) SnapshotFileFormat.blockOffset(meta.configuration(), 0);
     var second = Arrays.copyOfRange(bytes, first + size, first + 2 * size);
     System.arraycopy(bytes, first, bytes, first + size, size);
     System.arraycopy(second, 0, bytes, first, size);

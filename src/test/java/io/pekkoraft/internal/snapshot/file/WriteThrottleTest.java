@@ -27,7 +27,7 @@ class WriteThrottleTest {
 
   private void write(WriteThrottle throttle, int bytes, long nanos) {
     now += nanos;
-    throttle.wrote(bytes);
+    throttle.afterWrite(bytes);
   }
 
   @Test
