@@ -330,7 +330,7 @@ public class RaftSharding implements Extension {
   private <Command> Type start(
       Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
     var handlers = EntityHandlers.of(entity);
-    return ClusterPlacement.isPossible(system)
+    return ClusterPlacement.isClusterNode(system)
         ? startOnCluster(entity.typeKey(), handlers, settings, raft)
         : startInThisSystem(entity.typeKey(), handlers, settings, raft);
   }
@@ -376,7 +376,7 @@ public class RaftSharding implements Extension {
 
   private synchronized ClusterPlacement startedPlacement(ShardingSettings settings) {
     if (clusterPlacement.isEmpty()) {
-      SeedNodes.requireOthers(system, settings.replicas());
+      SeedNodes.requireOtherSeedNode(system, settings.replicas());
       var placement = ClusterPlacement.start(system);
       clusterPlacement = Optional.of(placement);
       SeedNodes.retryJoining(system);

@@ -31,18 +31,16 @@ import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * A downing provider that downs unreachable members only while another node is waiting to join, or
- * this node's peers can't start without the shard coordinator. It runs if {@code
+ * A downing provider that downs unreachable members only while another node is waiting to join, or while this node needs the shard coordinator to start its peers. The provider runs if {@code
  * pekko.cluster.downing-provider-class} is empty or names this class. The library leaves that
- * setting empty, because by default Pekko lets a node join only if it has the same value as the
- * cluster.
+ * setting empty, because by default Pekko lets a node join only if the node and the cluster have the same value for it.
  *
- * <p>This is sufficient for Raft peers, because no other node takes over the peers of a downed one.
+ * <p>Raft peers need no other downing, because no node takes over the peers of a downed node.
  * Where the cluster has to take over work from a lost node, as with singletons and plain sharded
  * entities, use Pekko's split brain resolver instead.
  */
 public final class DownUnreachableOnJoin extends DowningProvider {
-  private static final String KEY = "sharding.down-unreachable-after";
+  private static final String TIMEOUT_KEY = "sharding.down-unreachable-after";
 
   private final ActorSystem system;
 
@@ -53,7 +51,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
 
   /**
    * Starts downing on a cluster node whose application has not configured another downing provider.
-   * To be called once.
+   * Call it once for each actor system.
    *
    * @param needsCoordinator whether this node waits for the shard coordinator to start its peers;
    *     called on any thread
@@ -65,9 +63,9 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     var config = system.settings().config();
     var provider = config.getString("pekko.cluster.downing-provider-class");
     if (provider.isEmpty() || provider.equals(DownUnreachableOnJoin.class.getName())) {
-      var limit = limitOf(config.getConfig("pekko-raft"));
+      var timeout = downingTimeout(config.getConfig("pekko-raft"));
       system.systemActorOf(
-          DowningActor.create(limit, needsCoordinator),
+          DowningActor.create(timeout, needsCoordinator),
           "raft-down-unreachable-on-join",
           RaftDispatchers.PEERS);
     }
@@ -79,13 +77,13 @@ public final class DownUnreachableOnJoin extends DowningProvider {
    * @param raft the section {@code pekko-raft}
    * @throws IllegalArgumentException when the duration is not positive
    */
-  static Duration limitOf(Config raft) {
-    var limit = raft.getDuration(KEY);
-    if (limit.isNegative() || limit.isZero()) {
+  static Duration downingTimeout(Config raft) {
+    var timeout = raft.getDuration(TIMEOUT_KEY);
+    if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException(
-          "pekko-raft." + KEY + " = " + raft.getString(KEY) + ": it must be positive.");
+          "pekko-raft." + TIMEOUT_KEY + " = " + raft.getString(TIMEOUT_KEY) + ": it must be positive.");
     }
-    return limit;
+    return timeout;
   }
 
   @Override
@@ -93,7 +91,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     return Cluster.get(system).settings().DownRemovalMargin();
   }
 
-  /** None: {@link #startUnlessConfigured} starts the actor, when the first entity type starts. */
+  /** Returns no props: {@link #startUnlessConfigured} starts the actor when the first entity type starts. */
   @Override
   public Option<Props> downingActorProps() {
     return Option.empty();
@@ -104,19 +102,19 @@ public final class DownUnreachableOnJoin extends DowningProvider {
    * also stops this node when the others have downed it.
    */
   static final class DowningActor extends AbstractBehavior<DowningActor.Message> {
-    private static final int POLLS_PER_LIMIT = 10;
+    private static final int POLLS_PER_TIMEOUT = 10;
     private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration REPEAT_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     private final Cluster cluster;
     private final DowningDecider downingDecider;
-    private final Duration limit;
+    private final Duration timeout;
 
     /** The cluster role of the nodes with a store; empty if all nodes have a store. */
     private final String role;
 
     private String lastWarning = "";
-    private long lastWarningAt;
+    private long lastWarningNanos;
     private boolean hadUnreachable;
     private boolean isDowned;
 
@@ -127,13 +125,13 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     private record Quarantined(ThisActorSystemQuarantinedEvent event) implements Message {}
 
     private DowningActor(
-        ActorContext<Message> context, Duration limit, BooleanSupplier needsCoordinator) {
+        ActorContext<Message> context, Duration timeout, BooleanSupplier needsCoordinator) {
       super(context);
       context.setLoggerName(DowningActor.class);
       this.cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
       this.downingDecider =
-          new DowningDecider(cluster.selfUniqueAddress(), limit.toNanos(), needsCoordinator);
-      this.limit = limit;
+          new DowningDecider(cluster.selfUniqueAddress(), timeout.toNanos(), needsCoordinator);
+      this.timeout = timeout;
       this.role = context.getSystem().settings().config().getString("pekko-raft.sharding.role");
       var quarantines =
           context.messageAdapter(ThisActorSystemQuarantinedEvent.class, Quarantined::new);
@@ -144,23 +142,23 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     }
 
     /**
-     * @param limit how long unreachable members may block waiting nodes
+     * @param timeout how long unreachable members may block waiting nodes
      */
-    static Behavior<Message> create(Duration limit, BooleanSupplier needsCoordinator) {
+    static Behavior<Message> create(Duration timeout, BooleanSupplier needsCoordinator) {
       Behavior<Message> behavior =
           Behaviors.setup(
               context ->
                   Behaviors.withTimers(
                       timers -> {
-                        timers.startTimerWithFixedDelay(new CheckMembers(), pollInterval(limit));
-                        return new DowningActor(context, limit, needsCoordinator);
+                        timers.startTimerWithFixedDelay(new CheckMembers(), pollInterval(timeout));
+                        return new DowningActor(context, timeout, needsCoordinator);
                       }));
       return Behaviors.supervise(behavior).onFailure(SupervisorStrategy.restart());
     }
 
-    private static Duration pollInterval(Duration limit) {
-      var share = limit.dividedBy(POLLS_PER_LIMIT).plusMillis(1);
-      return share.compareTo(MAX_POLL_INTERVAL) < 0 ? share : MAX_POLL_INTERVAL;
+    private static Duration pollInterval(Duration timeout) {
+      var interval = timeout.dividedBy(POLLS_PER_TIMEOUT).plusMillis(1);
+      return interval.compareTo(MAX_POLL_INTERVAL) < 0 ? interval : MAX_POLL_INTERVAL;
     }
 
     @Override
@@ -190,8 +188,8 @@ public final class DownUnreachableOnJoin extends DowningProvider {
                     + " downed node is still running, its actor system terminates; restart it with"
                     + " its data directory.",
                 downUnreachable.unreachable(),
-                limit.toMillis(),
-                blocked(downUnreachable.waiting()));
+                timeout.toMillis(),
+                describeWaiting(downUnreachable.waiting()));
         downUnreachable.unreachable().forEach(cluster::down);
       } else if (decision instanceof TooFewReachable tooFewReachable) {
         warnThrottled(describe(tooFewReachable));
@@ -211,14 +209,14 @@ public final class DownUnreachableOnJoin extends DowningProvider {
           .toList();
     }
 
-    private String blocked(SortedSet<Address> waiting) {
+    private String describeWaiting(SortedSet<Address> waiting) {
       return waiting.contains(cluster.selfAddress())
           ? cluster.selfAddress() + " can't start its peers without the shard coordinator"
           : waiting + " can't join";
     }
 
     private String describe(TooFewReachable tooFewReachable) {
-      return blocked(tooFewReachable.waiting())
+      return describeWaiting(tooFewReachable.waiting())
           + " while "
           + tooFewReachable.unreachable()
           + " are unreachable. Only "
@@ -232,20 +230,20 @@ public final class DownUnreachableOnJoin extends DowningProvider {
 
     private void warnThrottled(String warning) {
       var now = System.nanoTime();
-      if (!warning.equals(lastWarning) || now - lastWarningAt > REPEAT_INTERVAL.toNanos()) {
+      if (!warning.equals(lastWarning) || now - lastWarningNanos > WARNING_INTERVAL.toNanos()) {
         getContext().getLog().warn("{}", warning);
         lastWarning = warning;
-        lastWarningAt = now;
+        lastWarningNanos = now;
       }
     }
 
     private Behavior<Message> onQuarantined(Quarantined message) {
-      var by = message.event().remoteAddress();
+      var quarantinedBy = message.event().remoteAddress();
       var isMember =
           members(cluster.state()).stream()
               .anyMatch(
                   member ->
-                      member.address().equals(by.address()) && member.node().longUid() == by.uid());
+                      member.address().equals(quarantinedBy.address()) && member.node().longUid() == quarantinedBy.uid());
       if (isMember && !isDowned) {
         isDowned = true;
         getContext()
@@ -253,7 +251,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
             .error(
                 "{} has quarantined this node, usually because the cluster has downed it. This"
                     + " actor system terminates. Restart it with its data directory.",
-                by.address());
+                quarantinedBy.address());
         cluster.down(cluster.selfAddress());
       }
       return this;

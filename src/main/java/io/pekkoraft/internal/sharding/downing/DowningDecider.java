@@ -23,7 +23,7 @@ import org.apache.pekko.cluster.UniqueAddress;
  * configured time. A waiting node is one that waits to join the cluster, or that waits for the
  * shard coordinator, which may have run on an unreachable member.
  *
- * <p>Of the nodes with a store that are up and reachable, the one with the lowest address decides.
+ * <p>Only nodes with a store (a data directory for peers) decide: of those that are up and reachable, the node with the lowest address.
  * A node that waits for the shard coordinator decides as well, because the others do not know that
  * it waits. A node downs members only if more than half of the nodes with a store are reachable.
  */
@@ -36,7 +36,7 @@ final class DowningDecider {
   private static final KeepAll KEEP_ALL = new KeepAll();
 
   private final UniqueAddress self;
-  private final long limitNanos;
+  private final long timeoutNanos;
   private final BooleanSupplier needsCoordinator;
 
   /** The time in nanoseconds at which each unreachable member began to block waiting nodes. */
@@ -44,19 +44,17 @@ final class DowningDecider {
 
   /**
    * Members that this node has downed. Other members with status Down have usually been restarted
-   * and are waiting to join. A member that another node has downed can't be told from a restarted
-   * one, so it counts as reachable until it is removed. If further nodes become unreachable
-   * meanwhile, this node may down them without a real majority; they then have to be restarted.
+   * and are waiting to join. This node can't distinguish a member that another node has downed from a restarted member, so both count as reachable until they are removed. If further members become unreachable meanwhile, this node may down them although no majority is reachable. Those members then have to be restarted.
    */
   private final Set<UniqueAddress> downed = new HashSet<>();
 
   /**
-   * @param limitNanos how long unreachable members may block waiting nodes
+   * @param timeoutNanos how long unreachable members may block waiting nodes
    * @param needsCoordinator whether this node waits for the shard coordinator to start its peers
    */
-  DowningDecider(UniqueAddress self, long limitNanos, BooleanSupplier needsCoordinator) {
+  DowningDecider(UniqueAddress self, long timeoutNanos, BooleanSupplier needsCoordinator) {
     this.self = self;
-    this.limitNanos = limitNanos;
+    this.timeoutNanos = timeoutNanos;
     this.needsCoordinator = needsCoordinator;
   }
 
@@ -77,7 +75,7 @@ final class DowningDecider {
       unreachable.forEach(node -> blockingSince.putIfAbsent(node, nowNanos));
     }
     var overdue = addresses(members, member -> isOverdue(member, nowNanos));
-    if (overdue.isEmpty() || !decidesHere(members, waiting)) {
+    if (overdue.isEmpty() || !isDecidingNode(members, waiting)) {
       return KEEP_ALL;
     }
     var all = addresses(members, this::countsTowardsMajority).size();
@@ -99,17 +97,17 @@ final class DowningDecider {
 
   private boolean isOverdue(MemberView member, long nowNanos) {
     var since = blockingSince.get(member.node());
-    return since != null && nowNanos - since >= limitNanos;
+    return since != null && nowNanos - since >= timeoutNanos;
   }
 
-  private boolean decidesHere(Collection<MemberView> members, Set<Address> waiting) {
+  private boolean isDecidingNode(Collection<MemberView> members, Set<Address> waiting) {
     var up = addresses(members, member -> member.isReachableAndUp() && member.mayHaveStore());
     return up.contains(self.address())
         && (waiting.contains(self.address()) || up.first().equals(self.address()));
   }
 
   /**
-   * Nodes that only send commands do not count: there may be many of them, and they come and go.
+   * Nodes without a store, which only send commands, do not count: there may be many of them, and they come and go.
    */
   private boolean countsTowardsMajority(MemberView member) {
     return member.mayHaveStore()
@@ -122,9 +120,9 @@ final class DowningDecider {
   }
 
   private static SortedSet<Address> addresses(
-      Collection<MemberView> members, Predicate<? super MemberView> which) {
+      Collection<MemberView> members, Predicate<? super MemberView> filter) {
     return members.stream()
-        .filter(which)
+        .filter(filter)
         .map(MemberView::address)
         .collect(Collectors.toCollection(() -> new TreeSet<>(BY_ADDRESS)));
   }
@@ -148,11 +146,11 @@ final class DowningDecider {
    */
   record MemberView(
       UniqueAddress node, MemberStatus status, boolean isReachable, boolean mayHaveStore) {
-    private static final Set<MemberStatus> NEW =
+    private static final Set<MemberStatus> JOINING_STATUSES =
         Set.of(MemberStatus.joining(), MemberStatus.weaklyUp());
 
     /** An unreachable member with one of these statuses does not block joining nodes. */
-    private static final Set<MemberStatus> NOT_BLOCKING =
+    private static final Set<MemberStatus> NON_BLOCKING_STATUSES =
         Set.of(MemberStatus.down(), MemberStatus.exiting(), MemberStatus.removed());
 
     Address address() {
@@ -168,17 +166,17 @@ final class DowningDecider {
     }
 
     boolean isJoining() {
-      return isReachable && NEW.contains(status);
+      return isReachable && JOINING_STATUSES.contains(status);
     }
 
     /** Whether the member is unreachable and therefore prevents other nodes from joining. */
     boolean blocksJoining() {
-      return !isReachable && !NOT_BLOCKING.contains(status);
+      return !isReachable && !NON_BLOCKING_STATUSES.contains(status);
     }
 
     /** Whether the member's status is Exiting or Removed. */
     boolean isExiting() {
-      return !isDown() && NOT_BLOCKING.contains(status);
+      return !isDown() && NON_BLOCKING_STATUSES.contains(status);
     }
   }
 }

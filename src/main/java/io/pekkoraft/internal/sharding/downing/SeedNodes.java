@@ -25,9 +25,9 @@ public final class SeedNodes {
    * @throws IllegalArgumentException when {@code pekko.cluster.seed-nodes} names only this node,
    *     and {@code replicas} is more than 1
    */
-  public static void requireOthers(ActorSystem<?> system, int replicas) {
+  public static void requireOtherSeedNode(ActorSystem<?> system, int replicas) {
     var seeds = system.settings().config().getStringList(SEED_NODES);
-    requireOthers(seeds, Cluster.get(system).selfMember().address(), replicas);
+    requireOtherSeedNode(seeds, Cluster.get(system).selfMember().address(), replicas);
   }
 
   /**
@@ -35,8 +35,7 @@ public final class SeedNodes {
    * this node is the first seed node. Pekko itself retries only once per {@code seed-node-timeout}.
    * That timeout has to be long, because the first seed node forms a new cluster when it expires.
    *
-   * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous
-   * one.
+   * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous attempt.
    */
   public static void retryJoining(ActorSystem<?> system) {
     var seeds =
@@ -44,11 +43,11 @@ public final class SeedNodes {
             .map(AddressFromURIString::parse)
             .toList();
     if (!seeds.isEmpty() && !seeds.get(0).equals(Cluster.get(system).selfMember().address())) {
-      askAfter(FIRST_PAUSE, seeds, system);
+      scheduleJoinAttempt(FIRST_PAUSE, seeds, system);
     }
   }
 
-  private static void askAfter(Duration pause, List<Address> seeds, ActorSystem<?> system) {
+  private static void scheduleJoinAttempt(Duration pause, List<Address> seeds, ActorSystem<?> system) {
     var cluster = Cluster.get(system);
     system
         .scheduler()
@@ -58,17 +57,17 @@ public final class SeedNodes {
               if (cluster.selfMember().status() == MemberStatus.removed()) {
                 cluster.manager().tell(new JoinSeedNodes(seeds));
                 if (pause.compareTo(MAX_PAUSE) < 0) {
-                  askAfter(pause.multipliedBy(2), seeds, system);
+                  scheduleJoinAttempt(pause.multipliedBy(2), seeds, system);
                 }
               }
             },
             system.executionContext());
   }
 
-  static void requireOthers(List<String> seeds, Address self, int replicas) {
-    var isAlone =
+  static void requireOtherSeedNode(List<String> seeds, Address self, int replicas) {
+    var isOnlySeedNode =
         !seeds.isEmpty() && seeds.stream().map(AddressFromURIString::parse).allMatch(self::equals);
-    if (isAlone && replicas > 1) {
+    if (isOnlySeedNode && replicas > 1) {
       throw new IllegalArgumentException(
           "pekko.cluster.seed-nodes names only this node, "
               + self

@@ -17,7 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Collects the reports of the nodes for the placement driver. Times are in nanoseconds. */
+/**
+ * Collects the reports of the nodes for the placement driver. A store is <em>present</em> while its node is up, has opened the store and has reported recently. Otherwise the store is <em>away</em>. Times are in nanoseconds.
+ */
 final class ClusterObserver {
   /**
    * How long a report is valid, and how long a leadership transfer overrides the leader that the
@@ -37,7 +39,7 @@ final class ClusterObserver {
    * The name of the cluster member that has each store, by the store's number. A drained store
    * keeps its last name, so that a restart of its node can be detected.
    */
-  private final Map<Integer, String> memberOf = new HashMap<>();
+  private final Map<Integer, String> memberByStore = new HashMap<>();
 
   /**
    * The recent leadership transfers, by group. Reports from before a transfer still name the old
@@ -49,19 +51,19 @@ final class ClusterObserver {
 
   private record RecentTransfer(int to, long at) {}
 
-  void received(Report report, long now) {
+  void recordReport(Report report, long now) {
     reports.put(report.member(), new ReceivedReport(report, now));
   }
 
-  /** Whether a node has sent a report, and does not have the table of another cluster. */
-  boolean isFollowing(PlacementTable table, String member) {
+  /** Whether a node has sent a report, and the report does not name the table of another cluster. */
+  boolean hasReportedFromSameCluster(PlacementTable table, String member) {
     return Optional.ofNullable(reports.get(member))
         .filter(received -> !received.report().isFromOtherCluster(table))
         .isPresent();
   }
 
   /** Records that leadership of a group was transferred. */
-  void transferred(Transfer transfer, long now) {
+  void recordTransfer(Transfer transfer, long now) {
     transfers.put(transfer.group(), new RecentTransfer(transfer.to(), now));
   }
 
@@ -75,12 +77,12 @@ final class ClusterObserver {
     reports.keySet().retainAll(directory.nodes().keySet());
     reports.values().removeIf(received -> received.report().isFromOtherCluster(table));
     var stores = presentStores(directory, now);
-    var present = PlacementRules.available(table, stores);
+    var present = PlacementRules.storeNumbers(table, stores);
     presentSince.keySet().retainAll(present);
     present.forEach(store -> presentSince.putIfAbsent(store, now));
     awaySince.keySet().retainAll(table.stores().keySet());
     awaySince.keySet().removeAll(present);
-    if (!PlacementRules.areMostPresent(table, present.size())) {
+    if (!PlacementRules.isMajorityPresent(table, present.size())) {
       // Absence is not counted while half or more of the stores are away: after such an outage the
       // nodes return one by one, and the last ones must not be declared lost.
       awaySince.clear();
@@ -91,10 +93,10 @@ final class ClusterObserver {
         away.put(store, Duration.ofNanos(now - awaySince.computeIfAbsent(store, first -> now)));
       }
     }
-    var left = left(table, directory, away.keySet());
-    left.addAll(restarted(table, directory));
+    var departed = departedStores(table, directory, away.keySet());
+    departed.addAll(restartedDrainedStores(table, directory));
     return new Observation(
-        stores, types(table, directory, stores), away, left, leaders(table, directory, now));
+        stores, startedTypes(table, directory, stores), away, departed, leaders(table, directory, now));
   }
 
   /** The stores of the nodes that are up and have reported recently. */
@@ -111,27 +113,27 @@ final class ClusterObserver {
   }
 
   /**
-   * The stores whose nodes are no longer members. Empty while a member has not reported its store,
+   * The stores whose nodes are no longer members. The result is empty while a member has not reported its store,
    * because that member may have one of the stores that are away.
    */
-  private static Set<Integer> left(
+  private static Set<Integer> departedStores(
       PlacementTable table, NodeDirectory directory, Set<Integer> away) {
     if (directory.members().stream()
         .anyMatch(
             member -> member.mayHaveStore() && !directory.nodes().containsKey(member.name()))) {
       return new TreeSet<>();
     }
-    var left = new TreeSet<>(away);
-    left.removeIf(
+    var departed = new TreeSet<>(away);
+    departed.removeIf(
         number ->
             directory.nodes().values().stream()
                 .anyMatch(node -> node.hasStore(table.stores().get(number).id())));
-    return left;
+    return departed;
   }
 
   /** The drained stores whose nodes have restarted since they were drained. */
-  private Set<Integer> restarted(PlacementTable table, NodeDirectory directory) {
-    memberOf.keySet().retainAll(table.stores().keySet());
+  private Set<Integer> restartedDrainedStores(PlacementTable table, NodeDirectory directory) {
+    memberByStore.keySet().retainAll(table.stores().keySet());
     var restarted = new TreeSet<Integer>();
     for (var node : directory.nodes().values()) {
       node.store()
@@ -140,8 +142,8 @@ final class ClusterObserver {
           .ifPresent(
               number -> {
                 if (!table.isDrained(number)) {
-                  memberOf.put(number, node.member());
-                } else if (!memberOf.getOrDefault(number, node.member()).equals(node.member())) {
+                  memberByStore.put(number, node.member());
+                } else if (!memberByStore.getOrDefault(number, node.member()).equals(node.member())) {
                   restarted.add(number);
                 }
               });
@@ -154,7 +156,7 @@ final class ClusterObserver {
    * nodes with a store have started it, because a new group does not form until all of its founders
    * run.
    */
-  private SortedMap<String, EntityType> types(
+  private SortedMap<String, EntityType> startedTypes(
       PlacementTable table, NodeDirectory directory, List<Store> stores) {
     var types = new TreeMap<String, EntityType>();
     reports.values().forEach(received -> received.report().types().forEach(types::putIfAbsent));
@@ -171,7 +173,7 @@ final class ClusterObserver {
         .allMatch(node -> reports.get(node.member()).report().types().containsKey(type));
   }
 
-  /** The stores that have been present for at least this time. */
+  /** The stores that have been present for at least {@code time}. */
   Set<Integer> presentFor(Duration time, long now) {
     return presentSince.entrySet().stream()
         .filter(store -> now - store.getValue() >= time.toNanos())
@@ -179,7 +181,7 @@ final class ClusterObserver {
         .collect(Collectors.toSet());
   }
 
-  private static boolean isMember(PlacementTable table, String group, int store) {
+  private static boolean hasReplica(PlacementTable table, String group, int store) {
     return table.groups().containsKey(group) && table.groups().get(group).contains(store);
   }
 
@@ -198,7 +200,7 @@ final class ClusterObserver {
               .flatMap(known -> table.storeWith(known.id()));
       for (var group : received.report().leads()) {
         store
-            .filter(number -> !group.equals(PlacementTable.GROUP) && isMember(table, group, number))
+            .filter(number -> !group.equals(PlacementTable.GROUP) && hasReplica(table, group, number))
             .ifPresent(number -> leaders.put(group, number));
       }
     }

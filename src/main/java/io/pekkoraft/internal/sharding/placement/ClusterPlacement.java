@@ -52,7 +52,7 @@ public final class ClusterPlacement {
     this.placement = new PlacementGroup(groups);
     var hasStore =
         settings.role().isEmpty() || Cluster.get(system).selfMember().hasRole(settings.role());
-    // Open the directory before any actor starts, because this fails if it can't be used.
+    // Open the directory before any actor starts, so that an unusable directory fails the start.
     var files =
         hasStore ? Optional.of(StoreFiles.in(settings.directory())) : Optional.<StoreFiles>empty();
     files.ifPresent(StoreFiles::id);
@@ -64,7 +64,7 @@ public final class ClusterPlacement {
                     settings.role(),
                     placementView,
                     node.address(),
-                    group -> OwnStore.peer(group, placementView, types, groups)));
+                    group -> OwnStore.createPeer(group, placementView, types, groups)));
     var ownStore =
         files.map(
             store ->
@@ -79,18 +79,18 @@ public final class ClusterPlacement {
   }
 
   /**
-   * Starts to follow the placement on this node, once for each actor system.
+   * Starts the placement on this node. Call it once for each actor system.
    *
    * @throws IllegalArgumentException when a setting is invalid
-   * @throws java.io.UncheckedIOException when the directory can't be read or written
-   * @throws IllegalStateException when a file in it is damaged
+   * @throws java.io.UncheckedIOException when the store's directory can't be read or written
+   * @throws IllegalStateException when a file in that directory is damaged
    */
   public static ClusterPlacement start(ActorSystem<?> system) {
     return new ClusterPlacement(system);
   }
 
   /** Whether the actor system is a node of a Pekko Cluster, which placement requires. */
-  public static boolean isPossible(ActorSystem<?> system) {
+  public static boolean isClusterNode(ActorSystem<?> system) {
     return system.settings().config().getString("pekko.actor.provider").contains("cluster");
   }
 
@@ -98,8 +98,7 @@ public final class ClusterPlacement {
    * Prepares the groups of an entity type. Their peers start with {@link TypePlacement#begin}.
    *
    * @param machine creates the state machine of each peer
-   * @throws IllegalArgumentException when a setting is invalid, or no snapshot of the state
-   *     machine's state can be written
+   * @throws IllegalArgumentException when a setting is invalid, or the state machine's state can't be written to a snapshot
    */
   public TypePlacement prepare(
       String type,
@@ -140,7 +139,7 @@ public final class ClusterPlacement {
       this.type = type;
     }
 
-    /** Starts the peers of this node, and reports the type to the placement. */
+    /** Starts this node's peers of the type, and reports the type to the placement driver. */
     public void begin() {
       types.add(type);
       placementActor.tell(new PlacementActor.TypeStarted());
@@ -157,7 +156,7 @@ public final class ClusterPlacement {
       return ready;
     }
 
-    /** The client and management interface of a group, for use on this node. Called once. */
+    /** The client and management interface of a group, for use on this node. Call it once for each group. */
     public RaftGroup group(int number) {
       return groups.create(name(number), type.raft());
     }
@@ -176,7 +175,7 @@ public final class ClusterPlacement {
       return placementView.nodeOf(peer);
     }
 
-    /** The id of this node's peers, on a node that has some. */
+    /** The id that this node's peers have in all groups. The node must have a store in the table. */
     public PeerId self() {
       return PlacementTable.peerOn(placementView.ownStore().orElseThrow());
     }
@@ -191,19 +190,18 @@ public final class ClusterPlacement {
       return Stream.concat(
               placementView
                   .problem()
-                  .or(type.ready().isDone() ? this::unreachableGroup : this::notPlaced)
+                  .or(type.ready().isDone() ? this::unreachableGroupProblem : this::notPlacedProblem)
                   .stream(),
-              notStarted())
+              notStartedProblems())
           .toList();
     }
 
     /**
-     * The problem of a type that is not in the placement table yet; empty if the table has other
-     * types. A type that is added later gets its groups only when all nodes have started it. A
-     * rolling restart adds the type node by node and waits until each node is ready, so readiness
-     * must not depend on the new type.
+     * The problem of a type that is not in the placement table yet; empty if the table has other types.
+     *
+     * <p>A type that is added later gets its groups only when all nodes have started it. A rolling restart adds the type node by node and waits until each node is ready. That restart would never finish if readiness depended on the new type.
      */
-    private Optional<ReadinessProblem> notPlaced() {
+    private Optional<ReadinessProblem> notPlacedProblem() {
       var table = placementView.table();
       return table.filter(known -> !known.types().isEmpty()).isPresent()
           ? Optional.empty()
@@ -211,7 +209,7 @@ public final class ClusterPlacement {
               ReadinessProblem.external(
                   table
                       .filter(known -> known.version() == 0)
-                      .map(TypePlacement::notFormed)
+                      .map(TypePlacement::describeNotFormed)
                       .orElseGet(
                           () ->
                               "its groups get their peers when "
@@ -221,10 +219,9 @@ public final class ClusterPlacement {
     }
 
     /**
-     * Describes the problem while the group that stores the table has not formed: all of its
-     * founders have to run.
+     * Describes why the group that stores the table has not formed: it needs all of its founders.
      */
-    private static String notFormed(PlacementTable first) {
+    private static String describeNotFormed(PlacementTable first) {
       return "its groups get their peers when these nodes have started for the first time: "
           + first.groups().get(PlacementTable.GROUP).stream()
               .map(store -> first.stores().get(store).node())
@@ -239,7 +236,7 @@ public final class ClusterPlacement {
       return own;
     }
 
-    private Stream<ReadinessProblem> notStarted() {
+    private Stream<ReadinessProblem> notStartedProblems() {
       var missing = ownGroups();
       missing.removeAll(shards.map(PeerShards::running).orElseGet(TreeSet::new));
       missing.removeIf(group -> placementView.isMoving(group, self()));
@@ -251,7 +248,7 @@ public final class ClusterPlacement {
      * Reports a group whose majority this node can't reach. Checked only on a node without peers of
      * the type, because peers report a missing quorum themselves.
      */
-    private Optional<ReadinessProblem> unreachableGroup() {
+    private Optional<ReadinessProblem> unreachableGroupProblem() {
       return ownGroups().isEmpty()
           ? IntStream.range(0, type.layout().groups())
               .filter(group -> !isMajorityReachable(group))

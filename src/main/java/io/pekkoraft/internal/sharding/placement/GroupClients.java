@@ -39,20 +39,20 @@ final class GroupClients {
   }
 
   RaftGroup of(String group) {
-    return groups.computeIfAbsent(group, name -> located(name, settingsOf(name)));
+    return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
   }
 
   /**
-   * Creates the client of a group whose type this node is starting. It replaces a client that was
+   * Creates the client of a group whose type this node is starting. The new client replaces a client that was
    * created earlier with the default settings.
    */
   RaftGroup create(String group, RaftSettings settings) {
-    var client = located(group, settings);
+    var client = newClient(group, settings);
     groups.put(group, client);
     return client;
   }
 
-  private RaftGroup located(String group, RaftSettings settings) {
+  private RaftGroup newClient(String group, RaftSettings settings) {
     PeerRegistry.get(system).useLocator(group, placementView);
     return RaftGroup.located(system, group, settings);
   }
@@ -63,7 +63,7 @@ final class GroupClients {
    *
    * @return empty while the group has no leader or is changing its members
    */
-  CompletionStage<Optional<VersionedConfiguration>> committedMembers(String group) {
+  CompletionStage<Optional<VersionedConfiguration>> committedConfiguration(String group) {
     return of(group)
         .admin()
         .leader()

@@ -16,9 +16,14 @@ import org.apache.pekko.Done;
 /** The entity types that this node has started. Thread-safe. */
 final class HostedTypes {
   private final Map<String, HostedType> types = new ConcurrentHashMap<>();
-  private volatile Optional<String> refusal = Optional.empty();
+
+  /** Why this node must not use its store; empty if it may. */
+  private volatile Optional<String> refusalReason = Optional.empty();
 
   /**
+   * An entity type that this node has started.
+   *
+   * @param layout the number of groups, and of replicas in each group
    * @param machine creates the state machine of a peer
    * @param ready completes when the placement table contains the type; fails if the table has a
    *     different number of groups, or if this node must not use its store
@@ -29,7 +34,7 @@ final class HostedTypes {
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings raft,
       CompletableFuture<Done> ready) {
-    void compareWith(PlacementTable table) {
+    void updateReadiness(PlacementTable table) {
       var placed = table.types().get(name);
       if (placed != null && placed.groups() == layout.groups()) {
         ready.complete(Done.done());
@@ -46,7 +51,7 @@ final class HostedTypes {
 
   void add(HostedType type) {
     types.put(type.name(), type);
-    refusal.ifPresent(type::refuse);
+    refusalReason.ifPresent(type::refuse);
   }
 
   /** The type of a group; empty while this node has not started it. */
@@ -60,17 +65,18 @@ final class HostedTypes {
     return layouts;
   }
 
-  /** The highest number of replicas of a type; 0 if there is none. */
+  /** The highest number of replicas for each group among the types; 0 if no type is started. */
   int maxReplicas() {
     return types.values().stream().mapToInt(type -> type.layout().replicas()).max().orElse(0);
   }
 
+  /** Fails the {@code ready} future of all types, also of those that are added later. */
   void refuse(String reason) {
-    refusal = Optional.of(reason);
+    refusalReason = Optional.of(reason);
     types.values().forEach(type -> type.refuse(reason));
   }
 
-  void compareWith(PlacementTable table) {
-    types.values().forEach(type -> type.compareWith(table));
+  void updateReadiness(PlacementTable table) {
+    types.values().forEach(type -> type.updateReadiness(table));
   }
 }

@@ -14,39 +14,39 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Decides which groups get another leader, so that the stores lead groups in proportion to their
+ * Plans leadership transfers, so that the stores lead groups in proportion to their
  * capacity. Leadership may move along a chain of stores, each of which shares a group with the
  * next.
  */
 final class LeaderPlanner {
   private final PlacementTable table;
-  private final Set<Integer> ready;
+  private final Set<Integer> readyStores;
 
   private final Map<String, Integer> leaders;
 
   /** The groups with a replica that is being moved. Their leadership is not transferred. */
-  private final Set<String> moving;
+  private final Set<String> movingGroups;
 
-  /** The number of groups that each store leads; only stores that can lead. */
-  private final Map<Integer, Integer> led = new TreeMap<>();
+  /** The number of groups that each store leads; contains only the stores that can lead. */
+  private final Map<Integer, Integer> leaderCounts = new TreeMap<>();
 
   record Transfer(String group, int to) {}
 
   /**
-   * @param ready the stores that have been present for long enough to lead
-   * @param leaders the store that leads each group; without groups that have no known leader
+   * @param readyStores the stores that have been present for long enough to lead
+   * @param leaders the store that leads each group; groups without a known leader are omitted
    */
-  LeaderPlanner(PlacementTable table, Set<Integer> ready, Map<String, Integer> leaders) {
+  LeaderPlanner(PlacementTable table, Set<Integer> readyStores, Map<String, Integer> leaders) {
     this.table = table;
-    this.ready = ready;
+    this.readyStores = readyStores;
     this.leaders = new TreeMap<>(leaders);
-    this.moving = table.moves().stream().map(Move::group).collect(Collectors.toSet());
-    table.stores().keySet().stream().filter(this::canLead).forEach(store -> led.put(store, 0));
-    leaders.values().forEach(store -> led.computeIfPresent(store, (same, count) -> count + 1));
+    this.movingGroups = table.moves().stream().map(Move::group).collect(Collectors.toSet());
+    table.stores().keySet().stream().filter(this::canLead).forEach(store -> leaderCounts.put(store, 0));
+    leaders.values().forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
   }
 
   private boolean canLead(int store) {
-    return ready.contains(store) && table.stores().get(store).state() == StoreState.UP;
+    return readyStores.contains(store) && table.stores().get(store).state() == StoreState.UP;
   }
 
   /**
@@ -56,13 +56,13 @@ final class LeaderPlanner {
    */
   List<Transfer> next(int max) {
     var transfers = new ArrayList<Transfer>();
-    for (var path = nextPath(); !path.isEmpty(); path = nextPath()) {
-      if (transfers.size() + path.size() > max && !transfers.isEmpty()) {
+    for (var chain = nextChain(); !chain.isEmpty(); chain = nextChain()) {
+      if (transfers.size() + chain.size() > max && !transfers.isEmpty()) {
         break;
       }
-      for (var transfer : path) {
-        led.merge(leaders.get(transfer.group()), -1, Integer::sum);
-        led.merge(transfer.to(), 1, Integer::sum);
+      for (var transfer : chain) {
+        leaderCounts.merge(leaders.get(transfer.group()), -1, Integer::sum);
+        leaderCounts.merge(transfer.to(), 1, Integer::sum);
         leaders.put(transfer.group(), transfer.to());
         transfers.add(transfer);
       }
@@ -74,37 +74,38 @@ final class LeaderPlanner {
    * A chain of transfers after which the first store leads one group fewer, and the last store one
    * group more.
    */
-  private List<Transfer> nextPath() {
-    var mostFirst = Comparator.comparing((Integer store) -> load(store)).reversed();
-    return led.keySet().stream()
-        .sorted(mostFirst)
-        .map(this::pathFrom)
+  private List<Transfer> nextChain() {
+    var byLoadDescending = Comparator.comparing((Integer store) -> load(store)).reversed();
+    return leaderCounts.keySet().stream()
+        .sorted(byLoadDescending)
+        .map(this::chainFrom)
         .flatMap(Optional::stream)
         .findFirst()
         .orElse(List.of());
   }
 
+  /** The number of groups that a store leads, relative to its capacity. */
   private double load(int store) {
-    return (double) led.get(store) / capacity(store);
+    return (double) leaderCounts.get(store) / capacity(store);
   }
 
   private int capacity(int store) {
     return table.stores().get(store).capacity();
   }
 
-  /** The path to the nearest store that leads clearly fewer groups for its capacity. */
-  private Optional<List<Transfer>> pathFrom(int from) {
+  /** The shortest chain of transfers to a store whose load, with one more leader, is still below the current load of {@code from}. */
+  private Optional<List<Transfer>> chainFrom(int from) {
     var reachedBy = new HashMap<Integer, Transfer>();
-    var nearest = Set.of(from);
-    while (!nearest.isEmpty()) {
+    var frontier = Set.of(from);
+    while (!frontier.isEmpty()) {
       var to =
-          nearest.stream()
+          frontier.stream()
               .filter(store -> leadsMore(from, store))
               .min(Comparator.comparing(this::load));
       if (to.isPresent()) {
-        return Optional.of(path(from, to.get(), reachedBy));
+        return Optional.of(chain(from, to.get(), reachedBy));
       }
-      nearest = successors(from, nearest, reachedBy);
+      frontier = successors(from, frontier, reachedBy);
     }
     return Optional.empty();
   }
@@ -114,9 +115,9 @@ final class LeaderPlanner {
     var next = new TreeSet<Integer>();
     leaders.forEach(
         (group, leader) -> {
-          if (stores.contains(leader) && !moving.contains(group)) {
+          if (stores.contains(leader) && !movingGroups.contains(group)) {
             for (var other : table.groups().get(group)) {
-              if (other != from && led.containsKey(other) && !reachedBy.containsKey(other)) {
+              if (other != from && leaderCounts.containsKey(other) && !reachedBy.containsKey(other)) {
                 reachedBy.put(other, new Transfer(group, other));
                 next.add(other);
               }
@@ -131,16 +132,16 @@ final class LeaderPlanner {
    * gaining one more leader.
    */
   private boolean leadsMore(int one, int other) {
-    return (long) led.get(one) * capacity(other) > (led.get(other) + 1L) * capacity(one);
+    return (long) leaderCounts.get(one) * capacity(other) > (leaderCounts.get(other) + 1L) * capacity(one);
   }
 
-  private List<Transfer> path(int from, int to, Map<Integer, Transfer> reachedBy) {
-    var path = new ArrayList<Transfer>();
+  private List<Transfer> chain(int from, int to, Map<Integer, Transfer> reachedBy) {
+    var chain = new ArrayList<Transfer>();
     for (var store = to; store != from; ) {
       var transfer = reachedBy.get(store);
-      path.add(transfer);
+      chain.add(transfer);
       store = leaders.get(transfer.group());
     }
-    return path;
+    return chain;
   }
 }

@@ -32,22 +32,22 @@ final class MovePlanner {
   private static final Comparator<StoreLoad> BY_NUMBER =
       Comparator.comparingInt(store -> store.number);
 
-  private final List<Move> underWay;
+  private final List<Move> movesInProgress;
   private final SortedMap<Integer, StoreLoad> stores = new TreeMap<>();
 
-  /** The stores of each group after the moves that were decided. */
+  /** The stores of each group after the planned moves. */
   private final SortedMap<String, SortedSet<StoreLoad>> members = new TreeMap<>();
 
-  /** The groups that take part in no further move. */
-  private final Set<String> fixedGroups = new HashSet<>();
+  /** The groups for which no further move is planned: they already have a move, or they have no leader and their type is not started. */
+  private final Set<String> excludedGroups = new HashSet<>();
 
   /** Groups without a leader. Their replicas may be moved only away from lost stores. */
   private final Set<String> leaderless = new HashSet<>();
 
-  /** The number of the store that leads each group; without groups that have no known leader. */
+  /** The number of the store that leads each group; groups without a known leader are omitted. */
   private Map<String, Integer> leaders = Map.of();
 
-  /** A store with the replicas that it has after the moves that were decided. */
+  /** A store with the replicas that it has after the planned moves. */
   private static final class StoreLoad {
     private final int number;
     private final Store store;
@@ -61,7 +61,7 @@ final class MovePlanner {
      */
     private int replicas;
 
-    /** The number of moves from or to this store that are in progress or were decided. */
+    /** The number of moves from or to this store that are in progress or planned. */
     private int moves;
 
     private int maxMoves;
@@ -81,13 +81,13 @@ final class MovePlanner {
     }
 
     /** Compares how full two stores are, relative to their capacity. */
-    private int compareFill(StoreLoad other) {
+    private int compareLoad(StoreLoad other) {
       return Long.compare(
           (long) replicas * other.store.capacity(), (long) other.replicas * store.capacity());
     }
 
-    /** Whether this store is fuller than the other one will be with one more replica. */
-    private boolean isFullerThanNext(StoreLoad other) {
+    /** Whether this store is fuller now than {@code other} would be with one more replica. */
+    private boolean exceedsLoadAfterAdding(StoreLoad other) {
       return (long) replicas * other.store.capacity() > (other.replicas + 1L) * store.capacity();
     }
 
@@ -117,16 +117,15 @@ final class MovePlanner {
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, stores.get(number))));
     stores.values().forEach(store -> store.maxMoves = movesPerStore);
-    underWay = table.moves();
-    underWay.forEach(this::apply);
+    movesInProgress = table.moves();
+    movesInProgress.forEach(this::apply);
   }
 
   /**
    * Restricts moves to groups that have a leader. The move of a group without a leader might never
    * end, for example if the application no longer starts the group's type.
    *
-   * <p>The exception is a replica on a lost store, if the group's type is started: a group that has
-   * never formed can form only once its lost founder is being replaced. Until the group has a
+   * <p>A replica on a lost store is moved even without a leader, if the group's type is started. The reason is that a new group with a lost founder can't form until a move replaces that founder. Until the group has a
    * leader, such a move does not count towards {@code movesPerStore}.
    *
    * @param leaders the number of the store that leads each group, if the group has a leader
@@ -140,9 +139,9 @@ final class MovePlanner {
         .forEach(
             group -> {
               var isStarted = startedTypes.contains(PlacementTable.typeOf(group));
-              (isStarted ? leaderless : fixedGroups).add(group);
+              (isStarted ? leaderless : excludedGroups).add(group);
             });
-    underWay.stream()
+    movesInProgress.stream()
         .filter(move -> leaderless.contains(move.group()))
         .filter(move -> stores.get(move.from()).store.state().isLost())
         .forEach(move -> countMove(move, -1));
@@ -152,11 +151,11 @@ final class MovePlanner {
   private void add(String group, StoreLoad store) {
     if (members.computeIfAbsent(group, first -> new TreeSet<>(BY_NUMBER)).add(store)) {
       store.groups.add(group);
-      count(group, store, 1);
+      countReplica(group, store, 1);
     }
   }
 
-  private static void count(String group, StoreLoad store, int change) {
+  private static void countReplica(String group, StoreLoad store, int change) {
     store.replicasByType.merge(PlacementTable.typeOf(group), change, Integer::sum);
     if (!group.equals(PlacementTable.GROUP)) {
       store.replicas += change;
@@ -168,10 +167,10 @@ final class MovePlanner {
     var to = stores.get(move.to());
     if (members.get(move.group()).remove(from)) {
       from.groups.remove(move.group());
-      count(move.group(), from, -1);
+      countReplica(move.group(), from, -1);
     }
     add(move.group(), to);
-    fixedGroups.add(move.group());
+    excludedGroups.add(move.group());
     countMove(move, 1);
   }
 
@@ -190,7 +189,7 @@ final class MovePlanner {
     for (var number = 0; number < groups; number++) {
       var group = PlacementTable.groupName(type, number);
       for (var replica = 0; replica < replicas; replica++) {
-        var next = target(group, members.getOrDefault(group, Collections.emptySortedSet()));
+        var next = bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()));
         if (next.isEmpty()) {
           return Optional.empty();
         }
@@ -212,7 +211,7 @@ final class MovePlanner {
    *     replica
    */
   List<Move> next(IntUnaryOperator allowedMoves) {
-    var next = applyAll(() -> leaveStores(StoreState::isLost));
+    var next = applyAll(() -> moveOffStores(StoreState::isLost));
     for (var store : stores.values()) {
       store.maxMoves =
           store.moves
@@ -221,7 +220,7 @@ final class MovePlanner {
     next.addAll(
         applyAll(
             () ->
-                leaveStores(StoreState.DRAINING::equals)
+                moveOffStores(StoreState.DRAINING::equals)
                     .or(this::spreadOverZones)
                     .or(this::balance)));
     return next;
@@ -242,7 +241,7 @@ final class MovePlanner {
   }
 
   private boolean canMove(String group, StoreLoad from) {
-    return !fixedGroups.contains(group)
+    return !excludedGroups.contains(group)
         && (from.store.state().isLost()
             || !leaderless.contains(group)
                 && members.get(group).stream().allMatch(store -> store.isAvailable));
@@ -252,7 +251,7 @@ final class MovePlanner {
     return new Move(group, from.number, to.number);
   }
 
-  private Optional<Move> leaveStores(Predicate<StoreState> mustLeave) {
+  private Optional<Move> moveOffStores(Predicate<StoreState> mustLeave) {
     return stores.values().stream()
         .filter(from -> mustLeave.test(from.store.state()))
         .filter(from -> from.store.state().isLost() || hasRoomForMove(from))
@@ -260,10 +259,10 @@ final class MovePlanner {
         .findFirst();
   }
 
-  /** Moves a replica to the best store for it, if the group and that store can take part. */
+  /** The move of a replica to its best target; empty if the group can't move, there is no target, or the target has reached its limit of moves. */
   private Optional<Move> moveAway(String group, StoreLoad from) {
     return canMove(group, from)
-        ? target(group, without(group, from))
+        ? bestTarget(group, otherStores(group, from))
             .filter(this::hasRoomForMove)
             .map(to -> move(group, from, to))
         : Optional.empty();
@@ -272,16 +271,16 @@ final class MovePlanner {
   private Optional<Move> spreadOverZones() {
     return members.keySet().stream()
         .flatMap(
-            group -> members.get(group).stream().flatMap(from -> leaveZone(group, from).stream()))
+            group -> members.get(group).stream().flatMap(from -> moveOutOfZone(group, from).stream()))
         .findFirst();
   }
 
   /** Moves a replica out of a zone that has other replicas of the group. */
-  private Optional<Move> leaveZone(String group, StoreLoad from) {
+  private Optional<Move> moveOutOfZone(String group, StoreLoad from) {
     var inZone = from.countInZone(members.get(group));
     return inZone > 0 && hasRoomForMove(from)
         ? moveAway(group, from)
-            .filter(move -> stores.get(move.to()).countInZone(without(group, from)) < inZone)
+            .filter(move -> stores.get(move.to()).countInZone(otherStores(group, from)) < inZone)
         : Optional.empty();
   }
 
@@ -290,17 +289,17 @@ final class MovePlanner {
    * next emptiest targets, and then the next fullest sources.
    */
   private Optional<Move> balance() {
-    var byFill =
+    var byLoad =
         stores.values().stream()
             .filter(StoreLoad::canReceive)
-            .sorted(StoreLoad::compareFill)
+            .sorted(StoreLoad::compareLoad)
             .toList();
-    for (var last = byFill.size() - 1; last > 0; last--) {
-      var from = byFill.get(last);
-      for (var to : byFill) {
+    for (var last = byLoad.size() - 1; last > 0; last--) {
+      var from = byLoad.get(last);
+      for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small store, while a larger store later
         // in the order still has room.
-        if (from.isFullerThanNext(to) && hasRoomForMove(from) && hasRoomForMove(to)) {
+        if (from.exceedsLoadAfterAdding(to) && hasRoomForMove(from) && hasRoomForMove(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
             return Optional.of(move(group.get(), from, to));
@@ -320,7 +319,7 @@ final class MovePlanner {
     return from.groups.stream()
         .filter(group -> !group.equals(PlacementTable.GROUP) && !to.groups.contains(group))
         .filter(
-            group -> to.countInZone(without(group, from)) <= from.countInZone(members.get(group)))
+            group -> to.countInZone(otherStores(group, from)) <= from.countInZone(members.get(group)))
         .filter(group -> canMove(group, from))
         .min(
             Comparator.comparing(
@@ -332,28 +331,26 @@ final class MovePlanner {
   /**
    * The best store for one more replica of a group whose remaining replicas are on {@code others}.
    */
-  private Optional<StoreLoad> target(String group, Collection<StoreLoad> others) {
+  private Optional<StoreLoad> bestTarget(String group, Collection<StoreLoad> others) {
     var type = PlacementTable.typeOf(group);
     return stores.values().stream()
         .filter(store -> store.canReceive() && !store.groups.contains(group))
         .min(
             Comparator.comparing((StoreLoad store) -> store.countInZone(others))
                 .thenComparing(store -> !hasRoomForMove(store))
-                .thenComparing(StoreLoad::compareFill)
+                .thenComparing(StoreLoad::compareLoad)
                 .thenComparing(store -> store.replicasOf(type))
-                .thenComparing(store -> scattered(group, store.number)));
+                .thenComparing(store -> tieBreaker(group, store.number)));
   }
 
   /**
-   * A different order of the stores for each group, by Fibonacci hashing. Otherwise the same stores
-   * would share all of their groups, and if one of them failed, the same few stores would take over
-   * all of its leaders.
+   * A different order of the stores for each group, by Fibonacci hashing. With a single order, the same few stores would share all of their groups. If one of these stores failed, the others would have to take over all of its leaders.
    */
-  private static int scattered(String group, int store) {
+  private static int tieBreaker(String group, int store) {
     return (group.hashCode() + store) * 0x9E3779B9 >>> 8;
   }
 
-  private Collection<StoreLoad> without(String group, StoreLoad store) {
+  private Collection<StoreLoad> otherStores(String group, StoreLoad store) {
     var others = new TreeSet<>(members.get(group));
     others.remove(store);
     return others;

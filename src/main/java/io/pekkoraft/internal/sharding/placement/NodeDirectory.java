@@ -31,8 +31,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
    *
    * @param member the name of the node as a cluster member, which changes with each start
    * @param store the node's store; empty if the node has none, or must not use it
-   * @param open whether the node has opened the store, after checking that no other node has the
-   *     same one
+   * @param open whether the node has opened the store, after checking that no other node has a store with the same id
    */
   record NodeInfo(String member, Optional<Store> store, boolean open) implements JsonSerializable {
     boolean hasStore(String id) {
@@ -98,7 +97,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   }
 
   /** The other members that have not sent any information yet. */
-  List<ClusterMember> unknown(String self) {
+  List<ClusterMember> membersWithoutInfo(String self) {
     return others(self).stream().filter(member -> !nodes.containsKey(member.name())).toList();
   }
 
@@ -106,7 +105,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
    * The other members that have sent no information yet, or whose last information says that their
    * store is not open.
    */
-  List<ClusterMember> notOpen(String self) {
+  List<ClusterMember> membersNotKnownOpen(String self) {
     return others(self).stream()
         .filter(
             member -> {
@@ -120,7 +119,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
    * The other members that are reachable and should have a store, but have sent no information yet.
    */
   List<ClusterMember> silentMembers(String self) {
-    return unknown(self).stream()
+    return membersWithoutInfo(self).stream()
         .filter(member -> member.isReachable() && member.mayHaveStore())
         .toList();
   }
@@ -138,8 +137,7 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   }
 
   /**
-   * Whether a node is the oldest one that is up and has a store. Stores that are not open yet
-   * count, because the nodes learn in different orders which ones are open.
+   * Whether a node is the oldest one that is up and has a store. Stores that are not open yet also count. Otherwise the nodes could disagree, because they learn at different times that a store is open.
    */
   boolean isOldestWithStore(String name) {
     return members.stream()

@@ -28,13 +28,13 @@ import org.apache.pekko.actor.typed.Behavior;
  */
 final class OwnStore {
   /** No further peers start while this many started peers know no leader. */
-  private static final int MAX_WITHOUT_LEADER = 64;
+  private static final int MAX_PEERS_WITHOUT_LEADER = 64;
 
   /** The time after which a peer without a leader no longer delays the start of others. */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(1);
 
   /** The maximum number of peers that are deleted at the same time. */
-  private static final int MAX_REMOVING = 8;
+  private static final int MAX_CONCURRENT_DELETIONS = 8;
 
   private final ActorSystem<?> system;
   private final StoreFiles files;
@@ -47,15 +47,14 @@ final class OwnStore {
   private final GroupClients groups;
   private final PeerShards shards;
   private final StartThrottle startThrottle =
-      new StartThrottle(MAX_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
+      new StartThrottle(MAX_PEERS_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
   private Optional<Saved> saved;
 
   /** The peers that are being deleted. */
-  private final Map<RemovedPeer, CompletionStage<Boolean>> removing = new HashMap<>();
+  private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
 
   /**
-   * A peer that was moved away from this store. {@link #toString} returns its name in {@link
-   * Saved}.
+   * A peer that was moved away from this store. {@link #toString} returns the name under which {@link Saved#removed} lists the peer.
    *
    * @param store the number that this store had in the table when it had the peer
    */
@@ -98,9 +97,9 @@ final class OwnStore {
   }
 
   /**
-   * Saves the table. Peers that are new in it may start only afterwards.
+   * Saves the table. A peer that the table adds to this store may start only after the table is saved.
    *
-   * @throws java.io.UncheckedIOException when it can't be written
+   * @throws java.io.UncheckedIOException when the table can't be written
    */
   void save(PlacementTable table) {
     var removed = new TreeSet<String>(saved.map(Saved::removed).orElseGet(TreeSet::new));
@@ -128,15 +127,14 @@ final class OwnStore {
   }
 
   /**
-   * Starts the next peers. Once all peers have been told to start, repeats the start messages,
-   * because a message may have been lost.
+   * Starts as many further peers as the {@link StartThrottle} allows. Once all peers have been told to start, each call repeats the start messages of peers that are not running, because a message may have been lost.
    *
    * @return whether all peers have been told to start
    */
   boolean startPeers(int store, long nowNanos) {
     var startable = new TreeSet<>(placementView.ownGroups());
-    startable.removeIf(group -> removing.containsKey(new RemovedPeer(group, store)));
-    startable.removeIf(group -> !isStarted(group));
+    startable.removeIf(group -> deletions.containsKey(new RemovedPeer(group, store)));
+    startable.removeIf(group -> !isTypeStarted(group));
     startThrottle.next(startable, nowNanos).forEach(group -> shards.start(store, group));
     var allStarted = startThrottle.allStarted(startable);
     if (allStarted) {
@@ -146,13 +144,13 @@ final class OwnStore {
   }
 
   /** Whether this node has started the type of a group, and so knows where its peers store data. */
-  private boolean isStarted(String group) {
+  private boolean isTypeStarted(String group) {
     return group.equals(PlacementTable.GROUP) || types.of(group).isPresent();
   }
 
-  /** See {@link PeerShards#begin}. */
-  void beginShards() {
-    shards.begin();
+  /** See {@link PeerShards#startRegion}. */
+  void startShardRegion() {
+    shards.startRegion();
   }
 
   void stopPeers(int store) {
@@ -164,7 +162,7 @@ final class OwnStore {
   }
 
   /** The peer of a group; empty when it can't run on this node. Called on any thread. */
-  static Optional<Behavior<Void>> peer(
+  static Optional<Behavior<Void>> createPeer(
       String group, PlacementView placementView, HostedTypes types, GroupClients groups) {
     if (!placementView.ownGroups().contains(group)) {
       return Optional.empty();
@@ -198,17 +196,17 @@ final class OwnStore {
    * Stops and deletes the peers that have been moved away. Each is deleted only when its group
    * confirms that the peer is no longer a member.
    *
-   * @param ended called on any thread when an attempt has ended
+   * @param ended called on any thread when an attempt to delete a peer has ended
    */
   void deleteRemovedPeers(Consumer<Removal> ended) {
     var removed = new ArrayList<RemovedPeer>();
     saved.ifPresent(last -> last.removed().forEach(name -> removed.add(RemovedPeer.parse(name))));
-    removed.removeIf(peer -> !isStarted(peer.group()));
+    removed.removeIf(peer -> !isTypeStarted(peer.group()));
     Collections.shuffle(removed); // Groups that do not answer must not hold up the others.
     for (var peer : removed) {
-      if (removing.size() < MAX_REMOVING && !removing.containsKey(peer)) {
+      if (deletions.size() < MAX_CONCURRENT_DELETIONS && !deletions.containsKey(peer)) {
         var deleted = delete(peer);
-        removing.put(peer, deleted);
+        deletions.put(peer, deleted);
         deleted.whenComplete(
             (isDeleted, failure) ->
                 ended.accept(
@@ -223,16 +221,16 @@ final class OwnStore {
   /**
    * The result of an attempt to delete a peer that has been moved away.
    *
-   * @param isDeleted false also while the group has not confirmed that the peer is not a member
+   * @param isDeleted false after a failure, and while the group has not confirmed that it has removed the peer
    */
   record Removal(RemovedPeer peer, boolean isDeleted, Optional<Throwable> failure) {}
 
   void removalEnded(Removal removal) {
-    removing.remove(removal.peer());
+    deletions.remove(removal.peer());
     if (removal.isDeleted()) {
-      var left = new TreeSet<>(saved.orElseThrow().removed());
-      left.remove(removal.peer().toString());
-      save(new Saved(saved.get().table(), left));
+      var remaining = new TreeSet<>(saved.orElseThrow().removed());
+      remaining.remove(removal.peer().toString());
+      save(new Saved(saved.get().table(), remaining));
     }
   }
 
@@ -243,7 +241,7 @@ final class OwnStore {
     Supplier<CompletionStage<Boolean>> isRemoved =
         () ->
             groups
-                .committedMembers(group)
+                .committedConfiguration(group)
                 .thenApply(
                     members ->
                         members.filter(known -> !known.configuration().contains(peer)).isPresent()
@@ -254,16 +252,16 @@ final class OwnStore {
         .get()
         .thenCompose(
             removed ->
-                removed ? shards.stop(store, group).thenCompose(done -> isRemoved.get()) : no())
+                removed ? shards.stop(store, group).thenCompose(done -> isRemoved.get()) : notDeleted())
         .thenCompose(
             removed ->
                 removed
                     ? PeerStorage.erase(system, group, peer, groups.settingsOf(group))
                         .thenApply(done -> true)
-                    : no());
+                    : notDeleted());
   }
 
-  private static CompletionStage<Boolean> no() {
+  private static CompletionStage<Boolean> notDeleted() {
     return CompletableFuture.completedStage(false);
   }
 }

@@ -55,7 +55,7 @@ final class PeerShards {
   private final Map<String, RunningPeer> running = new ConcurrentHashMap<>();
 
   /** The stores whose shards were requested, and whether the coordinator has allocated them. */
-  private final Map<Integer, Boolean> isAllocated = new ConcurrentHashMap<>();
+  private final Map<Integer, Boolean> allocatedByStore = new ConcurrentHashMap<>();
 
   private final Entity<Stop, ShardingEnvelope<Stop>> entity;
   private volatile @Nullable ActorRef<ShardingEnvelope<Stop>> region;
@@ -96,8 +96,8 @@ final class PeerShards {
                 EntityTypeKey.create(Stop.class, TYPE),
                 context -> {
                   var name = PeerName.parse(context.getEntityId());
-                  isAllocated.put(name.store(), true);
-                  return entity(name);
+                  allocatedByStore.put(name.store(), true);
+                  return entityBehavior(name);
                 })
             .withEntityProps(RaftDispatchers.PEERS)
             .withSettings(settings(system))
@@ -110,7 +110,7 @@ final class PeerShards {
    * Starts this node's shard region, unless it is running. The shard coordinator needs replies from
    * a majority of the nodes, so the nodes have to start their regions at about the same time.
    */
-  void begin() {
+  void startRegion() {
     if (region == null) {
       region = ClusterSharding.get(system).init(entity);
     }
@@ -118,8 +118,7 @@ final class PeerShards {
 
   /**
    * The Cluster Sharding settings, with shorter retry intervals and timeouts than Pekko's defaults,
-   * because a restarted node can't start its peers until the shard coordinator answers. This is
-   * safe, because a node starts only the peers of its own store.
+   * because a restarted node can't start its peers until the shard coordinator answers. Shorter timeouts are safe, because a node starts only the peers of its own store.
    */
   static ClusterShardingSettings settings(ActorSystem<?> system) {
     var config =
@@ -135,7 +134,7 @@ final class PeerShards {
             ClusterSingletonManagerSettings.create(system).withRemovalMargin(Duration.ofMillis(1)));
   }
 
-  private Behavior<Stop> entity(PeerName name) {
+  private Behavior<Stop> entityBehavior(PeerName name) {
     var group = name.group();
     var isOwnStore = placementView.ownStore().equals(Optional.of(name.store()));
     var peer = isOwnStore ? createPeer.apply(group) : Optional.<Behavior<Void>>empty();
@@ -165,7 +164,7 @@ final class PeerShards {
 
   /** Whether peers of this node can't start, because the coordinator has not allocated a shard. */
   boolean isWaitingForCoordinator() {
-    return isAllocated.containsValue(false);
+    return allocatedByStore.containsValue(false);
   }
 
   /** Starts the peer of a group on this node's store, unless it is running. */
@@ -177,11 +176,11 @@ final class PeerShards {
       running.put(group, new RunningPeer(store));
       placementPeer =
           system.systemActorOf(
-              entity(new PeerName(store, group)),
+              entityBehavior(new PeerName(store, group)),
               "raft-placement-peer-" + ++placementPeerStarts,
               RaftDispatchers.PEERS);
     } else {
-      isAllocated.putIfAbsent(store, false);
+      allocatedByStore.putIfAbsent(store, false);
       region.tell(StartEntity.create(Stop.class, new PeerName(store, group).toString()));
     }
   }
@@ -200,7 +199,7 @@ final class PeerShards {
     return peer.stopped();
   }
 
-  /** The id of a peer as an entity: the number of its store, which is the shard, and its group. */
+  /** The id of a peer as an entity: the number of its store and the name of its group. The store's number is also the shard id. */
   private record PeerName(int store, String group) {
     private static PeerName parse(String entityId) {
       var separator = entityId.indexOf('|');

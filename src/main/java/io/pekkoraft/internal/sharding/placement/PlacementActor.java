@@ -40,10 +40,7 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.slf4j.event.Level;
 
 /**
- * Keeps one node in line with the placement table. The nodes introduce themselves to each other.
- * Then the node opens its store, if no other node has the same store, and runs the peers that the
- * table assigns to the store. If the node's peer leads the group that stores the table, the {@link
- * PlacementDriver} runs here, too.
+ * Applies the placement table to this node. First the nodes tell each other which stores they have. Then this node opens its store, if no other node has the same store, and runs the peers that the table assigns to the store. While this node leads the group that stores the table, the actor also runs the {@link PlacementDriver}.
  *
  * <pre>
  *   up in the cluster ─▶ all nodes are known ─▶ store is open ─▶ table is known ─▶ peers run
@@ -58,8 +55,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private static final Duration START_INTERVAL = Duration.ofMillis(20);
 
   /**
-   * The number of ticks for which a node waits for others that are reachable but do not introduce
-   * themselves.
+   * The number of ticks for which a node waits for members that are reachable but have not told which store they have.
    */
   private static final int MAX_TICKS_WITHOUT_GREETING = 3;
 
@@ -74,17 +70,17 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private final Map<RemovedPeer, Throwable> removalFailures = new LinkedHashMap<>();
 
   /** The groups whose leaders are on this node. */
-  private final SortedSet<String> led = new TreeSet<>();
+  private final SortedSet<String> ledGroups = new TreeSet<>();
 
   /** The members that answered this node without a table. */
-  private final Set<String> withoutTable = new HashSet<>();
+  private final Set<String> membersWithoutTable = new HashSet<>();
 
   private NodeDirectory directory = NodeDirectory.EMPTY;
   private NodeInfo ownInfo;
   private Optional<PlacementTable> table;
 
   /** Why this node must not use its store; empty if it may. */
-  private Optional<String> refused = Optional.empty();
+  private Optional<String> refusalReason = Optional.empty();
 
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
@@ -160,15 +156,15 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
-        .onMessage(MembersChanged.class, changed -> reconsider())
-        .onMessage(TypeStarted.class, started -> reconsider())
-        .onMessage(StartNextPeers.class, more -> reconsider())
+        .onMessage(MembersChanged.class, changed -> reconcile())
+        .onMessage(TypeStarted.class, started -> reconcile())
+        .onMessage(StartNextPeers.class, more -> reconcile())
         .onMessage(Hello.class, this::onHello)
         .onMessage(Greeting.class, this::onGreeting)
         .onMessage(TableChanged.class, this::onTableChanged)
         .onMessage(GetReport.class, this::onGetReport)
         .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
-        .onMessage(PeerHasFailed.class, failed -> setLeads(failed.event().group(), false))
+        .onMessage(PeerHasFailed.class, failed -> setLeadership(failed.event().group(), false))
         .onMessage(RemovalEnded.class, this::onRemovalEnded)
         .build();
   }
@@ -179,7 +175,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
       ticksUp++;
     }
     throttledLog.warnIfLasting(
-        Topic.NOT_UP, ticksUp == 0 ? Optional.of(notUp()) : Optional.empty());
+        Topic.NOT_UP, ticksUp == 0 ? Optional.of(describeNotUp()) : Optional.empty());
     throttledLog.warnIfLasting(
         Topic.REMOVED_PEERS,
         removalFailures.entrySet().stream()
@@ -189,25 +185,26 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                     "Peer "
                         + failed.getKey()
                         + " was moved to another node, but its data on this node can't be deleted"
-                        + " yet: "
+                        + " yet. The deletion is retried. If this warning repeats, check this"
+                        + " node's disk, and that the peer's group has a leader. Cause: "
                         + failed.getValue()));
     // Messages may be lost, so repeat the Hello: to all members while this node has no table, and
     // afterwards to the members whose store is not known to be open.
-    (table.isEmpty() ? directory.others(self) : directory.notOpen(self)).forEach(this::greet);
+    (table.isEmpty() ? directory.others(self) : directory.membersNotKnownOpen(self)).forEach(this::sendHello);
     var me = getContext().getSelf();
     if (ownInfo.open()) {
       setup.ownStore().get().deleteRemovedPeers(removal -> me.tell(new RemovalEnded(removal)));
     }
-    return reconsider();
+    return reconcile();
   }
 
-  private String notUp() {
+  private String describeNotUp() {
     return "This node is not up in the cluster (its status is "
         + cluster.selfMember().status()
         + "), so it does not start its peers. Unreachable members: "
         + NodeDirectory.names(
             directory.members().stream().filter(member -> !member.isReachable()).toList())
-        + ". Start these members. If there are none, start the first node in"
+        + ". Start these members. If no member is listed, start the first node in"
         + " pekko.cluster.seed-nodes. If that node no longer exists, remove it from the list and"
         + " restart the other nodes.";
   }
@@ -217,25 +214,25 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   }
 
   /** Takes the next steps that the current state of the cluster allows. */
-  private Behavior<Message> reconsider() {
+  private Behavior<Message> reconcile() {
     var known = directory;
     directory = directory.withMembers(cluster.state(), setup.settings().role()).with(ownInfo);
-    directory.unknown(self).stream()
+    directory.membersWithoutInfo(self).stream()
         .filter(member -> !known.members().contains(member))
-        .forEach(this::greet);
-    if (isUp() && refused.isEmpty() && setup.ownStore().isPresent()) {
+        .forEach(this::sendHello);
+    if (isUp() && refusalReason.isEmpty() && setup.ownStore().isPresent()) {
       checkStore();
     }
-    if (isUp() && refused.isEmpty() && table.isEmpty()) {
+    if (isUp() && refusalReason.isEmpty() && table.isEmpty()) {
       createFirstTable();
     }
-    follow();
+    applyTable();
     return this;
   }
 
   // Other nodes.
 
-  private void greet(ClusterMember member) {
+  private void sendHello(ClusterMember member) {
     PlacementMessage.actorOn(getContext().getSystem(), member.address())
         .tell(new Hello(ownInfo, version(), getContext().getSelf()));
   }
@@ -246,18 +243,18 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   private Behavior<Message> onHello(Hello hello) {
     directory = directory.with(hello.sender());
-    // Only a node that may use its store sends its table. The table of any other node may date from
-    // before the stores were emptied or restored, or may belong to another cluster.
+    // Only a node that may use its store sends its table. A node without a usable store may have the table
+    // of another cluster, or a table from before the stores were emptied or restored.
     var newer =
         table
             .filter(known -> ownInfo.store().isPresent())
             .filter(known -> hello.version() == 0 || known.version() > hello.version());
     hello.replyTo().tell(new Greeting(ownInfo, newer));
-    if (table.isEmpty() && !withoutTable.contains(hello.sender().member())) {
+    if (table.isEmpty() && !membersWithoutTable.contains(hello.sender().member())) {
       // This node's first Hello may have been lost, because the other node had not started yet.
       hello.replyTo().tell(new Hello(ownInfo, version(), getContext().getSelf()));
     }
-    return reconsider();
+    return reconcile();
   }
 
   private Behavior<Message> onGreeting(Greeting greeting) {
@@ -266,13 +263,13 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     // another cluster could stop all nodes of this one.
     greeting.newer().filter(newer -> !isFromOtherCluster(newer)).ifPresent(this::adopt);
     if (greeting.newer().isEmpty()) {
-      withoutTable.add(greeting.sender().member());
+      membersWithoutTable.add(greeting.sender().member());
     }
-    return reconsider();
+    return reconcile();
   }
 
   private Behavior<Message> onGetReport(GetReport request) {
-    led.retainAll(placementView.ownGroups());
+    ledGroups.retainAll(placementView.ownGroups());
     request
         .replyTo()
         .tell(
@@ -280,16 +277,16 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                 self,
                 version(),
                 table.map(PlacementTable::id).orElse(""),
-                new TreeSet<>(led),
+                new TreeSet<>(ledGroups),
                 setup.types().layouts()));
     return this;
   }
 
   /** Tells all other nodes about a change of this node's own state. */
-  private void introduceAgain(NodeInfo next) {
+  private void broadcastOwnInfo(NodeInfo next) {
     ownInfo = next;
     directory = directory.with(next);
-    directory.others(self).forEach(this::greet);
+    directory.others(self).forEach(this::sendHello);
   }
 
   // The store.
@@ -298,28 +295,28 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     var waitsForSilentMembers = ticksUp <= MAX_TICKS_WITHOUT_GREETING;
     var decision = new StoreCheck(ownInfo).decide(directory, waitsForSilentMembers);
     if (decision instanceof Decision.Refuse refuse) {
-      refuse(refuse.reason());
+      refuseStore(refuse.reason());
     } else if (decision instanceof Decision.WaitForRemoval wait) {
       reportWaiting(wait.reason());
     } else if (decision instanceof Decision.Open && !ownInfo.open()) {
-      introduceAgain(new NodeInfo(self, ownInfo.store(), true));
+      broadcastOwnInfo(new NodeInfo(self, ownInfo.store(), true));
     }
   }
 
-  /** Stops the peers and the driver of this node, and starts no others. */
-  private void refuse(String reason) {
-    refused = Optional.of(reason);
+  /** Stops the peers and the driver of this node, and prevents them from starting again. */
+  private void refuseStore(String reason) {
+    refusalReason = Optional.of(reason);
     placementView.ownStore().ifPresent(number -> setup.ownStore().orElseThrow().stopPeers(number));
-    setLeads(PlacementTable.GROUP, false);
-    introduceAgain(new NodeInfo(self, Optional.empty(), false));
+    setLeadership(PlacementTable.GROUP, false);
+    broadcastOwnInfo(new NodeInfo(self, Optional.empty(), false));
     setup.types().refuse(reason);
     placementView.setProblem(Optional.of(ReadinessProblem.local(reason)));
-    throttledLog.log(Topic.DECISION, Level.ERROR, reason);
+    throttledLog.log(Topic.STORE_STATE, Level.ERROR, reason);
   }
 
   private void reportWaiting(String reason) {
     placementView.setProblem(Optional.of(ReadinessProblem.external(reason)));
-    throttledLog.log(Topic.DECISION, Level.INFO, reason);
+    throttledLog.log(Topic.STORE_STATE, Level.INFO, reason);
   }
 
   // The placement.
@@ -334,7 +331,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     var missing =
         directory.others(self).stream()
             .filter(member -> member.isReachable() && member.mayHaveStore())
-            .filter(member -> !withoutTable.contains(member.name()))
+            .filter(member -> !membersWithoutTable.contains(member.name()))
             .toList();
     if (stores.size() < replicas || !missing.isEmpty()) {
       reportWaiting(
@@ -346,7 +343,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
               + (missing.isEmpty() ? "" : ", missing: " + NodeDirectory.names(missing))
               + ".");
     } else if (ownInfo.open() && directory.isOldestWithStore(self)) {
-      adopt(PlacementRules.first(UUID.randomUUID().toString(), stores, replicas));
+      adopt(PlacementRules.firstTable(UUID.randomUUID().toString(), stores, replicas));
       table.ifPresent( // The table is empty if it could not be saved.
           first ->
               directory
@@ -367,13 +364,13 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     } else {
       adopt(next);
     }
-    return reconsider();
+    return reconcile();
   }
 
   private void adopt(PlacementTable next) {
     var isNewer = table.isEmpty() || next.version() > version();
-    if (isFromOtherCluster(next) && next.version() > 0 && refused.isEmpty()) {
-      refuse(
+    if (isFromOtherCluster(next) && next.version() > 0 && refusalReason.isEmpty()) {
+      refuseStore(
           "This node knows another placement ("
               + table.get().id()
               + ") than the other nodes ("
@@ -381,12 +378,12 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
               + "): they were created in two separate clusters. Do not empty any data directory:"
               + " each may have entities that the others do not have. Continue as described in"
               + " docs/operations/failures.md.");
-    } else if (isNewer && !isFromOtherCluster(next) && refused.isEmpty()) {
+    } else if (isNewer && !isFromOtherCluster(next) && refusalReason.isEmpty()) {
       try {
         setup.ownStore().ifPresent(own -> own.save(next));
         table = Optional.of(next);
       } catch (UncheckedIOException e) {
-        throttledLog.log(Topic.DECISION, Level.ERROR, e.getMessage());
+        throttledLog.log(Topic.STORE_STATE, Level.ERROR, e.getMessage());
       }
     }
   }
@@ -400,19 +397,19 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
    * Publishes the table and the node directory in the {@link PlacementView}, and starts the peers
    * that this node should run.
    */
-  private void follow() {
+  private void applyTable() {
     placementView.update(table, directory);
-    if (isUp() && (table.isPresent() || refused.isPresent())) {
-      setup.ownStore().ifPresent(OwnStore::beginShards); // The coordinator needs this region.
+    if (isUp() && (table.isPresent() || refusalReason.isPresent())) {
+      setup.ownStore().ifPresent(OwnStore::startShardRegion); // The coordinator needs this region.
     }
-    if (table.isEmpty() || refused.isPresent()) {
+    if (table.isEmpty() || refusalReason.isPresent()) {
       return;
     }
     if (setup.ownStore().isPresent() && !ownInfo.open()) {
       return;
     }
     placementView.setProblem(Optional.empty());
-    setup.types().compareWith(table.get());
+    setup.types().updateReadiness(table.get());
     setup.ownStore().ifPresent(this::startPeers);
   }
 
@@ -439,9 +436,9 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     try {
       setup.ownStore().get().removalEnded(removal);
     } catch (UncheckedIOException e) { // The deletion is repeated at the next tick.
-      throttledLog.log(Topic.DECISION, Level.ERROR, e.getMessage());
+      throttledLog.log(Topic.STORE_STATE, Level.ERROR, e.getMessage());
     }
-    return reconsider();
+    return reconcile();
   }
 
   private Behavior<Message> onPeerRoleChanged(PeerRoleChanged message) {
@@ -449,18 +446,18 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     if (event.leader().isPresent()) {
       setup.ownStore().ifPresent(own -> own.leaderFound(event.group()));
     }
-    return setLeads(event.group(), event.role() == RaftStatus.Role.LEADER);
+    return setLeadership(event.group(), event.role() == RaftStatus.Role.LEADER);
   }
 
-  private Behavior<Message> setLeads(String group, boolean leads) {
+  private Behavior<Message> setLeadership(String group, boolean leads) {
     if (leads) {
-      led.add(group);
+      ledGroups.add(group);
     } else {
-      led.remove(group);
+      ledGroups.remove(group);
     }
     if (group.equals(PlacementTable.GROUP)) {
       driver.ifPresent(running -> getContext().stop(running));
-      driver = leads && refused.isEmpty() ? Optional.of(spawnDriver()) : Optional.empty();
+      driver = leads && refusalReason.isEmpty() ? Optional.of(spawnDriver()) : Optional.empty();
     }
     return this;
   }

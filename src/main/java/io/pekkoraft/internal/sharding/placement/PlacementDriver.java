@@ -37,13 +37,12 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * Limits leadership transfers, because each one briefly delays the commands of its group. While
-   * replicas move, the limit is one.
+   * Limits leadership transfers, because each transfer briefly delays the commands of its group. While replicas move, the limit is one transfer per tick.
    */
   private static final int MAX_TRANSFERS_PER_TICK = 4;
 
-  /** How long a driver runs before it refuses an older node with the data of another cluster. */
-  private static final Duration REFUSE_OLDER_AFTER = Duration.ofSeconds(5);
+  /** How long a driver runs before it refuses a node that joined earlier and has the data of another cluster. See {@link #mayRefuse}. */
+  private static final Duration REFUSE_OLDER_NODE_AFTER = Duration.ofSeconds(5);
 
   private final Setup setup;
   private final String self;
@@ -53,7 +52,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   /** The placement table; empty until it has been read from its group. */
   private Optional<PlacementTable> table = Optional.empty();
 
-  private final long startedAt = System.nanoTime();
+  private final long startedAtNanos = System.nanoTime();
 
   /** Whether the table is being read or stored. */
   private boolean isAwaitingTable;
@@ -74,7 +73,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
    * The moves that have ended but are still in the table. They are removed at the next tick, so
    * that the table changes, and each node saves it, at most once per tick.
    */
-  private final Map<Move, ReplicaMove.Next> endedMoves = new HashMap<>();
+  private final Map<Move, ReplicaMove.StepResult> endedMoves = new HashMap<>();
 
   /** The groups that have a leadership transfer in progress. */
   private final Set<String> transferring = new HashSet<>();
@@ -90,21 +89,21 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   private record Tick() implements Message {}
 
-  private record Received(Report report) implements Message {}
+  private record ReportReceived(Report report) implements Message {}
 
   /**
    * @param table the table that the group has now; empty when it could not be read or stored
    * @param failure the reason if {@code table} is empty
    */
-  private record Stored(Optional<PlacementTable> table, Optional<Throwable> failure)
+  private record TableResult(Optional<PlacementTable> table, Optional<Throwable> failure)
       implements Message {}
 
   /**
    * @param next the result of the step; null if it failed
-   * @param failure why the step failed; it is tried again
+   * @param failure why the step failed; null if it succeeded. A failed step is retried
    */
   private record MoveStepEnded(
-      Move move, ReplicaMove.@Nullable Next next, @Nullable Throwable failure) implements Message {}
+      Move move, ReplicaMove.@Nullable StepResult next, @Nullable Throwable failure) implements Message {}
 
   private record TransferEnded(Transfer transfer, boolean hasSucceeded) implements Message {}
 
@@ -118,7 +117,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
     this.rateLimiter = new MoveRateLimiter(setup.settings().moveInterval());
-    this.reportAdapter = context.messageAdapter(Report.class, Received::new);
+    this.reportAdapter = context.messageAdapter(Report.class, ReportReceived::new);
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
   }
 
@@ -131,23 +130,23 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
-        .onMessage(Received.class, this::onReport)
-        .onMessage(Stored.class, this::onStored)
+        .onMessage(ReportReceived.class, this::onReport)
+        .onMessage(TableResult.class, this::onTableResult)
         .onMessage(MoveStepEnded.class, this::onMoveStepEnded)
         .onMessage(TransferEnded.class, this::onTransferEnded)
         .build();
   }
 
-  /** Reads the table, because an operator may have changed it on any node. */
+  /** Requests the nodes' reports, and reads the table, which an operator may have changed. */
   private Behavior<Message> onTick() {
     throttledLog.warnIfLasting(
         Topic.TABLE,
         tableFailure.map(
             reason ->
                 "The placement of replicas can't be read or changed, so no new moves begin."
-                    + " If nodes are down, start them. The reason: "
+                    + " If nodes are down, start them. Cause: "
                     + reason));
-    reachable().forEach(member -> send(member, new GetReport(reportAdapter)));
+    reachableMembers().forEach(member -> send(member, new GetReport(reportAdapter)));
     hasPlannedThisTick = false;
     if (!isAwaitingTable) {
       awaitTable(
@@ -173,13 +172,13 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         .pipeToSelf(
             stored,
             (next, failure) ->
-                new Stored(
+                new TableResult(
                     Optional.ofNullable(next),
                     Optional.ofNullable(failure).map(Causes::unwrapped)));
   }
 
   /** After a failure, the table is read again with the next tick. */
-  private Behavior<Message> onStored(Stored stored) {
+  private Behavior<Message> onTableResult(TableResult stored) {
     isAwaitingTable = false;
     tableFailure = stored.failure();
     if (stored.table().isEmpty()) {
@@ -187,7 +186,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     }
     var next = stored.table().get();
     if (!table.equals(stored.table())) {
-      logStores(next);
+      logStoreChanges(next);
       table = stored.table();
       endedMoves.keySet().retainAll(next.moves());
       announce(next);
@@ -202,8 +201,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   /** A node that misses the announcement gets the table after its next report. */
   private void announce(PlacementTable next) {
-    reachable().stream()
-        .filter(member -> observer.isFollowing(next, member.name()))
+    reachableMembers().stream()
+        .filter(member -> observer.hasReportedFromSameCluster(next, member.name()))
         .forEach(member -> send(member, new TableChanged(next)));
   }
 
@@ -234,14 +233,14 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     var next = current;
     for (var ended : endedMoves.entrySet()) {
       next =
-          ended.getValue() == ReplicaMove.Next.COMPLETED
+          ended.getValue() == ReplicaMove.StepResult.COMPLETED
               ? next.withCompleted(ended.getKey())
               : next.withCancelled(ended.getKey());
     }
     return next;
   }
 
-  private void logStores(PlacementTable next) {
+  private void logStoreChanges(PlacementTable next) {
     var before = table.map(PlacementTable::stores).orElseGet(TreeMap::new);
     next.stores()
         .forEach(
@@ -260,7 +259,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     return setup.placementView().directory();
   }
 
-  private List<ClusterMember> reachable() {
+  private List<ClusterMember> reachableMembers() {
     return directory().members().stream().filter(ClusterMember::isReachable).toList();
   }
 
@@ -268,25 +267,24 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     PlacementMessage.actorOn(getContext().getSystem(), member.address()).tell(message);
   }
 
-  private Behavior<Message> onReport(Received received) {
+  private Behavior<Message> onReport(ReportReceived received) {
     var report = received.report();
-    observer.received(report, System.nanoTime());
+    observer.recordReport(report, System.nanoTime());
     table
         .filter(known -> !report.knows(known))
         .filter(known -> !report.isFromOtherCluster(known) || mayRefuse(report.member()))
         .ifPresent(
             known ->
-                reachable().stream()
+                reachableMembers().stream()
                     .filter(member -> member.name().equals(report.member()))
                     .forEach(member -> send(member, new TableChanged(known))));
     return this;
   }
 
   /**
-   * Whether to refuse a node that has the data of another cluster. If that node runs a driver as
-   * well, only the node that joined the cluster later may be refused. Otherwise a single node with
-   * another cluster's data could stop all nodes. So an older node is refused only after {@link
-   * #REFUSE_OLDER_AFTER}: if it ran a driver, that driver would have refused this node by then.
+   * Whether to refuse a node that has the data of another cluster. The driver refuses a node by sending it this cluster's table, which makes the node stop its peers.
+   *
+   * <p>If both nodes run a driver, only the node that joined the cluster later may be refused. Otherwise a single node with another cluster's data could stop all nodes. So an older node is refused only after {@link #REFUSE_OLDER_NODE_AFTER}: if the older node ran a driver, that driver would have refused this node by then.
    */
   private boolean mayRefuse(String member) {
     var older =
@@ -294,7 +292,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
             .map(ClusterMember::name)
             .takeWhile(name -> !name.equals(self))
             .toList();
-    return !older.contains(member) || System.nanoTime() - startedAt >= REFUSE_OLDER_AFTER.toNanos();
+    return !older.contains(member) || System.nanoTime() - startedAtNanos >= REFUSE_OLDER_NODE_AFTER.toNanos();
   }
 
   private PlacementRules rules() {
@@ -325,9 +323,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
               move,
               Causes.unwrapped(ended.failure()).toString());
     } else if (table.orElseThrow().moves().contains(move)) {
-      if (ended.next() == ReplicaMove.Next.CONTINUE) {
+      if (ended.next() == ReplicaMove.StepResult.CONTINUE) {
         continueMove(move);
-      } else if (ended.next() != ReplicaMove.Next.WAIT) {
+      } else if (ended.next() != ReplicaMove.StepResult.WAIT) {
         endedMoves.put(move, ended.next());
       }
     }
@@ -357,14 +355,14 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                           status.filter(known -> known.isVoter() && known.hasCaughtUp()).isPresent()
                               ? admin.transferLeadership(successor).thenApply(leader -> true)
                               : CompletableFuture.completedStage(false)),
-              (hasMoved, failure) -> new TransferEnded(transfer, Boolean.TRUE.equals(hasMoved)));
+              (hasTransferred, failure) -> new TransferEnded(transfer, Boolean.TRUE.equals(hasTransferred)));
     }
   }
 
   private Behavior<Message> onTransferEnded(TransferEnded ended) {
     transferring.remove(ended.transfer().group());
     if (ended.hasSucceeded()) {
-      observer.transferred(ended.transfer(), System.nanoTime());
+      observer.recordTransfer(ended.transfer(), System.nanoTime());
     }
     return this;
   }

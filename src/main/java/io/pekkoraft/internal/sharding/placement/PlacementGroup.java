@@ -27,7 +27,7 @@ final class PlacementGroup {
   /** The error of an operation that needs the table before the first one is stored. */
   static IllegalStateException noTable() {
     return new IllegalStateException(
-        "No placement is known yet. One is created when an entity type has started on enough nodes"
+        "No placement is known yet. The placement is created when an entity type has started on enough nodes"
             + " (pekko-raft.sharding.replicas).");
   }
 
@@ -44,8 +44,7 @@ final class PlacementGroup {
    * Changes the table. If another node changes it at the same time, the change is repeated on the
    * new table.
    *
-   * @param change returns the same table if there is nothing to change; an exception that it throws
-   *     fails the future
+   * @param change returns the same table if there is nothing to change; if the function throws an exception, the returned future fails
    * @return the table that contains the change
    */
   CompletionStage<PlacementTable> change(UnaryOperator<PlacementTable> change) {
@@ -53,7 +52,7 @@ final class PlacementGroup {
   }
 
   private CompletionStage<PlacementTable> change(
-      UnaryOperator<PlacementTable> change, int attempts) {
+      UnaryOperator<PlacementTable> change, int attemptsLeft) {
     return read()
         .thenCompose(
             stored -> {
@@ -68,17 +67,17 @@ final class PlacementGroup {
                       result ->
                           result.equals(next)
                               ? CompletableFuture.completedStage(result)
-                              : retry(change, attempts - 1));
+                              : retry(change, attemptsLeft - 1));
             });
   }
 
   private CompletionStage<PlacementTable> retry(
-      UnaryOperator<PlacementTable> change, int attempts) {
-    return attempts > 0
-        ? change(change, attempts)
+      UnaryOperator<PlacementTable> change, int attemptsLeft) {
+    return attemptsLeft > 0
+        ? change(change, attemptsLeft)
         : CompletableFuture.failedStage(
             new IllegalStateException(
-                "Nothing was changed, because the placement also changed during each of "
+                "Nothing was changed, because a concurrent change of the placement interfered with each of "
                     + MAX_ATTEMPTS
                     + " attempts. Try again later."));
   }

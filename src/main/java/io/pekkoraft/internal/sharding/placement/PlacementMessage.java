@@ -13,12 +13,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * A message to the {@link PlacementActor} of a node. The actor may not be running, for example
- * while the node starts, so no sender relies on an answer.
+ * while the node starts, so no sender relies on a reply.
  */
 sealed interface PlacementMessage
     extends PlacementActor.Message, JsonSerializable, DeadLetterSuppression {
   /**
-   * The sender introduces itself.
+   * Tells the receiver which store the sender has, and asks for a {@link Greeting}.
    *
    * @param version the version of the table that the sender knows; 0 if it knows none
    */
@@ -26,7 +26,7 @@ sealed interface PlacementMessage
       implements PlacementMessage {}
 
   /**
-   * The answer to {@link Hello}.
+   * The reply to {@link Hello}.
    *
    * @param newer a table that the sender of the {@code Hello} may not know; empty if there is none
    */
@@ -35,17 +35,17 @@ sealed interface PlacementMessage
   /** Announces the sender's current table. */
   record TableChanged(PlacementTable table) implements PlacementMessage {}
 
-  /** Asks for a report. */
+  /** Asks a node for its {@link Report}. */
   record GetReport(ActorRef<Report> replyTo) implements PlacementMessage {}
 
   /**
-   * The state of a node.
+   * The state of a node, as the node reports it to the placement driver.
    *
-   * @param member its name as a cluster member
-   * @param version the version of the table that it knows
-   * @param placement the id of that table; empty if it knows none
-   * @param leads the groups that its peers lead
-   * @param types the entity types that it has started
+   * @param member the node's name as a cluster member
+   * @param version the version of the node's table
+   * @param placement the id of that table; empty if the node has no table
+   * @param leads the groups that the node's peers lead
+   * @param types the entity types that the node has started
    */
   record Report(
       String member,
@@ -68,7 +68,7 @@ sealed interface PlacementMessage
     }
   }
 
-  /** The placement actor of a node, whether it runs or not. */
+  /** A reference to the placement actor of a node. The actor may not be running. */
   static ActorRef<PlacementActor.Message> actorOn(ActorSystem<?> system, Address node) {
     return ActorRefResolver.get(system).resolveActorRef(node + "/system/" + PlacementActor.NAME);
   }

@@ -29,7 +29,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
-/** Reports and changes the placement, on any node. */
+/** The operations with which an operator inspects and changes the placement, from any node. */
 public final class PlacementOperations {
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -59,7 +59,7 @@ public final class PlacementOperations {
     var reports = new ArrayList<CompletableFuture<Optional<Report>>>();
     for (var member : placementView.directory().members()) {
       if (member.isReachable()) {
-        reports.add(report(member));
+        reports.add(requestReport(member));
       }
     }
     var moves = table.moves().stream().map(move -> status(table, move)).toList();
@@ -74,14 +74,14 @@ public final class PlacementOperations {
             RaftDispatchers.clients(system));
   }
 
-  private CompletableFuture<Optional<Report>> report(ClusterMember member) {
+  private CompletableFuture<Optional<Report>> requestReport(ClusterMember member) {
     return AskPattern.<PlacementActor.Message, Report>ask(
             PlacementMessage.actorOn(system, member.address()),
             GetReport::new,
             REPORT_TIMEOUT,
             system.scheduler())
         .toCompletableFuture()
-        .handle((report, late) -> Optional.ofNullable(report));
+        .handle((report, timeout) -> Optional.ofNullable(report));
   }
 
   private static String nodeOf(PlacementTable table, int store) {
@@ -116,7 +116,7 @@ public final class PlacementOperations {
     for (var report : reports) {
       var id =
           Optional.ofNullable(nodes.get(report.member())).flatMap(NodeInfo::store).map(Store::id);
-      id.ifPresent(known -> leaderCounts.put(known, ofEntities(report.leads()).size()));
+      id.ifPresent(known -> leaderCounts.put(known, entityGroups(report.leads()).size()));
       id.flatMap(table::storeWith)
           .ifPresent(number -> report.leads().forEach(group -> leaders.put(group, number)));
     }
@@ -138,31 +138,31 @@ public final class PlacementOperations {
         PlacementTable.peerOn(number).value(),
         stateOf(store, groups.isEmpty(), leaderCounts.containsKey(store.id())),
         Optional.of(store.zone()).filter(zone -> !zone.isEmpty()),
-        ofEntities(groups).size(),
+        entityGroups(groups).size(),
         leaderCounts.getOrDefault(store.id(), 0));
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */
-  private static SortedSet<String> ofEntities(SortedSet<String> groups) {
-    var some = new TreeSet<>(groups);
-    some.remove(PlacementTable.GROUP);
-    return some;
+  private static SortedSet<String> entityGroups(SortedSet<String> groups) {
+    var entityGroups = new TreeSet<>(groups);
+    entityGroups.remove(PlacementTable.GROUP);
+    return entityGroups;
   }
 
-  private static State stateOf(Store store, boolean isEmpty, boolean answers) {
+  private static State stateOf(Store store, boolean isEmpty, boolean hasReported) {
     return switch (store.state()) {
       case LOST, LOST_WHILE_DRAINING -> State.LOST;
       case DRAINING -> isEmpty ? State.DRAINED : State.DRAINING;
-      case UP -> answers ? State.UP : State.AWAY;
+      case UP -> hasReported ? State.UP : State.AWAY;
     };
   }
 
   /**
-   * Moves all replicas of a node to other nodes, or lets it have replicas again.
+   * Starts or ends the draining of a node. All replicas of a draining node are moved to other nodes.
    *
    * @param node the name of the node, {@code pekko-raft.sharding.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
-   *     fails with an {@link IllegalArgumentException} if there is no such node
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or its store is lost
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
     return placement
@@ -177,19 +177,19 @@ public final class PlacementOperations {
               }
               return next;
             })
-        .thenCompose(this::follow);
+        .thenCompose(this::applyLocally);
   }
 
   /**
-   * Hands a changed table to this node's placement actor and waits until the actor has handled it,
+   * Sends a changed table to this node's placement actor and waits until the actor has handled it,
    * so that a later {@link #status()} shows the change.
    */
-  private CompletionStage<Done> follow(PlacementTable changed) {
-    var here = PlacementMessage.actorOn(system, RaftNode.get(system).address());
-    here.tell(new TableChanged(changed));
+  private CompletionStage<Done> applyLocally(PlacementTable changed) {
+    var localActor = PlacementMessage.actorOn(system, RaftNode.get(system).address());
+    localActor.tell(new TableChanged(changed));
     return AskPattern.<PlacementActor.Message, Report>ask(
-            here, GetReport::new, REPORT_TIMEOUT, system.scheduler())
-        .handleAsync((followed, late) -> Done.done(), RaftDispatchers.clients(system));
+            localActor, GetReport::new, REPORT_TIMEOUT, system.scheduler())
+        .handleAsync((report, timeout) -> Done.done(), RaftDispatchers.clients(system));
   }
 
   /** The stores of a node that are not lost. */
@@ -218,6 +218,6 @@ public final class PlacementOperations {
 
   /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */
   public CompletionStage<Done> setPaused(boolean isPaused) {
-    return placement.change(table -> table.withPaused(isPaused)).thenCompose(this::follow);
+    return placement.change(table -> table.withPaused(isPaused)).thenCompose(this::applyLocally);
   }
 }

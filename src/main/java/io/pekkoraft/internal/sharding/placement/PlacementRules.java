@@ -15,8 +15,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The rules by which the placement table follows the nodes of the cluster: which stores it
- * contains, and which replicas are to be moved.
+ * Computes the next placement table from the observed state of the cluster: which stores the table contains, and which replicas are to be moved. A store is <em>present</em> while its node is running and reachable, and <em>away</em> otherwise.
  *
  * @param lostAfter how long a store may be away before its replicas are recreated on other stores
  * @param movesPerStore the maximum number of concurrent moves from or to one store
@@ -28,7 +27,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    * @param stores the stores of the nodes that are running and reachable
    * @param types the entity types that the nodes have started
    * @param away for how long each other store of the table has been away, by its number
-   * @param left the stores whose nodes have left the cluster, and the drained stores whose nodes
+   * @param departed the stores whose nodes have left the cluster, and the drained stores whose nodes
    *     have left and joined again
    * @param leaders the number of the store that leads each group, if the group has a leader
    */
@@ -36,7 +35,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
       Collection<Store> stores,
       SortedMap<String, EntityType> types,
       Map<Integer, Duration> away,
-      Set<Integer> left,
+      Set<Integer> departed,
       Map<String, Integer> leaders) {}
 
   /**
@@ -45,7 +44,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    * @param stores the candidates for the replicas of {@link PlacementTable#GROUP}
    * @param replicas the number of replicas of that group
    */
-  static PlacementTable first(String id, List<Store> stores, int replicas) {
+  static PlacementTable firstTable(String id, List<Store> stores, int replicas) {
     var table = PlacementTable.create(id);
     for (var store : byName(stores)) {
       table = table.withNewStore(store);
@@ -58,16 +57,16 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /**
-   * The next table, with the same version; the same table if nothing is to be changed.
+   * The next table; equal to {@code table} if nothing has to change. The caller increases the version.
    *
    * @param allowedMoves see {@link MovePlanner#next}
    */
   PlacementTable next(
       PlacementTable table, Observation observation, IntUnaryOperator allowedMoves) {
-    var next = withPresent(table, observation.stores());
-    next = withLost(next, observation.away());
-    next = withoutLeft(next, observation.left());
-    var available = available(next, observation.stores());
+    var next = withPresentStores(table, observation.stores());
+    next = withLostStores(next, observation.away());
+    next = withoutDeparted(next, observation.departed());
+    var available = storeNumbers(next, observation.stores());
     next = withTypes(next, observation.types(), available);
     return next.paused()
         ? next
@@ -77,8 +76,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
                 .next(allowedMoves));
   }
 
-  /** The numbers of the stores that are present. */
-  static Set<Integer> available(PlacementTable table, Collection<Store> present) {
+  /** The numbers of the given stores. Stores that are not in the table are omitted. */
+  static Set<Integer> storeNumbers(PlacementTable table, Collection<Store> present) {
     return present.stream()
         .flatMap(store -> table.storeWith(store.id()).stream())
         .collect(Collectors.toSet());
@@ -115,7 +114,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /** Adds new stores. A lost store that has returned can be used again, unless it was draining. */
-  private static PlacementTable withPresent(PlacementTable table, Collection<Store> stores) {
+  private static PlacementTable withPresentStores(PlacementTable table, Collection<Store> stores) {
     var next = table;
     for (var store : byName(stores)) {
       var number = next.storeWith(store.id());
@@ -127,10 +126,10 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     return next;
   }
 
-  /** Forgets lost and drained stores that have no replicas, when their nodes have left. */
-  private static PlacementTable withoutLeft(PlacementTable table, Set<Integer> left) {
+  /** Removes the departed stores that are lost or draining and have no replicas. */
+  private static PlacementTable withoutDeparted(PlacementTable table, Set<Integer> departed) {
     var next = table;
-    for (var number : left) {
+    for (var number : departed) {
       if (next.isDrained(number)) {
         next = next.withoutStore(number);
       }
@@ -139,11 +138,11 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /**
-   * Marks the stores as lost that have been away for {@code lostAfter}, but only while a majority
+   * Marks a store as lost when it has been away for {@code lostAfter}, but only while a majority
    * of the stores is present.
    */
-  private PlacementTable withLost(PlacementTable table, Map<Integer, Duration> away) {
-    if (!areMostPresent(table, table.stores().size() - away.size())) {
+  private PlacementTable withLostStores(PlacementTable table, Map<Integer, Duration> away) {
+    if (!isMajorityPresent(table, table.stores().size() - away.size())) {
       return table;
     }
     var next = table;
@@ -156,7 +155,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /** Whether more than half of the stores that are not lost are present. */
-  static boolean areMostPresent(PlacementTable table, int present) {
+  static boolean isMajorityPresent(PlacementTable table, int present) {
     var counted = table.stores().values().stream().filter(store -> !store.state().isLost()).count();
     return 2L * present > counted;
   }

@@ -21,11 +21,11 @@ record PlacementSettings(
     Duration warmUp,
     boolean balanceLeaders) {
   private static final int MAX_CAPACITY = 1_000_000;
-  private static final int MAX_MOVES = 100;
+  private static final int MAX_MOVES_PER_STORE = 100;
 
   PlacementSettings {
     requireInRange("capacity", capacity, MAX_CAPACITY);
-    requireInRange("moves-per-store", movesPerStore, MAX_MOVES);
+    requireInRange("moves-per-store", movesPerStore, MAX_MOVES_PER_STORE);
     requirePositive("lost-after", lostAfter);
     requireNotNegative("move-interval", moveInterval);
     requireNotNegative("warm-up", warmUp);

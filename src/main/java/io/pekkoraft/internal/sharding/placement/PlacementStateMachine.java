@@ -7,14 +7,14 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import java.util.Optional;
 
-/** Stores the placement table. */
+/** The state machine of the Raft group that stores the {@link PlacementTable}. */
 final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
   /**
    * @param table empty until the group has a table
    */
   record State(Optional<PlacementTable> table) implements JsonSerializable {}
 
-  /** Stores {@code table} if its version directly follows the stored version. */
+  /** Stores {@code table} if it has the id of the stored table and the next version. The first table must have version 1. The reply is the table that is stored afterwards, or {@code table} if there is still none. */
   record Replace(PlacementTable table) implements Command<PlacementTable>, JsonSerializable {}
 
   record Read() implements Query<State>, JsonSerializable {}

@@ -18,9 +18,7 @@ import java.util.stream.Stream;
  * its own, {@link #GROUP}, whose replicas are listed in the table like those of any other group.
  * Immutable.
  *
- * <p>A store is the data directory of a node. It gets a number when the table first contains it,
- * and no other store ever gets this number. The peer of a group on store 3 is {@code s3}. So a node
- * that has lost its data directory never starts a peer under the id of a lost one.
+ * <p>A store is the data directory of a node. A store gets a number when it is added to the table, and numbers are never reused. The number determines the id of the store's peers: in each group, the peer on store 3 is {@code s3}. So a node that has lost its data directory never starts a new peer under the id of a lost peer.
  *
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
@@ -29,7 +27,7 @@ import java.util.stream.Stream;
  * @param stores the stores by their numbers
  * @param types the entity types by name
  * @param groups the stores of each group, by the name of the group
- * @param moves the replicas that are being moved; the new store is not in {@code groups} yet
+ * @param moves the replicas that are being moved; the target store of a move is not in {@code groups} yet
  */
 record PlacementTable(
     String id,
@@ -53,7 +51,7 @@ record PlacementTable(
     moves = List.copyOf(moves);
   }
 
-  /** Whether replicas may be on a store. */
+  /** The state of a store, which determines whether the store may have replicas. */
   enum StoreState {
     /** The store may have replicas. */
     UP,
@@ -88,8 +86,7 @@ record PlacementTable(
     }
   }
 
-  /**
-   * A store.
+  /** The data directory of a node.
    *
    * @param id the id of the store, which is saved in its data directory
    * @param node the name of its node
@@ -129,7 +126,7 @@ record PlacementTable(
     return group.equals(GROUP) ? GROUP : group.substring(0, group.lastIndexOf('-'));
   }
 
-  /** The peers on a store have this id in all groups. */
+  /** The id of the peers on a store, which is the same in all groups. */
   static PeerId peerOn(int store) {
     return PeerId.of(PEER_PREFIX + store);
   }
@@ -144,14 +141,14 @@ record PlacementTable(
         .findFirst();
   }
 
-  /** The stores on which a group has peers, including one that is being added. */
+  /** The stores on which a group has peers, including the target of a move. */
   SortedSet<Integer> storesOf(String group) {
     var all = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
     moves.stream().filter(move -> move.group().equals(group)).forEach(move -> all.add(move.to()));
     return all;
   }
 
-  /** The groups that have a peer on a store, including those that are being added. */
+  /** The groups that have a peer on a store, including the groups with a move to that store. */
   SortedSet<String> groupsOn(int store) {
     var all = new TreeSet<String>();
     groups.forEach(
@@ -164,7 +161,7 @@ record PlacementTable(
     return all;
   }
 
-  /** Whether a store has no replicas and gets none. */
+  /** Whether a store is draining or lost, and has no replicas left. */
   boolean isDrained(int store) {
     return stores.get(store).state() != StoreState.UP && groupsOn(store).isEmpty();
   }
@@ -222,7 +219,7 @@ record PlacementTable(
   /**
    * Adds an entity type.
    *
-   * @param members the stores of each group, by its number
+   * @param members the stores of each group, by the group's number
    */
   PlacementTable withType(String name, EntityType type, List<SortedSet<Integer>> members) {
     var nextTypes = new TreeMap<>(types);
@@ -240,8 +237,8 @@ record PlacementTable(
     return with(stores, next, moves);
   }
 
-  PlacementTable withMoves(List<Move> more) {
-    return with(stores, groups, Stream.concat(moves.stream(), more.stream()).toList());
+  PlacementTable withMoves(List<Move> added) {
+    return with(stores, groups, Stream.concat(moves.stream(), added.stream()).toList());
   }
 
   /** Ends a move: the group has the new peer and no longer the old one. */
@@ -257,8 +254,8 @@ record PlacementTable(
 
   /** Ends a move without effect: the group keeps its old peer. */
   PlacementTable withCancelled(Move move) {
-    var left = new ArrayList<>(moves);
-    left.remove(move);
-    return with(stores, groups, left);
+    var remaining = new ArrayList<>(moves);
+    remaining.remove(move);
+    return with(stores, groups, remaining);
   }
 }

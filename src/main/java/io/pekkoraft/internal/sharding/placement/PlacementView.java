@@ -12,16 +12,15 @@ import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
 /**
- * The placement as this node knows it. Written by the {@link PlacementActor} only, read by any
- * thread.
+ * The placement as this node knows it. Only the {@link PlacementActor} changes the view; any thread may read it.
  */
 final class PlacementView implements PeerLocator {
-  private volatile Known known = new Known(Optional.empty(), Map.of(), NodeDirectory.EMPTY);
+  private volatile State state = new State(Optional.empty(), Map.of(), NodeDirectory.EMPTY);
   private volatile Optional<Integer> ownStore = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
       Optional.of(ReadinessProblem.external("the placement of the groups is not known yet."));
 
-  private record Known(
+  private record State(
       Optional<PlacementTable> table, Map<PeerId, Address> nodes, NodeDirectory directory) {}
 
   void update(Optional<PlacementTable> table, NodeDirectory directory) {
@@ -38,7 +37,7 @@ final class PlacementView implements PeerLocator {
                         nodes.put(PlacementTable.peerOn(number), address);
                       }
                     }));
-    known = new Known(table, Map.copyOf(nodes), directory);
+    state = new State(table, Map.copyOf(nodes), directory);
   }
 
   /**
@@ -64,11 +63,11 @@ final class PlacementView implements PeerLocator {
   }
 
   Optional<PlacementTable> table() {
-    return known.table();
+    return state.table();
   }
 
   NodeDirectory directory() {
-    return known.directory();
+    return state.directory();
   }
 
   /** The groups that have a peer on this node's store. */
@@ -80,7 +79,7 @@ final class PlacementView implements PeerLocator {
 
   /** The node of a peer; empty while no cluster member is known to have its store. */
   Optional<Address> nodeOf(PeerId peer) {
-    return Optional.ofNullable(known.nodes().get(peer));
+    return Optional.ofNullable(state.nodes().get(peer));
   }
 
   @Override
@@ -115,11 +114,11 @@ final class PlacementView implements PeerLocator {
 
   @Override
   public Set<Address> nodes() {
-    return Set.copyOf(known.nodes().values());
+    return Set.copyOf(state.nodes().values());
   }
 
   @Override
   public Set<Address> clients() {
-    return known.directory().memberAddresses();
+    return state.directory().memberAddresses();
   }
 }

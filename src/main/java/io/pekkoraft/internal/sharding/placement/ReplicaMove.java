@@ -15,12 +15,12 @@ import java.util.concurrent.CompletionStage;
  * replicas than before. Each step starts from the group's committed configuration, so another
  * driver can continue the move at any time.
  *
- * @param isTargetLost whether the new store is lost, so that its peer will not catch up
+ * @param isTargetLost whether the target store is lost, so that its peer will not catch up
  */
 record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   /** The result of a step. */
-  enum Next {
-    /** The group has taken a step, and the next one can follow at once. */
+  enum StepResult {
+    /** The step has succeeded, and the next step can follow at once. */
     CONTINUE,
     /** The new peer or the group is not ready yet. */
     WAIT,
@@ -39,31 +39,31 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   }
 
   /** Takes the next step. The future fails when the group refuses a change or does not answer. */
-  CompletionStage<Next> step() {
+  CompletionStage<StepResult> step() {
     return groups
-        .committedMembers(move.group())
-        .thenCompose(members -> members.map(this::step).orElseGet(() -> done(Next.WAIT)));
+        .committedConfiguration(move.group())
+        .thenCompose(members -> members.map(this::step).orElseGet(() -> resultOf(StepResult.WAIT)));
   }
 
   private RaftAdmin admin() {
     return groups.of(move.group()).admin();
   }
 
-  private CompletionStage<Next> step(VersionedConfiguration members) {
+  private CompletionStage<StepResult> step(VersionedConfiguration members) {
     var configuration = members.configuration();
-    var hasNew = configuration.voters().contains(to());
-    if (hasNew && !configuration.contains(from())) {
-      return done(Next.COMPLETED);
+    var isTargetVoter = configuration.voters().contains(to());
+    if (isTargetVoter && !configuration.contains(from())) {
+      return resultOf(StepResult.COMPLETED);
     }
-    if (!hasNew && isTargetLost) {
-      return done(Next.CANCELLED);
+    if (!isTargetVoter && isTargetLost) {
+      return resultOf(StepResult.CANCELLED);
     }
     return admin()
         .status(to())
-        .thenCompose(status -> isReady(status) ? transferOrChange(members) : done(Next.WAIT));
+        .thenCompose(status -> isReady(status) ? transferOrChange(members) : resultOf(StepResult.WAIT));
   }
 
-  private static CompletionStage<Next> done(Next next) {
+  private static CompletionStage<StepResult> resultOf(StepResult next) {
     return CompletableFuture.completedStage(next);
   }
 
@@ -76,18 +76,18 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
    * transfers leadership: a leader that removes itself would leave the group without a leader until
    * an election.
    */
-  private CompletionStage<Next> transferOrChange(VersionedConfiguration members) {
+  private CompletionStage<StepResult> transferOrChange(VersionedConfiguration members) {
     return admin()
         .status(from())
         .thenCompose(
             status ->
                 status.filter(RaftStatus::isLeader).isPresent()
                         && members.configuration().voters().size() > 1
-                    ? admin().transferLeadership().thenApply(successor -> Next.CONTINUE)
+                    ? admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE)
                     : change(members));
   }
 
-  private CompletionStage<Next> change(VersionedConfiguration members) {
+  private CompletionStage<StepResult> change(VersionedConfiguration members) {
     var change = members.change();
     if (!members.configuration().voters().contains(to())) {
       change = change.add(to());
@@ -95,6 +95,6 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     if (members.configuration().contains(from())) {
       change = change.remove(from());
     }
-    return admin().changeMembership(change).thenApply(changed -> Next.CONTINUE);
+    return admin().changeMembership(change).thenApply(changed -> StepResult.CONTINUE);
   }
 }

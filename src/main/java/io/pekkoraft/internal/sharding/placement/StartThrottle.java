@@ -15,12 +15,14 @@ import java.util.Set;
 final class StartThrottle {
   private final int maxWithoutLeader;
   private final long timeoutNanos;
-  private final Map<String, Long> withoutLeader = new HashMap<>();
+
+  /** The start time in nanoseconds of each peer that knows no leader yet, by its group. */
+  private final Map<String, Long> leaderlessSince = new HashMap<>();
   private final Set<String> started = new HashSet<>();
 
   /**
    * @param maxWithoutLeader no further peers start while this many started peers know no leader
-   * @param timeoutNanos the time after its start at which a peer without a leader no longer counts
+   * @param timeoutNanos for how long after its start a peer without a leader counts towards {@code maxWithoutLeader}
    */
   StartThrottle(int maxWithoutLeader, long timeoutNanos) {
     this.maxWithoutLeader = maxWithoutLeader;
@@ -29,7 +31,7 @@ final class StartThrottle {
 
   /** Records that the peer of a group knows its leader. */
   void leaderFound(String group) {
-    withoutLeader.remove(group);
+    leaderlessSince.remove(group);
   }
 
   /**
@@ -37,15 +39,15 @@ final class StartThrottle {
    * @return the groups whose peers to start now
    */
   List<String> next(Collection<String> wanted, long nowNanos) {
-    withoutLeader.values().removeIf(since -> nowNanos - since > timeoutNanos);
+    leaderlessSince.values().removeIf(since -> nowNanos - since > timeoutNanos);
     started.retainAll(wanted);
     var next = new ArrayList<String>();
     for (var group : wanted) {
-      if (withoutLeader.size() >= maxWithoutLeader) {
+      if (leaderlessSince.size() >= maxWithoutLeader) {
         break;
       }
       if (started.add(group)) {
-        withoutLeader.put(group, nowNanos);
+        leaderlessSince.put(group, nowNanos);
         next.add(group);
       }
     }

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Decides whether a node may open its store. A data directory can be copied, and two nodes with the
- * same journals could vote twice. If both nodes have opened their stores before they learn of each
+ * same journals could vote twice. If two nodes have opened the same store before they learn of each
  * other, the node that joined the cluster later closes its store.
  *
  * @param self the node, with its store
@@ -37,10 +37,10 @@ record StoreCheck(NodeInfo self) {
   Decision decide(NodeDirectory directory, boolean waitsForSilentMembers) {
     var others = directory.othersWithStoreOf(self);
     if (self.open()) {
-      return directory.isOpenedByOlder(self) ? copied(others) : new Decision.Open();
+      return directory.isOpenedByOlder(self) ? refuseAsCopy(others) : new Decision.Open();
     }
     if (others.stream().anyMatch(ClusterMember::isReachable)) {
-      return copied(others);
+      return refuseAsCopy(others);
     }
     if (!others.isEmpty()) {
       return new Decision.WaitForRemoval(
@@ -60,7 +60,7 @@ record StoreCheck(NodeInfo self) {
     return self.store().orElseThrow().id();
   }
 
-  private Decision copied(List<ClusterMember> others) {
+  private Decision refuseAsCopy(List<ClusterMember> others) {
     return new Decision.Refuse(
         "Store "
             + storeId()

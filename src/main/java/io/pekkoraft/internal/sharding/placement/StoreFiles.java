@@ -26,10 +26,10 @@ import java.util.regex.Pattern;
  * the node last knew it. They are written atomically, and synced before they are used.
  */
 final class StoreFiles {
-  private static final String STORE_ID = "store-id";
-  private static final String PLACEMENT = "placement";
+  private static final String STORE_ID_FILE = "store-id";
+  private static final String PLACEMENT_FILE = "placement";
   private static final String CHECK_DISK = ". Check the disk and the permissions.";
-  private static final Pattern LEGAL_ID = Pattern.compile("[0-9a-f-]{8,64}");
+  private static final Pattern VALID_ID = Pattern.compile("[0-9a-f-]{8,64}");
 
   /** Ignores unknown fields, because a newer version of the library may have added some. */
   private static final ObjectMapper JSON =
@@ -40,8 +40,7 @@ final class StoreFiles {
   /**
    * The placement as the node last knew it.
    *
-   * @param removed the peers that no longer belong on this store, but whose data may still be
-   *     there, each as its group and the number of the store, such as {@code Show-0/3}
+   * @param removed the peers that no longer belong on this store, but whose data may still exist. Each name consists of the group and the store's number, such as {@code Show-0/3}
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
     Saved {
@@ -55,7 +54,7 @@ final class StoreFiles {
 
   /**
    * @param directory created if it does not exist
-   * @throws UncheckedIOException when it can't be created
+   * @throws UncheckedIOException when the directory can't be created
    */
   static StoreFiles in(String directory) {
     try {
@@ -69,18 +68,18 @@ final class StoreFiles {
   }
 
   /**
-   * The id of this store; a new one if it has none.
+   * The id of this store. If the store has no id yet, this method creates and saves one.
    *
-   * @throws UncheckedIOException when it can't be read or written
+   * @throws UncheckedIOException when the file can't be read or written
    * @throws IllegalStateException when the file is damaged
    */
   String id() {
-    var file = directory.resolve(STORE_ID);
+    var file = directory.resolve(STORE_ID_FILE);
     if (read(file).isEmpty()) {
-      write(file, UUID.randomUUID().toString());
+      writeAtomically(file, UUID.randomUUID().toString());
     }
     var id = read(file).orElseThrow();
-    if (!LEGAL_ID.matcher(id).matches()) {
+    if (!VALID_ID.matcher(id).matches()) {
       throw damaged(file, "it has no valid id");
     }
     return id;
@@ -90,11 +89,11 @@ final class StoreFiles {
    * Reads the placement that {@link #save} has written last.
    *
    * @return empty when nothing was saved
-   * @throws UncheckedIOException when it can't be read
+   * @throws UncheckedIOException when the file can't be read
    * @throws IllegalStateException when the file is damaged
    */
   Optional<Saved> saved() {
-    var file = directory.resolve(PLACEMENT);
+    var file = directory.resolve(PLACEMENT_FILE);
     return read(file)
         .map(
             text -> {
@@ -109,11 +108,11 @@ final class StoreFiles {
   /**
    * Replaces the saved placement.
    *
-   * @throws UncheckedIOException when it can't be written
+   * @throws UncheckedIOException when the file can't be written
    */
   void save(Saved next) {
     try {
-      write(directory.resolve(PLACEMENT), JSON.writeValueAsString(next));
+      writeAtomically(directory.resolve(PLACEMENT_FILE), JSON.writeValueAsString(next));
     } catch (JsonProcessingException e) {
       throw new IllegalStateException("Can't serialize the placement table: " + e.getMessage(), e);
     }
@@ -140,18 +139,18 @@ final class StoreFiles {
     }
   }
 
-  private void write(Path file, String line) {
-    var next = file.resolveSibling(file.getFileName() + ".new");
+  private void writeAtomically(Path file, String line) {
+    var temporary = file.resolveSibling(file.getFileName() + ".new");
     try {
-      writeTo(next, line);
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      writeAndSync(temporary, line);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       DataDirectory.sync(directory);
     } catch (IOException e) {
       throw new UncheckedIOException("Can't write " + file + ": " + e + CHECK_DISK, e);
     }
   }
 
-  private static void writeTo(Path file, String line) throws IOException {
+  private static void writeAndSync(Path file, String line) throws IOException {
     try (var channel =
         FileChannel.open(
             file,

@@ -9,21 +9,29 @@ import org.slf4j.event.Level;
 
 /** Logs repeated messages without flooding the log. Time is counted in ticks. */
 final class ThrottledLog {
-  private static final Duration BEFORE_WARNING = Duration.ofSeconds(30);
-  private static final Duration BETWEEN_MESSAGES = Duration.ofMinutes(1);
+  private static final Duration WARNING_DELAY = Duration.ofSeconds(30);
+  private static final Duration REPEAT_INTERVAL = Duration.ofMinutes(1);
 
   private final int ticksBeforeWarning;
   private final int ticksBetweenMessages;
   private final BiConsumer<Level, String> log;
-  private final Map<Topic, Logged> logged = new EnumMap<>(Topic.class);
-  private final Map<Topic, Integer> ticksActive = new EnumMap<>(Topic.class);
+  private final Map<Topic, Logged> lastLogged = new EnumMap<>(Topic.class);
+  private final Map<Topic, Integer> conditionTicks = new EnumMap<>(Topic.class);
   private int ticks;
 
   /** Each topic is throttled separately. */
   enum Topic {
-    DECISION,
+
+    /** This node waits to use its store, must not use it, or can't write to it. */
+    STORE_STATE,
+
+    /** This node is not up in the cluster. */
     NOT_UP,
+
+    /** The data of a peer that was moved away can't be deleted. */
     REMOVED_PEERS,
+
+    /** The placement table can't be read or changed. */
     TABLE
   }
 
@@ -33,8 +41,8 @@ final class ThrottledLog {
    * @param tick the time between two ticks
    */
   ThrottledLog(Duration tick, BiConsumer<Level, String> log) {
-    this.ticksBeforeWarning = Math.toIntExact(BEFORE_WARNING.dividedBy(tick));
-    this.ticksBetweenMessages = Math.toIntExact(BETWEEN_MESSAGES.dividedBy(tick));
+    this.ticksBeforeWarning = Math.toIntExact(WARNING_DELAY.dividedBy(tick));
+    this.ticksBetweenMessages = Math.toIntExact(REPEAT_INTERVAL.dividedBy(tick));
     this.log = log;
   }
 
@@ -42,27 +50,26 @@ final class ThrottledLog {
     ticks++;
   }
 
-  /** Logs a message, unless it repeats the last one of its topic within a minute. */
+  /** Logs a message, unless it equals the last message of its topic and less than a minute has passed. */
   void log(Topic topic, Level level, String message) {
-    var last = logged.get(topic);
+    var last = lastLogged.get(topic);
     if (last == null
         || !last.message().equals(message)
         || ticks - last.tick() >= ticksBetweenMessages) {
       log.accept(level, message);
-      logged.put(topic, new Logged(message, ticks));
+      lastLogged.put(topic, new Logged(message, ticks));
     }
   }
 
   /**
-   * Warns of a condition that usually ends by itself: after half a minute, and then once a minute.
-   * Called with each tick.
+   * Warns of a condition that usually ends by itself. The warning is logged when the condition has lasted for 30 s, and then once a minute. Call this method at each tick.
    *
    * @param warning the warning; empty when the condition does not hold
    */
   void warnIfLasting(Topic topic, Optional<String> warning) {
     if (warning.isEmpty()) {
-      ticksActive.remove(topic);
-    } else if (ticksActive.merge(topic, 1, Integer::sum) % ticksBetweenMessages
+      conditionTicks.remove(topic);
+    } else if (conditionTicks.merge(topic, 1, Integer::sum) % ticksBetweenMessages
         == ticksBeforeWarning) {
       log.accept(Level.WARN, warning.get());
     }

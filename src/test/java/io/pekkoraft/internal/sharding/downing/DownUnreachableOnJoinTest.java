@@ -24,7 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class DownUnreachableOnJoinTest {
-  private static Config with(String settings) {
+  private static Config configWith(String settings) {
     return ConfigFactory.parseString(settings)
         .withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"))
         .withFallback(ConfigFactory.defaultReference())
@@ -33,8 +33,8 @@ class DownUnreachableOnJoinTest {
 
   @Test
   @DisplayName(
-      "a node with pekko-raft-cluster can join a cluster with or without a downing provider")
-  void joins() {
+      "a node that includes pekko-raft-cluster.conf can join a cluster with or without a downing provider")
+  void joinsWithAnyProvider() {
     var resolver = "org.apache.pekko.cluster.sbr.SplitBrainResolverProvider";
     for (var provider : List.of("", resolver)) {
       var downingProvider = "pekko.cluster.downing-provider-class = \"" + provider + "\"\n";
@@ -52,31 +52,31 @@ class DownUnreachableOnJoinTest {
 
   @Test
   @DisplayName("down-unreachable-after must be a positive duration")
-  void settings() {
-    assertThat(DownUnreachableOnJoin.limitOf(with("").getConfig("pekko-raft")))
+  void timeoutMustBePositive() {
+    assertThat(DownUnreachableOnJoin.downingTimeout(configWith("").getConfig("pekko-raft")))
         .isEqualTo(Duration.ofSeconds(5));
-    var none = with("pekko-raft.sharding.down-unreachable-after = 0s").getConfig("pekko-raft");
-    assertThatThrownBy(() -> DownUnreachableOnJoin.limitOf(none))
+    var zeroTimeout = configWith("pekko-raft.sharding.down-unreachable-after = 0s").getConfig("pekko-raft");
+    assertThatThrownBy(() -> DownUnreachableOnJoin.downingTimeout(zeroTimeout))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.sharding.down-unreachable-after = 0s");
   }
 
   @Test
   @DisplayName("downing does not start if the application has its own downing provider")
-  void ownProvider() {
+  void yieldsToOwnProvider() {
     for (var provider : List.of("", DownUnreachableOnJoin.class.getName())) {
-      assertThatThrownBy(() -> startWithInvalidLimit(provider), "provider \"%s\"", provider)
+      assertThatThrownBy(() -> startWithInvalidTimeout(provider), "provider \"%s\"", provider)
           .isInstanceOf(IllegalArgumentException.class);
     }
-    assertThatCode(() -> startWithInvalidLimit("example.OwnProvider")).doesNotThrowAnyException();
+    assertThatCode(() -> startWithInvalidTimeout("example.OwnProvider")).doesNotThrowAnyException();
   }
 
-  /** Throws an exception if downing starts, because its limit is invalid. */
-  private static void startWithInvalidLimit(String downingProvider) {
+  /** Throws an exception if downing starts, because the downing timeout is invalid. */
+  private static void startWithInvalidTimeout(String downingProvider) {
     var settings =
         "pekko { actor.provider = local, cluster.downing-provider-class = \"%s\" }\n"
             + "pekko-raft.sharding.down-unreachable-after = 0s";
-    var testKit = ActorTestKit.create("node", with(settings.formatted(downingProvider)));
+    var testKit = ActorTestKit.create("node", configWith(settings.formatted(downingProvider)));
     try {
       DownUnreachableOnJoin.startUnlessConfigured(testKit.system(), () -> false);
     } finally {
@@ -88,7 +88,7 @@ class DownUnreachableOnJoinTest {
   @DisplayName(
       "a quarantined node downs itself, although the application blocks Pekko's default"
           + " dispatcher")
-  void quarantined() throws Exception {
+  void quarantinedNodeDownsItself() throws Exception {
     var settings =
         """
         pekko {
@@ -103,7 +103,7 @@ class DownUnreachableOnJoinTest {
           remote.artery { transport = tcp, canonical { hostname = "127.0.0.1", port = 0 } }
         }
         """;
-    var testKit = ActorTestKit.create("node", with(settings));
+    var testKit = ActorTestKit.create("node", configWith(settings));
     var isUnblocked = new CompletableFuture<Void>();
     try {
       var cluster = Cluster.get(testKit.system());

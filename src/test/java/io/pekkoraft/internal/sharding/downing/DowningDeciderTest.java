@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DowningDeciderTest {
-  private static final long LIMIT = 5;
+  private static final long TIMEOUT_NANOS = 5;
 
   private static Address address(int number) {
     return new Address("pekko", "shop", "10.0.0." + number, 7400);
@@ -39,17 +39,17 @@ class DowningDeciderTest {
     return all;
   }
 
-  private static DowningDecider of(int self) {
-    return new DowningDecider(node(self), LIMIT, () -> false);
+  private static DowningDecider deciderOn(int self) {
+    return new DowningDecider(node(self), TIMEOUT_NANOS, () -> false);
   }
 
   /** Creates the members 1, 2 and so on from their states; a leading minus means unreachable. */
   private static List<MemberView> members(String states) {
     var all = states.split(" ");
-    return IntStream.range(0, all.length).mapToObj(i -> seen(i + 1, all[i])).toList();
+    return IntStream.range(0, all.length).mapToObj(i -> member(i + 1, all[i])).toList();
   }
 
-  private static MemberView seen(int number, String state) {
+  private static MemberView member(int number, String state) {
     var isUnreachable = state.startsWith("-");
     return new MemberView(
         node(number), status(isUnreachable ? state.substring(1) : state), !isUnreachable, true);
@@ -67,21 +67,21 @@ class DowningDeciderTest {
     };
   }
 
-  private static DowningDecision afterLimit(DowningDecider downingDecider, String states) {
+  private static DowningDecision decideAfterTimeout(DowningDecider downingDecider, String states) {
     downingDecider.decide(members(states), 0);
-    return downingDecider.decide(members(states), LIMIT);
+    return downingDecider.decide(members(states), TIMEOUT_NANOS);
   }
 
   @Test
   @DisplayName("nodes that only send commands do not count towards the majority")
-  void nodesWithoutEntities() {
+  void nodesWithoutStoreDoNotCount() {
     var members = new ArrayList<>(members("up up -up joining"));
     for (var number = 5; number <= 9; number++) {
       members.add(new MemberView(node(number), MemberStatus.up(), false, false));
     }
-    var downingDecider = of(1);
+    var downingDecider = deciderOn(1);
     downingDecider.decide(members, 0);
-    assertThat(downingDecider.decide(members, LIMIT))
+    assertThat(downingDecider.decide(members, TIMEOUT_NANOS))
         .isEqualTo(new DownUnreachable(addresses(3, 5, 6, 7, 8, 9), addresses(4)));
   }
 
@@ -101,7 +101,7 @@ class DowningDeciderTest {
   void downsUnreachable(String states, String unreachable) {
     var numbers =
         Arrays.stream(unreachable.split(" ")).map(Integer::valueOf).toArray(Integer[]::new);
-    assertThat(afterLimit(of(1), states))
+    assertThat(decideAfterTimeout(deciderOn(1), states))
         .isInstanceOfSatisfying(
             DownUnreachable.class,
             decision -> assertThat(decision.unreachable()).isEqualTo(addresses(numbers)));
@@ -116,8 +116,8 @@ class DowningDeciderTest {
     "up joining -up -up -up,    2, 5",
     "up -down -up -joining,     2, 4"
   })
-  void tooFew(String states, int reachable, int all) {
-    assertThat(afterLimit(of(1), states))
+  void minorityDownsNoMember(String states, int reachable, int all) {
+    assertThat(decideAfterTimeout(deciderOn(1), states))
         .isInstanceOfSatisfying(
             TooFewReachable.class,
             few -> {
@@ -139,17 +139,17 @@ class DowningDeciderTest {
     "up joining -exiting"
   })
   void noNodeIsBlocked(String states) {
-    assertThat(afterLimit(of(1), states)).isEqualTo(new KeepAll());
+    assertThat(decideAfterTimeout(deciderOn(1), states)).isEqualTo(new KeepAll());
   }
 
   @Test
   @DisplayName("of the reachable members that are up, the one with the lowest address decides")
-  void lowestDecides() {
-    assertThat(afterLimit(of(2), "-up up joining up")).isInstanceOf(DownUnreachable.class);
-    assertThat(afterLimit(of(4), "-up up joining up")).isEqualTo(new KeepAll());
-    assertThat(afterLimit(of(3), "-up up joining up")).isEqualTo(new KeepAll());
-    assertThat(afterLimit(of(2), "leaving up joining -up")).isInstanceOf(DownUnreachable.class);
-    assertThat(afterLimit(of(1), "leaving up joining -up")).isEqualTo(new KeepAll());
+  void lowestAddressDecides() {
+    assertThat(decideAfterTimeout(deciderOn(2), "-up up joining up")).isInstanceOf(DownUnreachable.class);
+    assertThat(decideAfterTimeout(deciderOn(4), "-up up joining up")).isEqualTo(new KeepAll());
+    assertThat(decideAfterTimeout(deciderOn(3), "-up up joining up")).isEqualTo(new KeepAll());
+    assertThat(decideAfterTimeout(deciderOn(2), "leaving up joining -up")).isInstanceOf(DownUnreachable.class);
+    assertThat(decideAfterTimeout(deciderOn(1), "leaving up joining -up")).isEqualTo(new KeepAll());
   }
 
   @Test
@@ -157,7 +157,7 @@ class DowningDeciderTest {
       "a node that waits for the shard coordinator makes the decision itself, by the same rules")
   void needsCoordinator() {
     var isNeeded = new AtomicBoolean(true);
-    var downingDecider = new DowningDecider(node(3), LIMIT, isNeeded::get);
+    var downingDecider = new DowningDecider(node(3), TIMEOUT_NANOS, isNeeded::get);
     assertThat(downingDecider.decide(members("-up up up"), 0)).isEqualTo(new KeepAll());
     isNeeded.set(false);
     assertThat(downingDecider.decide(members("-up up up"), 5)).isEqualTo(new KeepAll());
@@ -172,9 +172,9 @@ class DowningDeciderTest {
   }
 
   @Test
-  @DisplayName("a member is not downed before the configured time")
-  void waits() {
-    var downingDecider = of(1);
+  @DisplayName("a member is not downed before the downing timeout has expired")
+  void waitsForTimeout() {
+    var downingDecider = deciderOn(1);
     assertThat(downingDecider.decide(members("up up -up"), 0)).isEqualTo(new KeepAll());
     assertThat(downingDecider.decide(members("up -down -up"), 100)).isEqualTo(new KeepAll());
     assertThat(downingDecider.decide(members("up -down -up"), 104)).isEqualTo(new KeepAll());
@@ -186,9 +186,9 @@ class DowningDeciderTest {
   @DisplayName(
       "the downing timeout restarts if, in between, no node was waiting or the member was"
           + " reachable")
-  void timeStartsAgain() {
+  void timeoutRestarts() {
     for (var meanwhile : List.of("up up up -up", "up joining up up")) {
-      var downingDecider = of(1);
+      var downingDecider = deciderOn(1);
       downingDecider.decide(members("up joining up -up"), 0);
       assertThat(downingDecider.decide(members(meanwhile), 3)).isEqualTo(new KeepAll());
       assertThat(downingDecider.decide(members("up joining up -up"), 6)).isEqualTo(new KeepAll());
@@ -200,8 +200,8 @@ class DowningDeciderTest {
 
   @Test
   @DisplayName("a member that became unreachable later gets its own full downing timeout")
-  void eachHasItsTime() {
-    var downingDecider = of(1);
+  void timeoutIsPerMember() {
+    var downingDecider = deciderOn(1);
     downingDecider.decide(members("up joining up up -up"), 0);
     downingDecider.decide(members("up joining up -up -up"), 4);
     assertThat(downingDecider.decide(members("up joining up -up -up"), 5))
@@ -213,12 +213,12 @@ class DowningDeciderTest {
   }
 
   @Test
-  @DisplayName("a downed member neither waits nor counts towards the majority")
+  @DisplayName("a downed member counts neither as a waiting node nor towards the majority")
   void alreadyDowned() {
-    var downingDecider = of(1);
-    assertThat(afterLimit(downingDecider, "up joining up -up -up"))
+    var downingDecider = deciderOn(1);
+    assertThat(decideAfterTimeout(downingDecider, "up joining up -up -up"))
         .isInstanceOf(DownUnreachable.class);
-    // Before they are removed, the waiting node and another one also become unreachable.
+    // Before the downed members 4 and 5 are removed, members 2 and 3 become unreachable.
     downingDecider.decide(members("up -joining -up -down -down"), 10);
     assertThat(downingDecider.decide(members("up -joining -up -down -down"), 20))
         .isEqualTo(new KeepAll());
@@ -229,17 +229,17 @@ class DowningDeciderTest {
 
   @Test
   @DisplayName("a restarted node and its earlier membership count as one node")
-  void oneAddress() {
+  void restartedNodeCountsOnce() {
     var members =
         List.of(
-            seen(1, "up"),
+            member(1, "up"),
             new MemberView(UniqueAddress.apply(address(2), 1L), MemberStatus.down(), false, true),
             new MemberView(UniqueAddress.apply(address(2), 2L), MemberStatus.joining(), true, true),
-            seen(3, "-up"),
-            seen(4, "-up"));
-    var downingDecider = of(1);
+            member(3, "-up"),
+            member(4, "-up"));
+    var downingDecider = deciderOn(1);
     downingDecider.decide(members, 0);
-    assertThat(downingDecider.decide(members, LIMIT))
+    assertThat(downingDecider.decide(members, TIMEOUT_NANOS))
         .isEqualTo(new TooFewReachable(addresses(3, 4), addresses(2), 2, 4));
   }
 }

@@ -27,9 +27,9 @@ class SeedNodesTest {
   @Test
   @DisplayName(
       "a node that is its own only seed node is refused, because it would not find the others")
-  void onlyItself() {
+  void refusesOnlyItself() {
     for (var seeds : List.of(List.of(N1), List.of(N1, N1))) {
-      assertThatThrownBy(() -> SeedNodes.requireOthers(seeds, SELF, 3))
+      assertThatThrownBy(() -> SeedNodes.requireOtherSeedNode(seeds, SELF, 3))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("pekko.cluster.seed-nodes")
           .hasMessageContaining(N1);
@@ -37,22 +37,22 @@ class SeedNodesTest {
   }
 
   @Test
-  @DisplayName("another seed node, no seed nodes, or a single expected node is accepted")
-  void others() {
+  @DisplayName("the seed nodes are accepted if they include another node, if there are none, or if groups have only one replica")
+  void acceptsOtherSeedNodes() {
     assertThatCode(
             () -> {
-              SeedNodes.requireOthers(List.of(N1, N2), SELF, 3);
-              SeedNodes.requireOthers(List.of(N2), SELF, 3);
-              SeedNodes.requireOthers(List.of(N1), SELF, 1);
-              SeedNodes.requireOthers(List.of(), SELF, 3);
+              SeedNodes.requireOtherSeedNode(List.of(N1, N2), SELF, 3);
+              SeedNodes.requireOtherSeedNode(List.of(N2), SELF, 3);
+              SeedNodes.requireOtherSeedNode(List.of(N1), SELF, 1);
+              SeedNodes.requireOtherSeedNode(List.of(), SELF, 3);
             })
         .doesNotThrowAnyException();
   }
 
   @Test
   @DisplayName(
-      "a node that was started before the cluster joins it long before Pekko's next attempt")
-  void asksAgain() throws Exception {
+      "a node that starts before the first seed node joins without waiting for seed-node-timeout")
+  void retriesJoining() throws Exception {
     var ports = List.of(FreePorts.next(), FreePorts.next());
     var second = start(ports.get(1), ports);
     var started = new ArrayList<>(List.of(second));

@@ -49,7 +49,7 @@ class ClusterObserverTest {
 
   private void report(int node, long now, String... leads) {
     var types = new TreeMap<>(Map.of("Show", TYPE));
-    observer.received(
+    observer.recordReport(
         new Report("m" + node, 1, "t", new TreeSet<>(Stream.of(leads).toList()), types), now);
   }
 
@@ -66,42 +66,42 @@ class ClusterObserverTest {
       }
       observe(members(1, 2, 3, 4), second * SECOND);
     }
-    var seen = observe(members(1, 2, 3, 4), 10 * SECOND);
-    assertThat(seen.stores()).containsExactly(store(1), store(2), store(3));
-    assertThat(seen.away()).containsOnlyKeys(4);
-    assertThat(seen.away().get(4)).isBetween(Duration.ofSeconds(6), Duration.ofSeconds(8));
-    assertThat(seen.left()).as("it is still a member").isEmpty();
-    assertThat(observe(members(1, 2, 3), 10 * SECOND).left()).containsExactly(4);
+    var observation = observe(members(1, 2, 3, 4), 10 * SECOND);
+    assertThat(observation.stores()).containsExactly(store(1), store(2), store(3));
+    assertThat(observation.away()).containsOnlyKeys(4);
+    assertThat(observation.away().get(4)).isBetween(Duration.ofSeconds(6), Duration.ofSeconds(8));
+    assertThat(observation.departed()).as("the node of store 4 is still a member").isEmpty();
+    assertThat(observe(members(1, 2, 3), 10 * SECOND).departed()).containsExactly(4);
     assertThat(observer.presentFor(Duration.ofSeconds(10), 10 * SECOND)).containsExactly(1, 2, 3);
   }
 
   @Test
-  @DisplayName("a silent member without a store does not hide that another node has left")
-  void leftWithSilentMember() {
+  @DisplayName("a node counts as departed even if a member without a store has sent no information")
+  void departureDespiteSilentMember() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
-    assertThat(observe(withSilentMember(false), 0).left()).containsExactly(4);
-    assertThat(observe(withSilentMember(true), 0).left())
+    assertThat(observe(withSilentMember(false), 0).departed()).containsExactly(4);
+    assertThat(observe(withSilentMember(true), 0).departed())
         .as("the silent member may have store 4")
         .isEmpty();
   }
 
   @Test
   @DisplayName(
-      "a drained store counts as having left if its node has restarted since the store was drained")
-  void restartedWithinAMoment() {
+      "a drained store counts as departed if its node has restarted since the store was drained")
+  void drainedStoreDepartsOnRestart() {
     var drained = table.withStore(4, store -> store.withState(StoreState.DRAINING));
     var before = members(1, 2, 3, 4);
     observer.observe(table, before, 0);
     IntStream.of(1, 2, 3, 4).forEach(node -> report(node, 0));
-    assertThat(observer.observe(drained, before, 0).left()).isEmpty();
+    assertThat(observer.observe(drained, before, 0).departed()).isEmpty();
 
     var nodes = new HashMap<>(before.nodes());
     nodes.remove("m4");
     nodes.put("m4-again", new NodeInfo("m4-again", Optional.of(store(4)), true));
     var after = new NodeDirectory(before.members(), nodes);
-    assertThat(observer.observe(drained, after, 0).left()).containsExactly(4);
-    assertThat(observer.observe(table, after, 0).left()).as("store 4 is not drained").isEmpty();
-    assertThat(observer.observe(drained, after, 0).left())
+    assertThat(observer.observe(drained, after, 0).departed()).containsExactly(4);
+    assertThat(observer.observe(table, after, 0).departed()).as("store 4 is not drained").isEmpty();
+    assertThat(observer.observe(drained, after, 0).departed())
         .as("store 4 was drained only after the restart")
         .isEmpty();
   }
@@ -118,7 +118,7 @@ class ClusterObserverTest {
   @DisplayName("a node with the data of another cluster is not present")
   void otherCluster() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
-    observer.received(new Report("m4", 1, "other", new TreeSet<>(), new TreeMap<>()), 0);
+    observer.recordReport(new Report("m4", 1, "other", new TreeSet<>(), new TreeMap<>()), 0);
     assertThat(observe(members(1, 2, 3, 4), 0).stores())
         .containsExactly(store(1), store(2), store(3));
   }
@@ -127,20 +127,20 @@ class ClusterObserverTest {
   @DisplayName("a new entity type is observed only when all nodes with a store have started it")
   void types() {
     report(1, 0);
-    observer.received(new Report("m2", 1, "t", new TreeSet<>(), new TreeMap<>()), 0);
-    var without = tableWithStores(2);
-    assertThat(observer.observe(without, members(1, 2), 0).types()).isEmpty();
+    observer.recordReport(new Report("m2", 1, "t", new TreeSet<>(), new TreeMap<>()), 0);
+    var tableWithoutType = tableWithStores(2);
+    assertThat(observer.observe(tableWithoutType, members(1, 2), 0).types()).isEmpty();
     report(2, 1);
-    assertThat(observer.observe(without, members(1, 2), 1).types()).containsOnlyKeys("Show");
+    assertThat(observer.observe(tableWithoutType, members(1, 2), 1).types()).containsOnlyKeys("Show");
   }
 
   @Test
-  @DisplayName("after a leadership transfer, an older report of the group's leader is ignored")
+  @DisplayName("after a leadership transfer, an older report that names the former leader is ignored")
   void leaders() {
     report(1, 0, "Show-0");
     var directory = members(1, 2, 3, 4);
     assertThat(observer.leaders(table, directory, 0)).containsEntry("Show-0", 1);
-    observer.transferred(new Transfer("Show-0", 2), 1);
+    observer.recordTransfer(new Transfer("Show-0", 2), 1);
     assertThat(observer.leaders(table, directory, 1)).containsEntry("Show-0", 2);
     assertThat(observe(directory, 5 * SECOND).leaders()).as("no recent report").isEmpty();
   }

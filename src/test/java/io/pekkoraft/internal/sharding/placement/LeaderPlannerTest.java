@@ -12,7 +12,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class LeaderPlannerTest {
-  private static final int MANY = 1000;
+  private static final int NO_LIMIT = 1000;
 
   private static PlacementTable table(int stores, Map<String, Set<Integer>> groups) {
     var table = tableWithStores(stores);
@@ -25,7 +25,7 @@ class LeaderPlannerTest {
   @Test
   @DisplayName(
       "a store that leads all groups transfers leadership until the leaders are evenly spread")
-  void even() {
+  void spreadsLeadersEvenly() {
     var groups = new TreeMap<String, Set<Integer>>();
     var leaders = new TreeMap<String, Integer>();
     for (var i = 0; i < 7; i++) {
@@ -33,25 +33,25 @@ class LeaderPlannerTest {
       leaders.put("Show-" + i, 1);
     }
     var table = table(3, groups);
-    var transfers = new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(MANY);
+    var transfers = new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(NO_LIMIT);
     assertThat(transfers).hasSize(4);
     assertThat(transfers.stream().filter(transfer -> transfer.to() == 2)).hasSize(2);
     assertThat(new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(1)).hasSize(1);
-    assertThat(new LeaderPlanner(table, Set.of(1), leaders).next(MANY))
-        .as("the others have not been present for long enough")
+    assertThat(new LeaderPlanner(table, Set.of(1), leaders).next(NO_LIMIT))
+        .as("stores 2 and 3 have not been present for long enough")
         .isEmpty();
   }
 
   @Test
   @DisplayName("leaders are balanced through a third store if two stores have no group in common")
-  void throughOthers() {
+  void balancesThroughThirdStore() {
     var table =
         table(
             3,
             Map.of(
                 "a-0", Set.of(1, 2), "a-1", Set.of(1, 2), "a-2", Set.of(2, 3), "a-3", Set.of(2)));
     var leaders = Map.of("a-0", 1, "a-1", 1, "a-2", 2);
-    assertThat(new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(MANY))
+    assertThat(new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(NO_LIMIT))
         .hasSize(2)
         .contains(new Transfer("a-2", 3))
         .anyMatch(transfer -> transfer.to() == 2);

@@ -20,11 +20,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class MovePlannerTest {
-  private static final int MANY = 1000;
+  private static final int HIGH_LIMIT = 1000;
   private static final IntUnaryOperator NO_RATE_LIMIT = store -> MoveRateLimiter.UNLIMITED;
 
   /**
-   * A table of stores in these zones, and an entity type whose groups are on the first {@code
+   * A table with one store for each element of {@code zones}, and with an entity type whose groups are on the first {@code
    * storesInUse} stores.
    */
   private static PlacementTable table(int groups, int storesInUse, String... zones) {
@@ -40,20 +40,19 @@ class MovePlannerTest {
   }
 
   private static List<Move> moves(PlacementTable table) {
-    return new MovePlanner(table, table.stores().keySet(), MANY).next(NO_RATE_LIMIT);
+    return new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(NO_RATE_LIMIT);
   }
 
-  /** The table after all moves. */
-  private static PlacementTable after(PlacementTable table) {
-    return complete(table, new ArrayList<>());
+  private static PlacementTable afterAllMoves(PlacementTable table) {
+    return completeAllMoves(table, new ArrayList<>());
   }
 
   /** Completes all moves and adds them to {@code moved}. */
-  private static PlacementTable complete(PlacementTable table, List<Move> moved) {
+  private static PlacementTable completeAllMoves(PlacementTable table, List<Move> moved) {
     var next = table;
     for (var moves = moves(next); !moves.isEmpty(); moves = moves(next)) {
       moved.addAll(moves);
-      assertThat(moved).hasSizeLessThan(MANY);
+      assertThat(moved).hasSizeLessThan(HIGH_LIMIT);
       next = next.withMoves(moves);
       for (var move : moves) {
         next = next.withCompleted(move);
@@ -67,12 +66,12 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("new nodes get their share with as few moves as possible")
+  @DisplayName("new stores get their share of replicas with as few moves as possible")
   void fewMoves() {
     var before = table(16, 3, "", "", "", "", "", "");
     assertThat(loads(before)).containsExactly(16, 16, 16, 0, 0, 0);
     var moved = new ArrayList<Move>();
-    assertThat(loads(complete(before, moved))).containsOnly(8);
+    assertThat(loads(completeAllMoves(before, moved))).containsOnly(8);
     assertThat(moved).hasSize(24);
   }
 
@@ -92,12 +91,12 @@ class MovePlannerTest {
             .withNewStore(new Store("b", "n2", "", 10, StoreState.UP))
             .withNewStore(new Store("c", "n3", "", 1, StoreState.UP));
     assertThat(loads(before)).containsExactly(10, 0, 0);
-    assertThat(loads(after(before))).containsExactly(5, 5, 0);
+    assertThat(loads(afterAllMoves(before))).containsExactly(5, 5, 0);
   }
 
   @Test
   @DisplayName("the same table leads to the same moves")
-  void repeatable() {
+  void isDeterministic() {
     var table = table(1, 3, "a", "a", "a", "b", "c");
     var moves = moves(table);
     assertThat(moves).isNotEmpty();
@@ -108,12 +107,12 @@ class MovePlannerTest {
 
   @Test
   @DisplayName("a store takes part in a limited number of moves at a time")
-  void limited() {
+  void limitsConcurrentMoves() {
     var table = table(16, 3, "", "", "", "");
     var moves = new MovePlanner(table, table.stores().keySet(), 2).next(NO_RATE_LIMIT);
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
-    var underWay = table.withMoves(moves);
-    assertThat(new MovePlanner(underWay, table.stores().keySet(), 2).next(NO_RATE_LIMIT)).isEmpty();
+    var inProgress = table.withMoves(moves);
+    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next(NO_RATE_LIMIT)).isEmpty();
   }
 
   @Test
@@ -125,7 +124,7 @@ class MovePlannerTest {
     // The third zone is added later.
     var table = table(16, 4, "a", "a", "b", "b", "c", "c");
     assertThat(table.groups().values()).allMatch(stores -> zones(table, stores) == 2);
-    var next = after(table);
+    var next = afterAllMoves(table);
     assertThat(next.groups().values()).allMatch(stores -> zones(next, stores) == 3);
   }
 
@@ -140,35 +139,35 @@ class MovePlannerTest {
         table(20, 3, "", "", "", "")
             .withStore(4, store -> new Store(store.id(), "n4", "", 200, StoreState.UP));
     // A store has at most one replica of each group.
-    assertThat(loads(after(table)).get(3)).isBetween(19, 20);
+    assertThat(loads(afterAllMoves(table)).get(3)).isBetween(19, 20);
   }
 
   @Test
-  @DisplayName("a store is drained, and a lost one is replaced, before anything is balanced")
-  void leavesStores() {
+  @DisplayName("replicas move off draining and lost stores before any move for balancing")
+  void drainsBeforeBalancing() {
     var draining =
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
     assertThat(moves(draining)).isNotEmpty().allMatch(move -> move.from() == 2);
-    assertThat(after(draining).groupsOn(2)).isEmpty();
+    assertThat(afterAllMoves(draining).groupsOn(2)).isEmpty();
 
     var lost = table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var moves = new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(NO_RATE_LIMIT);
+    var moves = new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(NO_RATE_LIMIT);
     assertThat(moves).isNotEmpty().allMatch(move -> move.from() == 2);
   }
 
   @Test
-  @DisplayName("the limit on new moves does not delay moves away from a lost store")
+  @DisplayName("the rate limit does not delay moves away from a lost store")
   void limitsNewMoves() {
     var draining =
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
     var planned = moves(draining);
     assertThat(planned).hasSizeGreaterThan(1);
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(store -> 0)).isEmpty();
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), MANY).next(store -> 1))
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 0)).isEmpty();
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 1))
         .containsExactly(planned.get(0));
 
     var lost = draining.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), MANY).next(store -> 0))
+    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(store -> 0))
         .hasSameSizeAs(planned);
   }
 
@@ -180,28 +179,28 @@ class MovePlannerTest {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
     var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(planner(draining).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isEmpty();
+    assertThat(plannerWithoutStore2(draining).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isEmpty();
 
     var lost = table.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(planner(lost).withLeaders(Map.of(), Set.of()).next(NO_RATE_LIMIT)).isEmpty();
-    var moves = planner(lost).withLeaders(Map.of(), started).next(NO_RATE_LIMIT);
+    assertThat(plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(NO_RATE_LIMIT)).isEmpty();
+    var moves = plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(NO_RATE_LIMIT);
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
-    var underWay = lost.withMoves(moves);
-    assertThat(planner(underWay).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isNotEmpty();
+    var inProgress = lost.withMoves(moves);
+    assertThat(plannerWithoutStore2(inProgress).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isNotEmpty();
     assertThat(
-            planner(underWay)
+            plannerWithoutStore2(inProgress)
                 .withLeaders(SamplePlacement.leadersOf(lost), started)
                 .next(NO_RATE_LIMIT))
         .isEmpty();
   }
 
   @Test
-  @DisplayName("a store that may begin no move does not delay the moves of other stores")
+  @DisplayName("a store that has reached its rate limit does not delay the moves of other stores")
   void limitsEachStore() {
     var table = table(12, 3, "", "", "", "", "", "");
 
     var moves =
-        new MovePlanner(table, table.stores().keySet(), MANY).next(store -> store == 4 ? 0 : 1);
+        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(store -> store == 4 ? 0 : 1);
 
     assertThat(moves).extracting(Move::to).containsExactlyInAnyOrder(5, 6);
   }
@@ -214,7 +213,7 @@ class MovePlannerTest {
     table.groups().keySet().forEach(group -> leaders.put(group, 1 + leaders.size() % 3));
 
     var moves =
-        new MovePlanner(table, table.stores().keySet(), MANY)
+        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
             .withLeaders(leaders, Set.of("Show"))
             .next(NO_RATE_LIMIT);
 
@@ -222,20 +221,20 @@ class MovePlannerTest {
   }
 
   /** A planner with one move at a time for each store, while store 2 is unavailable. */
-  private static MovePlanner planner(PlacementTable table) {
+  private static MovePlanner plannerWithoutStore2(PlacementTable table) {
     return new MovePlanner(table, Set.of(1, 3, 4), 1);
   }
 
   @Test
-  @DisplayName("while a store of a group is away, none of its other replicas is moved")
+  @DisplayName("while a store of a group is away, no other replica of that group is moved")
   void awayStore() {
     var table = table(16, 3, "", "", "", "", "", "");
-    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), MANY).next(NO_RATE_LIMIT)).isEmpty();
+    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next(NO_RATE_LIMIT)).isEmpty();
   }
 
   @Test
   @DisplayName("an entity type is not placed until there are enough stores")
-  void tooFew() {
+  void needsEnoughStores() {
     var table = table(4, 3, "", "", "");
     var available = new TreeSet<>(Set.of(1, 2));
     assertThat(new MovePlanner(table, available, 1).membersOfNewGroups("Other", 4, 3)).isEmpty();

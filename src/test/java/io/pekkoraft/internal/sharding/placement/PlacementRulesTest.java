@@ -35,16 +35,16 @@ class PlacementRulesTest {
   }
 
   private static PlacementTable fourStores() {
-    var first = PlacementRules.first("t", stores(1, 2, 3, 4), 3);
+    var first = PlacementRules.firstTable("t", stores(1, 2, 3, 4), 3);
     return next(first, stores(1, 2, 3, 4), Map.of());
   }
 
   @Test
   @DisplayName(
-      "the first table has only the placement's own group, and an entity type is added once there"
+      "the first table has only the group that stores the table, and an entity type is added once there"
           + " are enough stores")
   void first() {
-    var first = PlacementRules.first("t", stores(3, 2, 1), 3);
+    var first = PlacementRules.firstTable("t", stores(3, 2, 1), 3);
     assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);
     assertThat(first.stores().get(2).node()).isEqualTo("n2");
     assertThat(next(first, stores(1, 2), Map.of(3, Duration.ZERO)).types()).isEmpty();
@@ -52,7 +52,7 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a store is lost when it has been away for long enough, and can return")
+  @DisplayName("a store is lost after it has been away for lost-after, and is up again when it returns")
   void lost() {
     var table = fourStores();
     var early = next(table, stores(2, 3, 4), Map.of(1, LOST_AFTER.minusMillis(1)));
@@ -79,7 +79,7 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a placement is balanced only if it uses all present stores, and no other ones")
+  @DisplayName("a placement is balanced only if it uses all present stores, and no other stores")
   void balanced() {
     var table = fourStores();
     var leaders = SamplePlacement.leadersOf(table);
@@ -104,8 +104,8 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a lost store without replicas is forgotten, and returns as a new one")
-  void forgotten() {
+  @DisplayName("a lost store without replicas is removed from the table, and gets a new number if it returns")
+  void removesLostStore() {
     var table = fourStores().withStore(1, store -> store.withState(StoreState.LOST));
     for (var group : table.groupsOn(1)) {
       var members = new TreeSet<>(table.groups().get(group));

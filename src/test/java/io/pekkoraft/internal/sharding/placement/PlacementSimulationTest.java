@@ -23,21 +23,21 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Simulates the placement driver. A step of the simulation is a second. */
+/** Simulates the placement driver. Each step represents one second. */
 class PlacementSimulationTest {
   private static final int GROUPS = 500;
   private static final int REPLICAS = 3;
-  private static final int MOVE_STEPS = 3;
-  private static final int LOST_AFTER = 60;
+  private static final int STEPS_PER_MOVE = 3;
+  private static final int LOST_AFTER_STEPS = 60;
   private static final int MAX_STEPS = 300;
 
-  private final PlacementRules rules = new PlacementRules(Duration.ofSeconds(LOST_AFTER), 2);
+  private final PlacementRules rules = new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), 2);
   private final MoveRateLimiter rateLimiter = new MoveRateLimiter(Duration.ofSeconds(1));
   private SplittableRandom random;
   private PlacementTable table;
 
-  /** The disks whose nodes are running. */
-  private final Map<String, Store> running = new TreeMap<>();
+  /** The stores whose nodes are running, by id. */
+  private final Map<String, Store> runningStores = new TreeMap<>();
 
   private final Map<String, Integer> awaySince = new HashMap<>();
 
@@ -47,20 +47,20 @@ class PlacementSimulationTest {
   private int step;
 
   /** The completed moves of entity groups. */
-  private int moved;
+  private int completedMoves;
 
-  private int disks;
+  private int storeCount;
 
-  private void add(int count) {
+  private void addNodes(int count) {
     for (var i = 0; i < count; i++) {
-      var disk = "disk-" + ++disks;
-      running.put(disk, new Store(disk, "n" + disks, "zone-" + disks % 3, 100, StoreState.UP));
+      var disk = "disk-" + ++storeCount;
+      runningStores.put(disk, new Store(disk, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
     }
   }
 
-  private Store stop() {
-    var disk = List.copyOf(running.keySet()).get(random.nextInt(running.size()));
-    return running.remove(disk);
+  private Store stopRandomNode() {
+    var disk = List.copyOf(runningStores.keySet()).get(random.nextInt(runningStores.size()));
+    return runningStores.remove(disk);
   }
 
   private void step() {
@@ -70,7 +70,7 @@ class PlacementSimulationTest {
         .stores()
         .forEach(
             (number, store) -> {
-              if (running.containsKey(store.id())) {
+              if (runningStores.containsKey(store.id())) {
                 awaySince.remove(store.id());
               } else {
                 var since = awaySince.computeIfAbsent(store.id(), first -> step);
@@ -82,24 +82,24 @@ class PlacementSimulationTest {
         rules.next(
             table,
             new Observation(
-                running.values(),
+                runningStores.values(),
                 new TreeMap<>(Map.of("Show", new EntityType(GROUPS, REPLICAS))),
                 away,
                 away.keySet(),
                 leaders()),
             store -> rateLimiter.allowedMoves(store, now));
     for (var move : table.moves()) {
-      if (completionSteps.putIfAbsent(move, step + MOVE_STEPS) == null) {
-        requireSafe(move);
+      if (completionSteps.putIfAbsent(move, step + STEPS_PER_MOVE) == null) {
+        assertSafe(move);
         rateLimiter.moveBegan(move, now);
       }
     }
     for (var move : List.copyOf(completionSteps.keySet())) {
       if (completionSteps.get(move) <= step) {
         var target = table.stores().get(move.to());
-        if (running.containsKey(target.id())) {
+        if (runningStores.containsKey(target.id())) {
           table = table.withCompleted(move);
-          moved += isOfEntities(move.group()) ? 1 : 0;
+          completedMoves += isEntityGroup(move.group()) ? 1 : 0;
           completionSteps.remove(move);
         } else if (target.state().isLost()) {
           table = table.withCancelled(move);
@@ -122,7 +122,7 @@ class PlacementSimulationTest {
   }
 
   /** A move begins only while all stores of the group run, except a lost one that it replaces. */
-  private void requireSafe(Move move) {
+  private void assertSafe(Move move) {
     var required = new HashSet<>(table.groups().get(move.group()));
     if (table.stores().get(move.from()).state().isLost()) {
       required.remove(move.from());
@@ -131,7 +131,7 @@ class PlacementSimulationTest {
   }
 
   private boolean isRunning(int store) {
-    return running.containsKey(table.stores().get(store).id());
+    return runningStores.containsKey(table.stores().get(store).id());
   }
 
   /** There are as many zones as replicas of a group, so loads are compared within each zone. */
@@ -141,7 +141,7 @@ class PlacementSimulationTest {
             .map(
                 stores ->
                     stores.stream()
-                        .mapToInt(store -> count(table.groupsOn(store), this::isOfEntities))
+                        .mapToInt(store -> count(table.groupsOn(store), this::isEntityGroup))
                         .summaryStatistics())
             .allMatch(loads -> loads.getMax() - loads.getMin() <= 1)
         && table.stores().keySet().stream()
@@ -155,22 +155,21 @@ class PlacementSimulationTest {
         .collect(Collectors.groupingBy(store -> table.stores().get(store).zone()));
   }
 
-  private void untilBalanced(String after) {
+  private void runUntilBalanced(String phase) {
     var begin = step;
     do {
       step();
-      assertThat(step - begin).as("steps %s", after).isLessThan(MAX_STEPS);
+      assertThat(step - begin).as("steps %s", phase).isLessThan(MAX_STEPS);
     } while (!isBalanced() || !table.types().containsKey("Show"));
   }
 
   /**
-   * The minimum number of moves to a balanced placement. Replicas that can't be shared evenly stay
-   * on the fullest stores of their zone.
+   * The minimum number of moves to a balanced placement. If the replicas of a zone can't be divided evenly, the remainder stays on the zone's fullest stores.
    */
   private int necessaryMoves() {
     var groups =
         table.groups().entrySet().stream()
-            .filter(group -> isOfEntities(group.getKey()))
+            .filter(group -> isEntityGroup(group.getKey()))
             .map(Map.Entry::getValue)
             .toList();
     var staying = 0;
@@ -188,66 +187,66 @@ class PlacementSimulationTest {
     return GROUPS * REPLICAS - staying;
   }
 
-  /** The replicas of the placement's own group do not count. */
-  private boolean isOfEntities(String group) {
+  /** False for the group that stores the table, whose replicas do not count as load. */
+  private boolean isEntityGroup(String group) {
     return !group.equals(PlacementTable.GROUP);
   }
 
-  private static <T> int count(Collection<T> all, Predicate<T> which) {
-    return (int) all.stream().filter(which).count();
+  private static <T> int count(Collection<T> all, Predicate<T> filter) {
+    return (int) all.stream().filter(filter).count();
   }
 
   @ParameterizedTest
-  @DisplayName("after each change, the groups are balanced again with few moves")
+  @DisplayName("after nodes join, restart, fail or drain, the stores are balanced again with at most 30 % more moves than necessary")
   @ValueSource(longs = {1, 2})
   void balances(long seed) {
     random = new SplittableRandom(seed);
-    add(20);
-    table = PlacementRules.first("t", List.copyOf(running.values()), REPLICAS);
-    untilBalanced("after the first start");
+    addNodes(20);
+    table = PlacementRules.firstTable("t", List.copyOf(runningStores.values()), REPLICAS);
+    runUntilBalanced("after the first start");
 
-    moved = 0;
-    add(40);
-    untilBalancedWithFewMoves("after 40 nodes have joined");
+    completedMoves = 0;
+    addNodes(40);
+    runUntilBalancedWithFewMoves("after 40 nodes have joined");
 
     var stopped = new ArrayList<Store>();
     for (var round = 0; round < 10; round++) {
-      moved = 0;
+      completedMoves = 0;
       switch (random.nextInt(4)) {
-        case 0 -> add(1 + random.nextInt(5));
+        case 0 -> addNodes(1 + random.nextInt(5));
         case 1 -> {
           // The node restarts before its store counts as lost.
-          var restarted = stop();
-          for (var i = 0; i < LOST_AFTER / 2; i++) {
+          var restarted = stopRandomNode();
+          for (var i = 0; i < LOST_AFTER_STEPS / 2; i++) {
             step();
           }
-          running.put(restarted.id(), restarted);
+          runningStores.put(restarted.id(), restarted);
         }
         case 2 -> {
-          stopped.add(stop());
-          for (var i = 0; i <= LOST_AFTER; i++) {
+          stopped.add(stopRandomNode());
+          for (var i = 0; i <= LOST_AFTER_STEPS; i++) {
             step();
           }
         }
         default -> {
-          var up = List.copyOf(PlacementRules.available(table, running.values()));
+          var up = List.copyOf(PlacementRules.storeNumbers(table, runningStores.values()));
           var drained = up.get(random.nextInt(up.size()));
           table = table.withStore(drained, store -> store.withState(StoreState.DRAINING));
         }
       }
-      untilBalancedWithFewMoves("in round " + round);
+      runUntilBalancedWithFewMoves("in round " + round);
     }
     // Lost nodes return with their disks.
-    stopped.forEach(store -> running.put(store.id(), store));
-    untilBalancedWithFewMoves("after lost nodes have returned");
+    stopped.forEach(store -> runningStores.put(store.id(), store));
+    runUntilBalancedWithFewMoves("after lost nodes have returned");
   }
 
-  private void untilBalancedWithFewMoves(String after) {
+  private void runUntilBalancedWithFewMoves(String phase) {
     step(); // After this step, the table contains the new stores.
-    var necessary = necessaryMoves() + moved;
-    untilBalanced(after);
-    assertThat(moved)
-        .as("moves %s, of which %d are necessary", after, necessary)
+    var necessary = necessaryMoves() + completedMoves;
+    runUntilBalanced(phase);
+    assertThat(completedMoves)
+        .as("moves %s, of which %d are necessary", phase, necessary)
         .isLessThanOrEqualTo((int) (necessary * 1.3));
   }
 }

@@ -58,7 +58,7 @@ class PlacementViewTest {
   }
 
   @Test
-  @DisplayName("the peers of a group include the one that a move adds")
+  @DisplayName("the peers of a group include the peer that a move adds")
   void peers() {
     view.update(Optional.of(table()), directory());
     assertThat(view.peers("Show-0")).contains(S1, S4).hasSize(4);

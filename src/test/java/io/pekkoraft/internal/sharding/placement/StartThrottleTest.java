@@ -13,7 +13,7 @@ class StartThrottleTest {
 
   @Test
   @DisplayName(
-      "a few peers start at a time, and the next ones start when the earlier ones know their"
+      "at most two peers start at a time, and further peers start when those know their"
           + " leaders")
   void fewAtATime() {
     assertThat(startThrottle.next(WANTED, 0)).containsExactly("g1", "g2");

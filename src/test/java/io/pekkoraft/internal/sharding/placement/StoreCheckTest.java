@@ -14,15 +14,15 @@ import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The node m1 is older than m2. */
+/** In all tests, node m1 joined the cluster before node m2. */
 class StoreCheckTest {
   private static ClusterMember member(String name, boolean isReachable) {
     var address = new Address("pekko", "shop", name, 7400);
     return new ClusterMember(name, address, isReachable, isReachable, true);
   }
 
-  private static NodeInfo node(String name, String disk, boolean open) {
-    var store = new Store(disk, name, "", 100, StoreState.UP);
+  private static NodeInfo node(String name, String storeId, boolean open) {
+    var store = new Store(storeId, name, "", 100, StoreState.UP);
     return new NodeInfo(name, Optional.of(store), open);
   }
 
@@ -35,7 +35,7 @@ class StoreCheckTest {
   }
 
   @Test
-  @DisplayName("a node waits for silent nodes, but only for a limited time")
+  @DisplayName("a node waits for members that have not told which store they have, but only for a limited time")
   void waits() {
     var m2 = node("m2", "disk", false);
     var directory = directory(true, Map.of("m2", m2));
@@ -44,18 +44,18 @@ class StoreCheckTest {
   }
 
   @Test
-  @DisplayName("a copy of a disk is refused, also before the other node has opened its store")
+  @DisplayName("two nodes with the same store are both refused if neither has opened it yet")
   void copy() {
     var nodes = Map.of("m1", node("m1", "disk", false), "m2", node("m2", "disk", false));
     assertThat(decide("m2", false, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
     assertThat(decide("m1", false, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
     assertThat(decide("m2", false, directory(false, nodes)))
-        .as("the disk may have been moved, and the cluster has not removed the old node yet")
+        .as("the store may have been moved to m2, and the cluster has not removed the old node yet")
         .isInstanceOf(Decision.WaitForRemoval.class);
   }
 
   @Test
-  @DisplayName("if two nodes have opened the same disk, the younger one closes it")
+  @DisplayName("if two nodes have opened the same store, the node that joined later closes it")
   void bothOpen() {
     var nodes = Map.of("m1", node("m1", "disk", true), "m2", node("m2", "disk", true));
     assertThat(decide("m2", true, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);

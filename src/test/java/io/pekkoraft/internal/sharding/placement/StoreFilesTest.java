@@ -25,7 +25,7 @@ class StoreFilesTest {
   }
 
   @Test
-  @DisplayName("a store keeps its id, and a new directory gets another one")
+  @DisplayName("a store keeps its id, and a new directory gets a different id")
   void id() {
     var id = files().id();
     assertThat(files().id()).isEqualTo(id);
@@ -49,7 +49,7 @@ class StoreFilesTest {
   }
 
   @Test
-  @DisplayName("a file with an unknown field, as of a newer version, can be read")
+  @DisplayName("a file can be read even if a newer version has added a field")
   void newerVersion() throws Exception {
     var table =
         PlacementTable.create("t").withNewStore(new Store("d1", "n1", "", 100, StoreState.UP));

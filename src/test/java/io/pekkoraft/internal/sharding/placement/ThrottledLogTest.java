@@ -17,10 +17,10 @@ class ThrottledLogTest {
       new ThrottledLog(
           Duration.ofSeconds(1), (level, message) -> logged.add(level + " " + message));
 
-  private void eachSecond(int count, Runnable each) {
+  private void repeatEachSecond(int count, Runnable action) {
     for (var i = 0; i < count; i++) {
       throttledLog.tick();
-      each.run();
+      action.run();
     }
   }
 
@@ -28,34 +28,34 @@ class ThrottledLogTest {
   @DisplayName(
       "a new message is logged at once and repeated periodically, independently of other topics")
   void repeats() {
-    eachSecond(
+    repeatEachSecond(
         125,
         () -> {
-          throttledLog.log(Topic.DECISION, Level.INFO, "waits");
-          throttledLog.log(Topic.NOT_UP, Level.ERROR, "a copy");
+          throttledLog.log(Topic.STORE_STATE, Level.INFO, "waiting");
+          throttledLog.log(Topic.NOT_UP, Level.ERROR, "not up");
         });
     assertThat(logged)
         .containsExactly(
-            "INFO waits",
-            "ERROR a copy",
-            "INFO waits",
-            "ERROR a copy",
-            "INFO waits",
-            "ERROR a copy");
-    throttledLog.log(Topic.DECISION, Level.ERROR, "refused");
+            "INFO waiting",
+            "ERROR not up",
+            "INFO waiting",
+            "ERROR not up",
+            "INFO waiting",
+            "ERROR not up");
+    throttledLog.log(Topic.STORE_STATE, Level.ERROR, "refused");
     assertThat(logged).endsWith("ERROR refused");
   }
 
   @Test
   @DisplayName("a warning about a condition that may end by itself is logged after 30 s")
   void delayed() {
-    eachSecond(29, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("away")));
-    eachSecond(1, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.empty()));
-    eachSecond(29, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("away")));
+    repeatEachSecond(29, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("not up")));
+    repeatEachSecond(1, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.empty()));
+    repeatEachSecond(29, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("not up")));
     assertThat(logged).isEmpty();
-    eachSecond(31, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("away")));
-    assertThat(logged).containsExactly("WARN away");
-    eachSecond(50, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("away")));
-    assertThat(logged).containsExactly("WARN away", "WARN away");
+    repeatEachSecond(31, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("not up")));
+    assertThat(logged).containsExactly("WARN not up");
+    repeatEachSecond(50, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("not up")));
+    assertThat(logged).containsExactly("WARN not up", "WARN not up");
   }
 }
