@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Creates single peers as behaviors. {@link RaftGroup} can spawn a whole group in one actor system.
+ * Creates the behavior of a single peer, for applications that spawn and supervise peers themselves. {@link RaftGroup} spawns and supervises peers for the application.
  *
  * <pre>{@code
  * var peers = PeerId.setOf("p1", "p2", "p3");
@@ -23,9 +23,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * }</pre>
  *
  * <p>The initial peers of a group are its founders. They are {@linkplain #create created} with the
- * same set of peers, and form the group once all of them are running. The set is then stored in
- * their journals, and {@link ClientMessage.ChangeMembership} changes the members (§6). Peers that
- * are added later {@linkplain #join join}.
+ * same set of peers, and form the group once all of them are running. The set is then stored in their journals. From then on, {@link ClientMessage.ChangeMembership} changes the members (§6). Peers that are added later are created with {@link #join}.
  */
 public final class Raft {
   private Raft() {}
@@ -53,7 +51,7 @@ public final class Raft {
                 group, id, founders, machine, RaftSettings.create(context.getSystem())));
   }
 
-  /** The same with explicit settings. */
+  /** Like {@link #create(String, PeerId, Set, Supplier)}, with the given settings. */
   public static Behavior<ClientMessage> create(
       String group,
       PeerId id,
@@ -69,8 +67,9 @@ public final class Raft {
    * Creates a peer that joins an existing group. It is passive until a leader adds it to the group
    * with {@link ClientMessage.ChangeMembership} and sends it the log. Once it belongs to the group,
    * it may be started with this method or with {@link #create}.
-   *
+   * @param group the name of the group; together with {@code id} it names the journal
    * @param id an id that no other peer of the group has
+   * @param machine creates the state machine
    */
   public static Behavior<ClientMessage> join(
       String group, PeerId id, Supplier<? extends StateMachine<?>> machine, RaftSettings settings) {

@@ -49,34 +49,33 @@ import org.jspecify.annotations.Nullable;
  * Administers a group: its members and leader, the status and snapshots of its peers, and the peers
  * that run in this actor system. {@link RaftGroup#admin} returns it. Thread-safe.
  *
- * <p>The returned futures fail with a {@link RaftException}, whose type tells whether the request
- * took effect.
+ * <p>The returned futures fail with a {@link RaftException}, whose type tells whether the request may have taken effect. The names of settings, such as {@code client.timeout}, are relative to {@code pekko-raft}.
  */
 public final class RaftAdmin {
   private final GroupPeers peers;
 
   /** The peers that this object or its {@link RaftGroup} has spawned. */
-  private final SortedSet<PeerId> own;
+  private final SortedSet<PeerId> ownPeers;
 
   private final RaftSettings settings;
   private final Optional<ActorRef<GroupGuardian.Message>> guardian;
-  private final LeaderRouter leader;
+  private final LeaderRouter router;
   private @Nullable CompletionStage<Done> stopped;
 
   /**
-   * @param guardian the parent actor of the peers {@code own}; empty if there are none
+   * @param guardian the parent actor of {@code ownPeers}; empty if there are none
    */
   RaftAdmin(
       GroupPeers peers,
-      SortedSet<PeerId> own,
+      SortedSet<PeerId> ownPeers,
       RaftSettings settings,
       Optional<ActorRef<GroupGuardian.Message>> guardian,
-      LeaderRouter leader) {
+      LeaderRouter router) {
     this.peers = peers;
-    this.own = new ConcurrentSkipListSet<>(own);
+    this.ownPeers = new ConcurrentSkipListSet<>(ownPeers);
     this.settings = settings;
     this.guardian = guardian;
-    this.leader = leader;
+    this.router = router;
   }
 
   /** The name of the group. */
@@ -86,9 +85,9 @@ public final class RaftAdmin {
 
   // Members.
 
-  /** The leader's configuration and its version, on which a {@link MembershipChange} is based. */
+  /** Asks the leader for the group's configuration and its version. A {@link MembershipChange} must be based on this version. */
   public CompletionStage<VersionedConfiguration> members() {
-    return leader.ask(Retry.IDEMPOTENT, GetMembers::new);
+    return router.ask(Retry.IDEMPOTENT, GetMembers::new);
   }
 
   /**
@@ -96,7 +95,7 @@ public final class RaftAdmin {
    * first catch up with the log. New peers have to be running, see {@link #spawnPeer} and {@link
    * RaftGroup#join}.
    *
-   * @param change based on the version that {@link #members()} returned
+   * @param change the change, based on the version that {@link #members()} returned
    * @return the new configuration, when the whole change is committed. {@link
    *     RaftException.ChangeRefused} tells why nothing has changed. After {@link
    *     RaftException.OutcomeUnknown} the change may have taken effect or may still do so; check
@@ -104,7 +103,7 @@ public final class RaftAdmin {
    */
   public CompletionStage<VersionedConfiguration> changeMembership(MembershipChange change) {
     requireNonNull(change, "change must not be null");
-    return leader.askWithTimeout(
+    return router.askWithTimeout(
         settings.client().changeTimeout(), replyTo -> new ChangeMembership(change, replyTo));
   }
 
@@ -118,7 +117,7 @@ public final class RaftAdmin {
 
   // Leadership.
 
-  /** The status of the leader in the latest term; empty if no leader answers. */
+  /** The status of the leader; empty if no leader answers. If several peers claim to lead, the one with the highest term is returned. */
   public CompletionStage<Optional<RaftStatus>> leader() {
     return status()
         .thenApply(
@@ -146,7 +145,7 @@ public final class RaftAdmin {
   }
 
   private CompletionStage<PeerId> transferTo(Optional<PeerId> successor) {
-    return leader.ask(Retry.AT_MOST_ONCE, replyTo -> new TransferLeadership(successor, replyTo));
+    return router.ask(Retry.AT_MOST_ONCE, replyTo -> new TransferLeadership(successor, replyTo));
   }
 
   // Status.
@@ -178,8 +177,7 @@ public final class RaftAdmin {
 
   /**
    * Explains why each peer makes no progress or only slow progress, as far as the peer itself can
-   * tell. The explanation of a peer that does not run, or does not answer within {@code
-   * client.timeout}, says so.
+   * tell. If a peer does not run, or does not answer within {@code client.timeout}, its explanation reports that.
    */
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
     return new ExplanationCollector(
@@ -188,11 +186,12 @@ public final class RaftAdmin {
   }
 
   /**
-   * The status of a peer in this actor system, and the end of its log.
+   * The status of a peer in this actor system, and the last entries of its log.
    *
    * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
    * @param timeout how long to wait for the reply
    * @return empty if the peer does not run in this actor system or does not answer in time
+   * @throws IllegalArgumentException if the peer runs in this actor system and {@code entries} is out of range
    */
   public CompletionStage<Optional<PeerDetails>> inspect(
       PeerId peer, int entries, Duration timeout) {
@@ -205,7 +204,7 @@ public final class RaftAdmin {
 
   /**
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
-   * includes (§7). Peers do this automatically; call this method for example before a backup.
+   * includes (§7). Peers do this automatically; call this method if you need a current snapshot, for example before a backup.
    *
    * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write
    *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
@@ -245,7 +244,7 @@ public final class RaftAdmin {
               return Done.done();
             })
         .thenCompose(
-            checked -> leader.ask(Retry.AT_MOST_ONCE, replyTo -> new SkipEntry(index, replyTo)));
+            checked -> router.ask(Retry.AT_MOST_ONCE, replyTo -> new SkipEntry(index, replyTo)));
   }
 
   private static void requireNotApplied(PeerId peer, @Nullable RaftStatus status, LogIndex index) {
@@ -261,7 +260,7 @@ public final class RaftAdmin {
               + " whether it has applied the entry at index "
               + index
               + " and acknowledged the command. Start the peer, or wait until it has started. If"
-              + " the peer or its disk is permanently lost, name the peer as lost.");
+              + " the peer or its disk is permanently lost, repeat the request and list the peer as lost.");
     }
     if (status.lastApplied().isAtLeast(index)) {
       throw new ChangeRefused(
@@ -289,7 +288,7 @@ public final class RaftAdmin {
     requireNonNull(peer, "peer must not be null");
     requireSpawned();
     peers.named().add(peer);
-    own.add(peer);
+    ownPeers.add(peer);
     return askGuardian(replyTo -> new GroupGuardian.StartPeer(peer, replyTo));
   }
 
@@ -298,8 +297,9 @@ public final class RaftAdmin {
    * tries to transfer leadership, so that clients do not have to wait for an election timeout. This
    * may take up to {@code leadership.transfer-timeout}.
    *
-   * @return completes when the peer has stopped; fails if the stop takes longer than {@code
-   *     client.timeout}
+   * @return completes when the peer has stopped; fails if the stop takes longer than {@code client.timeout}
+   * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
+   * @throws IllegalArgumentException if that {@link RaftGroup} has not spawned {@code peer}
    */
   public CompletionStage<Done> stopPeer(PeerId peer) {
     requireOwn(peer);
@@ -308,10 +308,11 @@ public final class RaftAdmin {
   }
 
   /**
-   * Starts a peer that was stopped, or that is waiting for its restart.
+   * Starts a peer that was stopped, or that has failed and is waiting to be restarted.
    *
-   * @return completes when the peer has caught up with the leader; fails if this takes longer than
-   *     {@code client.timeout}
+   * @return completes when the peer has caught up with the leader; fails if this takes longer than {@code client.timeout}
+   * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
+   * @throws IllegalArgumentException if that {@link RaftGroup} has not spawned {@code peer}
    */
   public CompletionStage<Done> startPeer(PeerId peer) {
     requireOwn(peer);
@@ -330,12 +331,12 @@ public final class RaftAdmin {
   private void requireOwn(PeerId peer) {
     requireNonNull(peer, "peer must not be null");
     requireSpawned();
-    if (!own.contains(peer)) {
+    if (!ownPeers.contains(peer)) {
       throw new IllegalArgumentException(
           "Peer "
               + peer
               + " is not one of the peers "
-              + own
+              + ownPeers
               + " that this RaftGroup has spawned. Use the RaftGroup that has spawned it.");
     }
   }
@@ -361,7 +362,7 @@ public final class RaftAdmin {
     return Ask.ask(peers.system(), parent, message, settings.client().timeout())
         .exceptionally(
             noReply -> {
-              throw Ask.hasStopped(parent) ? groupStopped() : stillWorking();
+              throw Ask.hasStopped(parent) ? groupStopped() : guardianTimedOut();
             });
   }
 
@@ -374,7 +375,7 @@ public final class RaftAdmin {
             + " start them.");
   }
 
-  private RaftException.OutcomeUnknown stillWorking() {
+  private RaftException.OutcomeUnknown guardianTimedOut() {
     return new RaftException.OutcomeUnknown(
         "The peers of group "
             + peers.group()
@@ -387,14 +388,14 @@ public final class RaftAdmin {
   synchronized CompletionStage<Done> stop() {
     if (stopped == null || stopped.toCompletableFuture().isCompletedExceptionally()) {
       RaftNode.find(peers.system())
-          .ifPresent(node -> own.forEach(peer -> node.stopAnnouncing(name(), peer)));
+          .ifPresent(node -> ownPeers.forEach(peer -> node.stopAnnouncing(name(), peer)));
       stopped = guardian.map(this::stopAll).orElse(CompletableFuture.completedStage(Done.done()));
     }
     return stopped;
   }
 
   private CompletionStage<Done> stopAll(ActorRef<GroupGuardian.Message> parent) {
-    return prepareToStop(own)
+    return prepareToStop(ownPeers)
         .thenCompose(ready -> askGuardian(GroupGuardian.Stop::new))
         .exceptionallyCompose(
             failure ->

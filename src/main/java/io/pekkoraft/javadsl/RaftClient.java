@@ -32,12 +32,12 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a group that retries requests. Each command takes effect at most once, because the
+ * A client that sends requests to a group and retries them safely. Each command takes effect at most once, because the
  * client uses a session of the group (thesis §6.3). The client finds the leader, waits while there
  * is none, limits the requests in flight, opens a session with its first command, keeps the session
  * alive, and opens a new session if the old one has expired.
  *
- * <p>After {@code pekko-raft.client.timeout} a request fails. The error tells whether the command
+ * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells whether the command
  * had no effect ({@link RaftException.NotLeader}, {@link RaftException.Overloaded}) or may have
  * taken effect ({@link RaftException.OutcomeUnknown}). The client does not send the command again
  * after that.
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * actor.
  */
 public final class RaftClient {
-  private static final AtomicLong SPAWNED = new AtomicLong();
+  private static final AtomicLong ACTOR_COUNTER = new AtomicLong();
 
   private final ActorSystem<?> system;
   private final String group;
@@ -74,20 +74,20 @@ public final class RaftClient {
    * only if this actor system has a {@link RaftGroup} that was created with node addresses.
    *
    * @param group the name of the group
-   * @param peers the ids of its peers; the client finds peers that are added later
+   * @param peers the ids of the group's peers; the client discovers peers that are added later
    */
   public static RaftClient start(ActorSystem<?> system, String group, Set<PeerId> peers) {
     return start(system, group, peers, RaftSettings.create(system));
   }
 
-  /** The same with explicit settings. */
+  /** Like {@link #start(ActorSystem, String, Set)}, with the given settings. */
   public static RaftClient start(
       ActorSystem<?> system, String group, Set<PeerId> peers, RaftSettings settings) {
     Objects.requireNonNull(system, "system must not be null");
     var client =
         system.systemActorOf(
             RaftClient.create(group, peers, settings),
-            "raft-client-" + group + "-" + SPAWNED.incrementAndGet(),
+            "raft-client-" + group + "-" + ACTOR_COUNTER.incrementAndGet(),
             DispatcherSelector.fromConfig(settings.dispatcherId()));
     return new RaftClient(system, group, client, settings.client());
   }
@@ -97,17 +97,17 @@ public final class RaftClient {
    * stopped, each pending request gets an error as its reply.
    */
   public static Behavior<RaftClientRequest> create(String group, Set<PeerId> peers) {
-    return client(group, peers, RaftSettings::create);
+    return behavior(group, peers, RaftSettings::create);
   }
 
-  /** The same with explicit settings. */
+  /** Like {@link #create(String, Set)}, with the given settings. */
   public static Behavior<RaftClientRequest> create(
       String group, Set<PeerId> peers, RaftSettings settings) {
     Objects.requireNonNull(settings, "settings must not be null");
-    return client(group, peers, system -> settings);
+    return behavior(group, peers, system -> settings);
   }
 
-  private static Behavior<RaftClientRequest> client(
+  private static Behavior<RaftClientRequest> behavior(
       String group, Set<PeerId> peers, Function<ActorSystem<?>, RaftSettings> settings) {
     Objects.requireNonNull(group, "group must not be null");
     var ids = Configuration.of(peers).peers();
@@ -128,8 +128,7 @@ public final class RaftClient {
   /**
    * Replicates a command. It takes effect at most once, even if it has to be sent several times.
    *
-   * @return the result of the state machine, when the command is applied; or a {@link
-   *     RaftException}; or an {@link IllegalStateException} if the client is closed
+   * @return the result of the state machine, when the command is applied. Fails with a {@link RaftException}, or with an {@link IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     Objects.requireNonNull(command, "command must not be null");
@@ -139,12 +138,14 @@ public final class RaftClient {
   /**
    * Answers a query from a state that includes every write acknowledged before this call
    * (linearizable).
+   *
+   * @return the result of the query. Fails with a {@link RaftException}, or with an {@link IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
     return read(query, ReadConsistency.linearizable());
   }
 
-  /** Answers a query with the given consistency. */
+  /** Like {@link #read(Query)}, with the given consistency. */
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
     Objects.requireNonNull(query, "query must not be null");
     Objects.requireNonNull(consistency, "consistency must not be null");
@@ -187,15 +188,15 @@ public final class RaftClient {
    * Closes the client. Further requests fail with an {@link IllegalStateException}. The client
    * waits for the replies to requests in flight, closes its session and stops.
    *
-   * @return completes when the client has stopped, at most after twice the sum of {@code
-   *     client.timeout} and {@code client.resend-after}
+   * @return completes when the client has stopped, at the latest after twice the sum of {@code
+   *     client.timeout} and {@code behavior.resend-after}
    */
   public CompletionStage<Done> close() {
     var closing = new CompletableFuture<Done>();
     if (closed.compareAndSet(null, closing)) {
       Ask.<RaftClientRequest, Done>ask(
               system, client, RaftClientRequest.Close::new, timeout.multipliedBy(2))
-          .whenComplete((done, stoppedBefore) -> closing.complete(Done.done()));
+          .whenComplete((done, ignoredFailure) -> closing.complete(Done.done()));
     }
     return closed.get();
   }

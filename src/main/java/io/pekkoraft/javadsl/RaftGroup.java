@@ -44,39 +44,38 @@ import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A Raft group whose peers run in this actor system or on other nodes. {@link #admin} changes and
- * observes the group itself. Thread-safe.
+ * A Raft group whose peers run in this actor system or on other nodes. Commands and queries are sent through this class; {@link #admin} provides membership changes, leadership transfers and status. Thread-safe.
  *
  * <p>Requests fail with a {@link RaftException}, whose type tells whether they may have taken
  * effect. This class does not repeat a command that may have taken effect; {@link RaftClient} does
  * so safely.
  */
 public final class RaftGroup {
-  private static final AtomicLong SPAWNED = new AtomicLong();
+  private static final AtomicLong ACTOR_COUNTER = new AtomicLong();
 
-  private final LeaderRouter leader;
+  private final LeaderRouter router;
   private final RaftAdmin admin;
   private final boolean hasDirectCallbacks;
 
   /**
    * @param peers the known peers of the group, on all nodes
-   * @param own the peers that {@code guardian}, their parent actor, has spawned in this actor
+   * @param ownPeers the peers that {@code guardian}, their parent actor, has spawned in this actor
    *     system
    */
   private RaftGroup(
       GroupPeers peers,
-      SortedSet<PeerId> own,
+      SortedSet<PeerId> ownPeers,
       RaftSettings settings,
       Optional<ActorRef<GroupGuardian.Message>> guardian) {
-    this.leader =
+    this.router =
         new LeaderRouter(
-            peers, settings, own.isEmpty() ? Duration.ZERO : settings.client().startTimeout());
-    this.admin = new RaftAdmin(peers, own, settings, guardian, leader);
+            peers, settings, ownPeers.isEmpty() ? Duration.ZERO : settings.client().startTimeout());
+    this.admin = new RaftAdmin(peers, ownPeers, settings, guardian, router);
     this.hasDirectCallbacks = false;
   }
 
-  private RaftGroup(LeaderRouter leader, RaftAdmin admin, boolean hasDirectCallbacks) {
-    this.leader = leader;
+  private RaftGroup(LeaderRouter router, RaftAdmin admin, boolean hasDirectCallbacks) {
+    this.router = router;
     this.admin = admin;
     this.hasDirectCallbacks = hasDirectCallbacks;
   }
@@ -105,7 +104,7 @@ public final class RaftGroup {
     return spawn(system, name, peers, machine, RaftSettings.create(system));
   }
 
-  /** The same with explicit settings. */
+  /** Like {@link #spawn(ActorSystem, String, Set, Supplier)}, with the given settings. */
   public static RaftGroup spawn(
       ActorSystem<?> system,
       String name,
@@ -123,8 +122,7 @@ public final class RaftGroup {
    *
    * @param name the name of the group; together with a peer's id it names the peer's journal
    * @param self the peer that runs on this node
-   * @param nodes the founders of the group, which are its initial peers, each with its node; the
-   *     same on all nodes
+   * @param nodes the node address of each founder (initial peer) of the group; every node must be given the same map
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founders or belongs to another node, the actor system has no remoting, the data
@@ -160,7 +158,10 @@ public final class RaftGroup {
    * know this address accept it only if their setting {@code pekko-raft.node.accept-newcomers} is
    * on.
    *
-   * @param nodes the peers of the group, including {@code self}, each with its node
+   * @param nodes the node address of each peer of the group, including {@code self}
+   * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing from {@code nodes} or belongs to another node, the actor system has no remoting, the data directory belongs to another peer of the group, or the machine's state cannot be written to a snapshot
+   * @throws IllegalStateException if the peer is running already
+   * @throws JournalException if the embedded journal cannot be opened
    */
   public static RaftGroup join(
       ActorSystem<?> system,
@@ -229,29 +230,29 @@ public final class RaftGroup {
 
   /**
    * @param peers the known peers of the group, on all nodes
-   * @param own the peers to spawn in this actor system
+   * @param ownPeers the peers to spawn in this actor system
    * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
-   *     own} join an existing group
+   *     ownPeers} join an existing group
    */
   private static RaftGroup spawn(
       GroupPeers peers,
-      SortedSet<PeerId> own,
+      SortedSet<PeerId> ownPeers,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
     var system = peers.system();
     var name = peers.group();
     PeerFactory.requireReady(system, name, machine.get(), settings);
-    for (var id : own) {
+    for (var id : ownPeers) {
       PeerRegistry.get(system).requireNotRunning(name, id);
     }
     var guardian =
         system.systemActorOf(
-            GroupGuardian.create(name, own, founders, machine, settings),
+            GroupGuardian.create(name, ownPeers, founders, machine, settings),
             // The number makes the name unique: a stopped actor's name is not available at once.
-            "raft-" + name + "-" + SPAWNED.incrementAndGet(),
+            "raft-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
             DispatcherSelector.fromConfig(settings.dispatcherId()));
-    return new RaftGroup(peers, own, settings, Optional.of(guardian));
+    return new RaftGroup(peers, ownPeers, settings, Optional.of(guardian));
   }
 
   /**
@@ -262,7 +263,7 @@ public final class RaftGroup {
     return of(system, name, peers, RaftSettings.create(system));
   }
 
-  /** The same with explicit settings. */
+  /** Like {@link #of(ActorSystem, String, Set)}, with the given settings. */
   public static RaftGroup of(
       ActorSystem<?> system, String name, Set<PeerId> peers, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
@@ -280,7 +281,7 @@ public final class RaftGroup {
    * answer this node only if they know its address, or if their setting {@code
    * pekko-raft.node.accept-newcomers} is on.
    *
-   * @param nodes the peers of the group, each with its node
+   * @param nodes the node address of each peer of the group
    */
   public static RaftGroup of(
       ActorSystem<?> system, String name, Map<PeerId, Address> nodes, RaftSettings settings) {
@@ -310,24 +311,23 @@ public final class RaftGroup {
    * blocks could therefore stall peers.
    */
   public RaftGroup withDirectCallbacks() {
-    return new RaftGroup(leader, admin, true);
+    return new RaftGroup(router, admin, true);
   }
 
   private <R> CompletionStage<R> ask(
       Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
     if (!hasDirectCallbacks) {
-      return leader.ask(retry, request);
+      return router.ask(retry, request);
     }
     var result = new CompletableFuture<R>();
-    leader.askWithCallback(retry, request, Ask.completing(result));
+    router.askWithCallback(retry, request, Ask.completing(result));
     return result;
   }
 
   /**
    * Replicates a command.
    *
-   * @return the result of the state machine, when the leader has applied the command; or a {@link
-   *     RaftException}
+   * @return the result of the state machine, when the leader has applied the command. Fails with a {@link RaftException}
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     requireNonNull(command, "command must not be null");
@@ -337,6 +337,8 @@ public final class RaftGroup {
   /**
    * Answers a query from a state that includes every write acknowledged before this call
    * (linearizable).
+   *
+   * @return the result of the query. Fails with a {@link RaftException}
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
     return read(query, ReadConsistency.linearizable());
@@ -352,9 +354,10 @@ public final class RaftGroup {
     return consistency instanceof ReadConsistency.Linearizable
             || consistency instanceof ReadConsistency.Lease
         ? ask(Retry.IDEMPOTENT, replyTo -> new Read<>(query, consistency, replyTo))
-        : leader.askAnyPeer(replyTo -> new Read<>(query, consistency, replyTo));
+        : router.askAnyPeer(replyTo -> new Read<>(query, consistency, replyTo));
   }
 
+  /** The administration of this group: membership, leadership, status and snapshots. */
   public RaftAdmin admin() {
     return admin;
   }
@@ -363,7 +366,7 @@ public final class RaftGroup {
    * Stops all peers that this object has spawned. If the group has other peers, leaders first try
    * to transfer leadership.
    *
-   * @return completes when all peers have stopped; fails if that takes too long, in which case this
+   * @return completes when all peers have stopped; fails with {@link RaftException.OutcomeUnknown} if they do not stop within {@code pekko-raft.client.timeout}, in which case this
    *     method can be called again
    */
   public CompletionStage<Done> stop() {

@@ -33,7 +33,7 @@ public abstract sealed class JournalException extends RuntimeException {
     @InternalApi
     public Closed(String directory) {
       super(
-          "the store in ["
+          "the journal in ["
               + directory
               + "] is closed, usually because its actor system has terminated",
           null);
@@ -50,9 +50,9 @@ public abstract sealed class JournalException extends RuntimeException {
     @InternalApi
     public Failed(String directory, Throwable cause) {
       super(
-          "a write to the store in ["
+          "a write to the journal in ["
               + directory
-              + "] failed, and the store accepts no writes until it is opened again: "
+              + "] failed, and the journal accepts no writes until it is opened again: "
               + cause,
           cause);
     }
@@ -66,33 +66,33 @@ public abstract sealed class JournalException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     @InternalApi
-    public OutOfSequence(String persistenceId, long last, long given) {
+    public OutOfSequence(String persistenceId, long lastSequenceNr, long givenSequenceNr) {
       super(
           "persistence id ["
               + persistenceId
               + "] has events up to sequence number "
-              + last
+              + lastSequenceNr
               + ", so an event with number "
-              + given
+              + givenSequenceNr
               + " cannot follow; check whether two actors write with this id",
           null);
     }
   }
 
-  /** Events that were written and not deleted are missing. */
+  /** Events are missing from the journal, although they were written and never deleted. */
   public static final class Missing extends JournalException {
     private static final long serialVersionUID = 1L;
 
     @InternalApi
-    public Missing(String persistenceId, long from, long to) {
+    public Missing(String persistenceId, long fromSequenceNr, long toSequenceNr) {
       super(
           "persistence id ["
               + persistenceId
               + "]: the events "
-              + from
+              + fromSequenceNr
               + " to "
-              + to
-              + " are lost. `pekko-raft journal verify` says what to do",
+              + toSequenceNr
+              + " are lost. Run `pekko-raft journal verify` for advice on how to recover",
           null);
     }
   }

@@ -9,7 +9,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * methods throws, neither is called again until the journal is opened again. Durations are in
  * nanoseconds.
  *
- * <p>{@code pekko-raft.journal.metrics} names the class of a {@link Factory}.
+ * <p>To use an implementation, set {@code pekko-raft.journal.metrics} to the class name of its {@link Factory}.
  */
 public interface JournalMetrics {
   /** Ignores all measurements. */
@@ -23,21 +23,25 @@ public interface JournalMetrics {
   }
 
   /**
-   * A batch of {@code writes} writes with {@code bytes} bytes in total was written and synced.
+   * Called after a batch of writes has been written and synced.
    *
-   * @param nanos how long that took
+   * @param writes the number of writes in the batch
+   * @param bytes their total size, in bytes
+   * @param nanos the time for writing and syncing the batch, in nanoseconds
    */
   default void synced(int writes, long bytes, long nanos) {}
 
-  /** A write has failed. */
+  /** Called after a write has failed. */
   default void failed() {}
 
   /**
-   * Called once, with functions that return the current number and total size, in bytes, of the
-   * writes that are waiting or in progress.
+   * Called once, to register gauges for the writes that are waiting or in progress.
+   *
+   * @param writes returns the current number of these writes
+   * @param bytes returns their current total size, in bytes
    */
   default void queue(LongSupplier writes, LongSupplier bytes) {}
 
-  /** Called once, with a function that returns the current free space of the disk in bytes. */
+  /** Called once, to register a gauge for the free space on the journal's disk, in bytes. */
   default void freeSpace(LongSupplier bytes) {}
 }

@@ -1,6 +1,5 @@
 /**
- * The public part of the embedded journal: its errors and the interface for its metrics. The plugin
- * is configured as {@code pekko-raft.journal}.
+ * The public part of the embedded journal: its errors and the interface for its metrics. The journal is a Pekko Persistence plugin with the id {@code pekko-raft.journal}; {@code internal.journal} implements it.
  *
  * <p>May depend on the JDK and on Pekko's actors.
  */

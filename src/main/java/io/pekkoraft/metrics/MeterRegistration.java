@@ -27,15 +27,15 @@ import java.util.function.ToLongFunction;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** The meter registry of an actor system, and the groups that have meters of their own. */
+/** Sets up the meter registry of an actor system, registers the meters of the node, and decides which groups get meters of their own. */
 final class MeterRegistration implements Extension {
   private static final ExtensionKey<MeterRegistration> ID =
       new ExtensionKey<>(MeterRegistration::new);
-  private static final String OTHER = "other";
+  private static final String OTHER_GROUPS_TAG = "other";
 
   private final MeterRegistry registry;
   private final Optional<Supplier<String>> exposition;
-  private final Admission admission;
+  private final GroupLimit groupLimit;
 
   /**
    * The functions that supply the counts of dropped messages, by reason. This field keeps them from
@@ -45,7 +45,7 @@ final class MeterRegistration implements Extension {
 
   private MeterRegistration(ActorSystem<?> system) {
     var settings = MetricsSettings.of(system.settings().config());
-    admission = new Admission(settings.maxGroups());
+    groupLimit = new GroupLimit(settings.maxGroups());
     if (settings.prometheus()) {
       OptionalDependency.PROMETHEUS.requireFor("Metrics for Prometheus");
       var prometheus = new Prometheus();
@@ -58,11 +58,11 @@ final class MeterRegistration implements Extension {
     }
     dropped =
         Map.of(
-            "unknown_sender", dropped(system, NodeCounters::unknownSenders),
-            "unknown_receiver", dropped(system, NodeCounters::unknownReceivers),
-            "late", dropped(system, NodeCounters::late),
-            "malformed", dropped(system, NodeCounters::malformed),
-            "failed", dropped(system, NodeCounters::failed));
+            "unknown_sender", droppedCount(system, NodeCounters::unknownSenders),
+            "unknown_receiver", droppedCount(system, NodeCounters::unknownReceivers),
+            "late", droppedCount(system, NodeCounters::late),
+            "malformed", droppedCount(system, NodeCounters::malformed),
+            "failed", droppedCount(system, NodeCounters::failed));
     dropped.forEach(
         (reason, count) ->
             RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
@@ -91,7 +91,7 @@ final class MeterRegistration implements Extension {
     return ID.apply(system);
   }
 
-  private static DoubleSupplier dropped(ActorSystem<?> system, ToLongFunction<NodeCounters> count) {
+  private static DoubleSupplier droppedCount(ActorSystem<?> system, ToLongFunction<NodeCounters> count) {
     return () -> RaftNode.find(system).map(node -> count.applyAsLong(node.counters())).orElse(0L);
   }
 
@@ -101,40 +101,40 @@ final class MeterRegistration implements Extension {
     new ProcessorMetrics().bindTo(registry);
     new FileDescriptorMetrics().bindTo(registry);
     new UptimeMetrics().bindTo(registry);
-    var collector = new JvmGcMetrics();
-    collector.bindTo(registry);
-    system.getWhenTerminated().thenRun(collector::close);
+    var gcMetrics = new JvmGcMetrics();
+    gcMetrics.bindTo(registry);
+    system.getWhenTerminated().thenRun(gcMetrics::close);
   }
 
   MeterRegistry registry() {
     return registry;
   }
 
-  /** All metrics in Prometheus's format; empty when they go to another registry. */
+  /** All metrics in Prometheus's format; empty if Micrometer's global registry is used instead. */
   Optional<String> scrape() {
     return exposition.map(Supplier::get);
   }
 
-  /** Whether the group has meters of its own. */
+  /** Gives the group meters of its own unless {@code max-groups} is reached, and returns whether the group has its own meters. */
   boolean admit(String group) {
-    return admission.admit(group);
+    return groupLimit.admit(group);
   }
 
   Tags tags(String group, String peer) {
     return admit(group)
         ? Tags.of("group", group, "peer", peer)
-        : Tags.of("group", OTHER, "peer", OTHER);
+        : Tags.of("group", OTHER_GROUPS_TAG, "peer", OTHER_GROUPS_TAG);
   }
 
   /**
    * Gives only the first {@code maxGroups} groups meters of their own, which limits the cardinality
    * of the tags. Later groups share the tag value {@code other}.
    */
-  static final class Admission {
+  static final class GroupLimit {
     private final int maxGroups;
     private final Set<String> admitted = new HashSet<>();
 
-    Admission(int maxGroups) {
+    GroupLimit(int maxGroups) {
       this.maxGroups = maxGroups;
     }
 

@@ -25,7 +25,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
-/** Counts warnings and snapshots of the peers on this node, and reads their status periodically. */
+/** An actor that counts the warnings and snapshots of the peers on this node, and polls their status to update the gauges. */
 final class MetricsCollector {
   private final ActorContext<Message> context;
   private final TimerScheduler<Message> timers;
@@ -85,20 +85,20 @@ final class MetricsCollector {
       RaftMeter.WARNINGS.counter(registry, tags.and("event", name)).increment();
     }
     if (event instanceof SnapshotTaken taken) {
-      count(tags.and("how", "taken"), taken.length());
+      countSnapshot(tags.and("how", "taken"), taken.length());
     } else if (event instanceof SnapshotInstalled installed) {
-      count(tags.and("how", "installed"), installed.length());
+      countSnapshot(tags.and("how", "installed"), installed.length());
     }
     return Behaviors.same();
   }
 
-  private void count(Tags tags, long bytes) {
+  private void countSnapshot(Tags tags, long bytes) {
     RaftMeter.SNAPSHOTS.counter(meterRegistration.registry(), tags).increment();
     RaftMeter.SNAPSHOTS_SIZE.counter(meterRegistration.registry(), tags).increment(bytes);
   }
 
   /**
-   * Asks the peers for their status. The next poll is scheduled only when this one has ended, so
+   * Asks the peers for their status. The next poll is scheduled only when the current poll has ended, so
    * that polls can't accumulate.
    */
   private Behavior<Message> poll() {
@@ -129,42 +129,42 @@ final class MetricsCollector {
                 RaftMeter.LOG_ENTRIES,
                     status -> status.lastIndex().value() - status.firstIndex().value() + 1));
 
-    private final Predicate<String> admitted;
+    private final Predicate<String> isAdmitted;
     private final MultiGauge peers;
     private final MultiGauge lag;
     private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
 
     /**
-     * @param admitted tests whether a group has gauges of its own
+     * @param isAdmitted tests whether a group has gauges of its own
      */
-    PeerStatusGauges(MeterRegistry registry, Predicate<String> admitted) {
-      this.admitted = admitted;
+    PeerStatusGauges(MeterRegistry registry, Predicate<String> isAdmitted) {
+      this.isAdmitted = isAdmitted;
       this.peers = RaftMeter.PEERS.gauges(registry);
       this.lag = RaftMeter.FOLLOWER_LAG.gauges(registry);
       VALUES.keySet().forEach(meter -> gauges.put(meter, meter.gauges(registry)));
     }
 
     void update(List<LocalPeerStatus.PeerReport> reports) {
-      var known = reports.stream().flatMap(report -> report.status().stream()).toList();
-      peers.register(Arrays.stream(Role.values()).map(role -> count(role, known)).toList(), true);
-      var own = known.stream().filter(status -> admitted.test(status.group())).toList();
+      var statuses = reports.stream().flatMap(report -> report.status().stream()).toList();
+      peers.register(Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList(), true);
+      var admittedStatuses = statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
       gauges.forEach(
           (meter, gauge) ->
               gauge.register(
-                  own.stream()
+                  admittedStatuses.stream()
                       .map(status -> Row.of(tags(status), VALUES.get(meter).applyAsLong(status)))
                       .toList(),
                   true));
-      lag.register(own.stream().flatMap(PeerStatusGauges::lags).toList(), true);
+      lag.register(admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList(), true);
     }
 
-    private static Row<Number> count(Role role, List<RaftStatus> known) {
+    private static Row<Number> peersInRole(Role role, List<RaftStatus> statuses) {
       return Row.of(
           Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
-          known.stream().filter(status -> status.role() == role).count());
+          statuses.stream().filter(status -> status.role() == role).count());
     }
 
-    private static Stream<Row<?>> lags(RaftStatus leader) {
+    private static Stream<Row<?>> followerLags(RaftStatus leader) {
       return leader.followers().entrySet().stream()
           .map(
               follower ->

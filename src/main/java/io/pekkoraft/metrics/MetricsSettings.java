@@ -6,11 +6,11 @@ import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
 
 /**
- * The section {@code pekko-raft.metrics}, see {@code reference.conf}.
+ * The settings in {@code pekko-raft.metrics}; {@code reference.conf} has their defaults.
  *
- * @param prometheus whether to use a Prometheus registry; otherwise Micrometer's global registry
- * @param maxGroups the maximum number of groups that have meters of their own
- * @param interval the time between two status requests to the peers
+ * @param prometheus whether to use a Prometheus registry; if false, Micrometer's global registry is used
+ * @param maxGroups the maximum number of groups that have meters of their own; at least 0
+ * @param interval the time between two status requests to the peers; at least 100 ms
  */
 record MetricsSettings(boolean prometheus, int maxGroups, Duration interval) {
   private static final String SECTION = "pekko-raft.metrics";

@@ -10,10 +10,10 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
-/** Records journal metrics with Micrometer. Set it as {@code pekko-raft.journal.metrics}. */
+/** Records journal metrics with Micrometer. To use it, set {@code pekko-raft.journal.metrics} to the name of this class. */
 public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
   /**
-   * @throws IllegalStateException if Micrometer is missing
+   * @throws IllegalStateException if Micrometer is not on the class path
    */
   public MicrometerJournalMetrics() {
     MetricsSettings.requireMicrometer();
@@ -27,24 +27,24 @@ public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
 
   private static final class JournalMeters implements JournalMetrics {
     private final MeterRegistry registry;
-    private final Timer sync;
+    private final Timer syncTime;
     private final Counter writes;
-    private final Counter size;
+    private final Counter syncedBytes;
     private final Counter failures;
 
     JournalMeters(MeterRegistry registry) {
       this.registry = registry;
-      sync = RaftMeter.JOURNAL_SYNC.timer(registry, Tags.empty());
+      syncTime = RaftMeter.JOURNAL_SYNC.timer(registry, Tags.empty());
       writes = RaftMeter.JOURNAL_WRITES.counter(registry, Tags.empty());
-      size = RaftMeter.JOURNAL_SIZE.counter(registry, Tags.empty());
+      syncedBytes = RaftMeter.JOURNAL_SIZE.counter(registry, Tags.empty());
       failures = RaftMeter.JOURNAL_FAILURES.counter(registry, Tags.empty());
     }
 
     @Override
-    public void synced(int written, long bytes, long nanos) {
-      sync.record(nanos, TimeUnit.NANOSECONDS);
-      writes.increment(written);
-      size.increment(bytes);
+    public void synced(int writeCount, long bytes, long nanos) {
+      syncTime.record(nanos, TimeUnit.NANOSECONDS);
+      writes.increment(writeCount);
+      syncedBytes.increment(bytes);
     }
 
     @Override
@@ -53,8 +53,8 @@ public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
     }
 
     @Override
-    public void queue(LongSupplier waiting, LongSupplier bytes) {
-      RaftMeter.JOURNAL_QUEUE.gauge(registry, waiting::getAsLong);
+    public void queue(LongSupplier queuedWrites, LongSupplier bytes) {
+      RaftMeter.JOURNAL_QUEUE.gauge(registry, queuedWrites::getAsLong);
       RaftMeter.JOURNAL_QUEUE_SIZE.gauge(registry, bytes::getAsLong);
     }
 

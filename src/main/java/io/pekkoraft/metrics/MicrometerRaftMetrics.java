@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Records Raft metrics with Micrometer. Set it as {@code pekko-raft.monitoring.metrics}. */
+/** Records Raft metrics with Micrometer. To use it, set {@code pekko-raft.monitoring.metrics} to the name of this class. */
 public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   /**
-   * @throws IllegalStateException if Micrometer is missing
+   * @throws IllegalStateException if Micrometer is not on the class path
    */
   public MicrometerRaftMetrics() {
     MetricsSettings.requireMicrometer();
@@ -37,7 +37,7 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
         meterRegistration.registry(), meterRegistration.tags(group, peer.value()));
   }
 
-  /** Records the measurements of one peer. All meters exist from the start. */
+  /** Records the measurements of one peer. The constructor registers all meters, so each is exported even before its first measurement. */
   static final class PeerMeters implements RaftMetrics {
     private final Counter commands;
     private final Counter commandBytes;
@@ -46,8 +46,8 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
     private final Counter appendedBytes;
     private final Counter candidacies;
     private final Timer commandLatency;
-    private final Timer write;
-    private final Timer election;
+    private final Timer writeLatency;
+    private final Timer electionDuration;
     private final Map<Reason, Counter> refusals = new EnumMap<>(Reason.class);
     private final Map<Class<?>, Counter> reads = new HashMap<>();
 
@@ -59,21 +59,21 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
       appendedBytes = RaftMeter.APPENDED_SIZE.counter(registry, tags);
       candidacies = RaftMeter.CANDIDACIES.counter(registry, tags);
       commandLatency = RaftMeter.COMMAND_LATENCY.timer(registry, tags);
-      write = RaftMeter.WRITE.timer(registry, tags);
-      election = RaftMeter.ELECTION.timer(registry, tags);
+      writeLatency = RaftMeter.WRITE.timer(registry, tags);
+      electionDuration = RaftMeter.ELECTION.timer(registry, tags);
       for (var reason : Reason.values()) {
         refusals.put(
-            reason, RaftMeter.REFUSALS.counter(registry, tags.and("reason", lower(reason.name()))));
+            reason, RaftMeter.REFUSALS.counter(registry, tags.and("reason", lowerCase(reason.name()))));
       }
       for (var kind : List.of(ReadConsistency.class.getPermittedSubclasses())) {
         reads.put(
             kind,
             RaftMeter.READS.counter(
-                registry, tags.and("consistency", lower(kind.getSimpleName()))));
+                registry, tags.and("consistency", lowerCase(kind.getSimpleName()))));
       }
     }
 
-    private static String lower(String name) {
+    private static String lowerCase(String name) {
       return name.toLowerCase(Locale.ROOT);
     }
 
@@ -102,7 +102,7 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
 
     @Override
     public void written(long nanos) {
-      write.record(nanos, TimeUnit.NANOSECONDS);
+      writeLatency.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -117,7 +117,7 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
 
     @Override
     public void electionWon(long nanos) {
-      election.record(nanos, TimeUnit.NANOSECONDS);
+      electionDuration.record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 }

@@ -3,14 +3,14 @@ package io.pekkoraft.metrics;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The metrics in Prometheus's format. This class needs Micrometer only if metrics are enabled. */
+/** Exports the metrics of an actor system in Prometheus's text format. This class needs Micrometer only if metrics are enabled. */
 public final class PrometheusExposition {
   /** The content type of Prometheus's text format. */
   public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
   private PrometheusExposition() {}
 
-  /** The metrics; empty when they are disabled or go to another registry. */
+  /** The current metrics; empty if metrics are disabled or use Micrometer's global registry. */
   public static Optional<String> of(ActorSystem<?> system) {
     var config = system.settings().config();
     var isEnabled =

@@ -15,7 +15,7 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All meters with their descriptions. In Prometheus, names have underscores instead of dots,
+ * The meters that the library registers with Micrometer, with their names, tags and descriptions. In Prometheus, names have underscores instead of dots,
  * counters end in {@code _total}, and timers are histograms in seconds.
  */
 public enum RaftMeter {
@@ -36,7 +36,7 @@ public enum RaftMeter {
   COMMAND_LATENCY(
       "command.latency",
       Kind.TIMER,
-      "Time from writing a batch of entries until the leader has applied it."),
+      "Time from when a leader starts to replicate a batch of entries until it has applied the batch."),
   APPLIED("applied", Kind.COUNTER, "Entries of its own term that a leader has applied."),
   APPENDED("appended", Kind.COUNTER, "Entries that were appended to the log of a peer."),
   APPENDED_SIZE(
@@ -65,7 +65,7 @@ public enum RaftMeter {
   TERM("term", Kind.GAUGE, "Current term of a peer."),
   COMMIT_INDEX("commit.index", Kind.GAUGE, "Highest index that a peer knows to be committed."),
   APPLIED_INDEX("applied.index", Kind.GAUGE, "Highest index that a peer has applied."),
-  LOG_ENTRIES("log.entries", Kind.GAUGE, "Entries in the log of a peer, in memory."),
+  LOG_ENTRIES("log.entries", Kind.GAUGE, "Log entries that a peer holds in memory."),
   FOLLOWER_LAG(
       "follower.lag",
       Kind.GAUGE,
@@ -75,12 +75,12 @@ public enum RaftMeter {
       "memory",
       Kind.NODE_GAUGE,
       Unit.BYTES,
-      "Memory of all peers on this node for logs and for writes that wait for the disk."),
+      "Memory that the peers on this node use for their logs and for writes that wait for the disk."),
   MEMORY_MAX(
       "memory.max",
       Kind.NODE_GAUGE,
       Unit.BYTES,
-      "Limit of the memory for logs and for writes that wait for the disk."),
+      "Maximum memory that the peers on this node may use for their logs and for writes that wait for the disk."),
   DROPPED(
       "dropped",
       Kind.NODE_COUNTER,
@@ -100,7 +100,7 @@ public enum RaftMeter {
       "Bytes of the writes that wait for the disk."),
   JOURNAL_FREE("journal.free", Kind.JOURNAL_GAUGE, Unit.BYTES, "Free space on the journal's disk.");
 
-  /** The type of a meter and its tags. */
+  /** The type of a meter, and whether it measures a peer, the node or the journal. */
   public enum Kind {
     COUNTER("group", "peer"),
     TIMER("group", "peer"),
@@ -131,7 +131,7 @@ public enum RaftMeter {
 
   private static final String PREFIX = "pekko.raft.";
 
-  /** The upper bounds of a timer's buckets. There are few, because each bucket is a time series. */
+  /** The upper bounds of a timer's buckets. There are only a few buckets, because each is a time series. */
   private static final Duration[] BUCKETS =
       List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 4096.0)
           .stream()
@@ -156,7 +156,7 @@ public enum RaftMeter {
     this.additionalTags = List.of(additionalTags);
   }
 
-  /** The name in Micrometer. */
+  /** The name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
   public String meter() {
     return meter;
   }
@@ -185,7 +185,7 @@ public enum RaftMeter {
   }
 
   void functionCounter(MeterRegistry registry, Tags tags, DoubleSupplier count) {
-    replace(registry, registry.find(meter).tags(tags).functionCounter());
+    removeEarlier(registry, registry.find(meter).tags(tags).functionCounter());
     FunctionCounter.builder(meter, count, DoubleSupplier::getAsDouble)
         .description(description)
         .tags(tags)
@@ -201,17 +201,16 @@ public enum RaftMeter {
   }
 
   /**
-   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep
-   * it, and ignore the new one.
+   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep the earlier meter and ignore the new one.
    */
-  private static void replace(MeterRegistry registry, @Nullable Meter earlier) {
+  private static void removeEarlier(MeterRegistry registry, @Nullable Meter earlier) {
     if (earlier != null) {
       registry.remove(earlier);
     }
   }
 
   Gauge gauge(MeterRegistry registry, DoubleSupplier value) {
-    replace(registry, registry.find(meter).gauge());
+    removeEarlier(registry, registry.find(meter).gauge());
     return Gauge.builder(meter, value::getAsDouble)
         .description(description)
         .baseUnit(unit.baseUnit)

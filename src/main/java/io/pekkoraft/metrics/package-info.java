@@ -4,7 +4,7 @@
  *
  * <p>Micrometer is an optional dependency, which no other package uses.
  *
- * <p>May depend on the value types, {@code io.pekkoraft.journal}, {@code internal.runtime}, {@code
+ * <p>May depend on the value types in {@code io.pekkoraft}, and on {@code io.pekkoraft.journal}, {@code internal.runtime}, {@code
  * internal.storage}, {@code internal.transport} and {@code internal.util}.
  */
 @NullMarked

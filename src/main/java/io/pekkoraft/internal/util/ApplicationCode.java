@@ -13,8 +13,9 @@ public final class ApplicationCode {
     T run() throws Exception;
   }
 
-  /**
-   * @throws ApplicationFailure when {@code code} throws anything
+  /** Runs {@code code} and returns its result.
+   *
+   * @throws ApplicationFailure if {@code code} throws anything
    */
   public static <T> T call(Call<T> code) {
     try {
@@ -30,8 +31,7 @@ public final class ApplicationCode {
   }
 
   /**
-   * Thrown when the application's code throws anything. The cause is the original exception; the
-   * message names it and has a limited length.
+   * Thrown when the application's code throws anything. The cause is the original exception; the message describes that exception and is truncated if it is very long.
    */
   public static final class ApplicationFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -40,7 +40,7 @@ public final class ApplicationCode {
      * The number of characters after which messages are cut off. Exception messages are logged,
      * sent and replicated, and an application may put its whole state into one.
      */
-    static final int MAX_MESSAGE = 2000;
+    static final int MAX_MESSAGE_LENGTH = 2000;
 
     private final boolean deterministic;
 
@@ -50,8 +50,7 @@ public final class ApplicationCode {
     }
 
     /**
-     * Whether other peers are expected to fail in the same way. They may succeed where this process
-     * had a stack overflow, too little memory, a missing class or an interrupt.
+     * Whether other peers are expected to fail in the same way. False for failures that depend on this process, such as a stack overflow, too little memory, a missing class or an interrupt.
      */
     public boolean isDeterministic() {
       return deterministic;
@@ -71,7 +70,7 @@ public final class ApplicationCode {
     }
 
     private static String shortened(String message) {
-      return message.length() <= MAX_MESSAGE ? message : message.substring(0, MAX_MESSAGE) + "…";
+      return message.length() <= MAX_MESSAGE_LENGTH ? message : message.substring(0, MAX_MESSAGE_LENGTH) + "…";
     }
 
     /** An error may have no message, so the description includes where it was thrown. */

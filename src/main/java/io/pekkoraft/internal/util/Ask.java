@@ -22,26 +22,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to actors of the same actor system and waits for the replies. Unlike in Pekko's
- * ask pattern, a request needs no temporary actor and no timer of its own. Other nodes can't send a
- * reply, because {@code replyTo} has no address.
+ * ask pattern, a request needs no temporary actor and no timer of its own. Only actors of this actor system can reply, because {@code replyTo} has no address.
  */
 public final class Ask implements Extension {
   private static final ExtensionKey<Ask> ID = new ExtensionKey<>(Ask::new);
 
   private final ActorSystem<?> system;
   private final SlotSet<Pending<?>> pending = new SlotSet<>();
-  private final AtomicReference<@Nullable Check> nextCheck = new AtomicReference<>();
+  private final AtomicReference<@Nullable TimeoutCheck> nextCheck = new AtomicReference<>();
   private volatile LongSupplier clock = System::nanoTime;
   private volatile boolean hasTerminated;
 
-  /** A scheduled check for timeouts, due at the time {@code at}. */
-  private record Check(long at) {}
+  /** A scheduled check for timeouts; {@code at} is its due time, see {@link #nanoTime}. */
+  private record TimeoutCheck(long at) {}
 
   private Ask(ActorSystem<?> system) {
     this.system = system;
     system.getWhenTerminated().thenRun(this::terminated);
   }
 
+  /** The instance that belongs to {@code system}. */
   public static Ask in(ActorSystem<?> system) {
     return ID.apply(system);
   }
@@ -51,15 +51,14 @@ public final class Ask implements Extension {
     return clock.getAsLong();
   }
 
-  /** Uses virtual time, and no thread outside the actor system. For simulations. */
+  /** For simulations: measures timeouts with the given clock, and never runs callbacks on a thread outside the actor system. */
   public void simulate(LongSupplier nanoTime) {
     clock = nanoTime;
     CallbackExecutor.get(system).useAfterTermination(Runnable::run);
   }
 
   /**
-   * Asks an actor. Callbacks on the pending result may block, because they run on the dispatcher
-   * for clients.
+   * Asks an actor. Callbacks on the returned future may block, because they run on {@code pekko-raft.client-dispatcher}.
    *
    * @return the reply; fails with a {@link TimeoutException} after {@code timeout}, or at once if
    *     the actor has stopped
@@ -72,6 +71,7 @@ public final class Ask implements Extension {
     return ask(system, actor, message, timeout, RaftDispatchers.clients(system));
   }
 
+  /** Asks an actor, and completes the returned future on {@code executor}. */
   public static <M, R> CompletableFuture<R> ask(
       ActorSystem<?> system,
       ActorRef<M> actor,
@@ -95,7 +95,8 @@ public final class Ask implements Extension {
     };
   }
 
-  /**
+  /** Asks an actor, and runs {@code callback} on {@code executor}.
+   *
    * @param callback called once, with the reply or with a {@link TimeoutException}
    */
   public <M, R> void ask(
@@ -114,7 +115,7 @@ public final class Ask implements Extension {
     }
   }
 
-  /** Whether an actor has certainly stopped. */
+  /** Whether an actor is known to have stopped. False does not prove that it is running. */
   public static boolean hasStopped(ActorRef<?> actor) {
     return actor instanceof InternalRecipientRef<?> ref && ref.isTerminated();
   }
@@ -137,20 +138,20 @@ public final class Ask implements Extension {
   private void add(Pending<?> request) {
     pending.add(request);
     if (hasTerminated) {
-      end(request);
+      failOnTermination(request);
     } else {
-      checkAt(request.deadline);
+      scheduleTimeoutCheck(request.deadline);
     }
   }
 
-  private void checkAt(long deadline) {
+  private void scheduleTimeoutCheck(long deadline) {
     var next = nextCheck.get();
     if (next != null && next.at() - deadline <= 0) {
       return;
     }
-    var earlier = new Check(deadline);
+    var earlier = new TimeoutCheck(deadline);
     if (!nextCheck.compareAndSet(next, earlier)) {
-      checkAt(deadline);
+      scheduleTimeoutCheck(deadline);
       return;
     }
     try {
@@ -158,14 +159,14 @@ public final class Ask implements Extension {
           .scheduler()
           .scheduleOnce(
               Duration.ofNanos(Math.max(0, deadline - nanoTime())),
-              () -> check(earlier),
+              () -> checkTimeouts(earlier),
               RaftDispatchers.timers(system));
     } catch (IllegalStateException e) {
       // The actor system is terminating, which ends all requests.
     }
   }
 
-  private void check(Check check) {
+  private void checkTimeouts(TimeoutCheck check) {
     if (!nextCheck.compareAndSet(check, null)) {
       return; // An earlier check has replaced this one and has scheduled the next.
     }
@@ -181,21 +182,21 @@ public final class Ask implements Extension {
         });
     waiting.stream()
         .min(Comparator.comparingLong(request -> request.deadline - now))
-        .ifPresent(first -> checkAt(first.deadline));
+        .ifPresent(first -> scheduleTimeoutCheck(first.deadline));
   }
 
   /** Ends all requests, because timers and dispatchers end with the actor system. */
   private void terminated() {
-    // Set first, so that a concurrent add() sees it if the loop misses its request.
+    // Set the flag before the loop: if the loop misses a concurrent request, add() sees the flag.
     hasTerminated = true;
-    pending.forEach(this::end);
+    pending.forEach(this::failOnTermination);
   }
 
-  private void end(Pending<?> request) {
+  private void failOnTermination(Pending<?> request) {
     var failure =
         new Failure(new TimeoutException("The actor system " + system.name() + " has terminated."));
     request.outcome.compareAndSet(null, failure);
-    RaftDispatchers.clients(system).execute(request); // Its own executor may have ended.
+    RaftDispatchers.clients(system).execute(request); // The request's executor may have stopped.
   }
 
   private record Failure(Throwable cause) {}
@@ -260,7 +261,7 @@ public final class Ask implements Extension {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // It accepts a subset of the messages.
+    @SuppressWarnings("unchecked") // A reference that accepts R also accepts its subtypes.
     public <U extends R> ActorRef<U> narrow() {
       return (ActorRef<U>) this;
     }

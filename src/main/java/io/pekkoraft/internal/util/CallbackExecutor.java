@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}, many of them in one task
- * of the dispatcher. A task for each one would cost more than most callbacks do.
+ * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}. One task of the dispatcher runs many callbacks. A separate task for each callback would cost more than most callbacks do.
  *
  * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
  * an additional task runs them. After the actor system has terminated, callbacks run in the common
@@ -33,7 +32,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private final ActorSystem<?> system;
   private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
 
-  /** The latest task, until it has run all callbacks. */
+  /** The most recently started task; null once that task has emptied the queue. */
   private final AtomicReference<@Nullable Task> current = new AtomicReference<>();
 
   private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
@@ -42,10 +41,9 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private volatile boolean hasTerminated;
 
   /**
-   * True from the time a check is scheduled until all callbacks that were queued at that time have
-   * started.
+   * Whether callbacks that were queued when the backlog check was scheduled are still waiting. If so, the check starts an additional task.
    */
-  private volatile boolean isBehind;
+  private volatile boolean hasBacklog;
 
   private CallbackExecutor(ActorSystem<?> system) {
     this.system = system;
@@ -60,13 +58,13 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     return system.dispatchers().lookup(CLIENTS);
   }
 
-  /** Replaces the common pool. For simulations, which have one thread. */
+  /** Sets the executor that runs callbacks after the actor system has terminated. Simulations use this method, because they have only one thread. */
   void useAfterTermination(Executor executor) {
     afterTermination = executor;
   }
 
   private void terminated() {
-    // Set first, so that a concurrent execute() sees it if the loop misses its callback.
+    // Set the flag first: if the loop misses a concurrent callback, execute() sees the flag.
     hasTerminated = true;
     for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
       afterTermination.execute(next);
@@ -78,38 +76,38 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     callbacks.add(callback);
     if (hasTerminated) {
       terminated();
-    } else if (!startFirst()
+    } else if (!startTaskIfIdle()
         && !isCheckScheduled.get()
         && isCheckScheduled.compareAndSet(false, true)) {
-      scheduleCheck();
+      beginBacklogCheck();
     }
   }
 
   /** Starts a task unless one is running, and returns whether it has done so. */
-  private boolean startFirst() {
+  private boolean startTaskIfIdle() {
     if (current.get() != null) {
       return false;
     }
     var task = new Task();
-    var isFirst = current.compareAndSet(null, task);
-    if (isFirst) {
+    var isStarted = current.compareAndSet(null, task);
+    if (isStarted) {
       dispatcher().execute(task);
     }
-    return isFirst;
+    return isStarted;
   }
 
   private final class Task implements Runnable {
-    private volatile boolean hasBegun;
+    private volatile boolean hasStarted;
 
     @Override
     public void run() {
-      hasBegun = true;
+      hasStarted = true;
       for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
         CallbackExecutor.this.run(next);
       }
-      // A callback that was added just before may not have started a task.
+      // A concurrent execute() may have seen this task as running, and started no other.
       if (current.compareAndSet(this, null) && !callbacks.isEmpty()) {
-        startFirst();
+        startTaskIfIdle();
       }
     }
   }
@@ -122,35 +120,35 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     }
   }
 
-  private void scheduleCheck() {
-    isBehind = true;
-    callbacks.add(() -> isBehind = false);
-    checkLater();
+  private void beginBacklogCheck() {
+    hasBacklog = true;
+    callbacks.add(() -> hasBacklog = false);
+    scheduleBacklogCheck();
   }
 
-  private void checkLater() {
+  private void scheduleBacklogCheck() {
     try {
-      system.scheduler().scheduleOnce(MAX_WAIT, this::check, RaftDispatchers.timers(system));
+      system.scheduler().scheduleOnce(MAX_WAIT, this::checkBacklog, RaftDispatchers.timers(system));
     } catch (IllegalStateException e) {
-      // The actor system is terminating.
+      // The actor system is terminating; terminated() runs the remaining callbacks.
     }
   }
 
-  private void check() {
-    if (isBehind) {
+  private void checkBacklog() {
+    if (hasBacklog) {
       var last = current.get();
-      // If the last task has not begun, no thread is free, and more tasks would only pile up.
-      if (last == null || last.hasBegun) {
+      // If the last task has not started, no thread is free, and more tasks would only pile up.
+      if (last == null || last.hasStarted) {
         var task = new Task();
         current.set(task);
         dispatcher().execute(task);
       }
-      checkLater();
+      scheduleBacklogCheck();
     } else {
       isCheckScheduled.set(false);
-      // A callback that was added just before may not have scheduled a check.
+      // A concurrent execute() may have seen this check as scheduled, and scheduled no other.
       if (!callbacks.isEmpty() && isCheckScheduled.compareAndSet(false, true)) {
-        scheduleCheck();
+        beginBacklogCheck();
       }
     }
   }

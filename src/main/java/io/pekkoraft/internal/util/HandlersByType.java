@@ -5,26 +5,26 @@ import java.util.Map;
 
 /**
  * The handlers of an application's commands or queries, by type. A handler for the exact class
- * takes precedence; otherwise the first added handler for a supertype is used.
+ * takes precedence; otherwise the handlers for supertypes are tried in the order in which they were added.
  */
 public final class HandlersByType<Handler> {
-  private final String kind;
+  private final String messageKind;
   private final Map<Class<?>, Handler> handlers;
 
   /**
-   * @param kind {@code commands} or {@code queries}, for error messages
+   * @param messageKind {@code commands} or {@code queries}, for error messages
    */
-  public HandlersByType(String kind) {
-    this(kind, new LinkedHashMap<>());
+  public HandlersByType(String messageKind) {
+    this(messageKind, new LinkedHashMap<>());
   }
 
-  private HandlersByType(String kind, Map<Class<?>, Handler> handlers) {
-    this.kind = kind;
+  private HandlersByType(String messageKind, Map<Class<?>, Handler> handlers) {
+    this.messageKind = messageKind;
     this.handlers = handlers;
   }
 
   public HandlersByType<Handler> copy() {
-    return new HandlersByType<>(kind, new LinkedHashMap<>(handlers));
+    return new HandlersByType<>(messageKind, new LinkedHashMap<>(handlers));
   }
 
   /**
@@ -34,14 +34,15 @@ public final class HandlersByType<Handler> {
     if (handlers.putIfAbsent(type, handler) != null) {
       throw new IllegalArgumentException(
           "The state machine has two handlers for "
-              + kind
+              + messageKind
               + " of type "
               + type.getName()
               + ". Remove one.");
     }
   }
 
-  /**
+  /** Returns the handler for a command or query.
+   *
    * @throws IllegalArgumentException if no handler was added for the type of {@code message}
    */
   public Handler of(Object message) {
@@ -56,7 +57,7 @@ public final class HandlersByType<Handler> {
     }
     throw new IllegalArgumentException(
         "The state machine has no handler for "
-            + kind
+            + messageKind
             + " of type "
             + message.getClass().getName()
             + ". Add one.");

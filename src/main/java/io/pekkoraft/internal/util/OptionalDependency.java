@@ -21,27 +21,27 @@ public enum OptionalDependency {
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry");
 
   private final String artifact;
-  private final List<String> types;
+  private final List<String> classNames;
 
   /**
-   * @param artifact the group and the name of the dependency, and its version if that matters
-   * @param types the names of classes in the dependency and in its transitive dependencies
+   * @param artifact the Maven group id and artifact id of the dependency, and its version if that matters
+   * @param classNames classes that can be loaded only if the dependency and its transitive dependencies are present
    */
-  OptionalDependency(String artifact, String... types) {
+  OptionalDependency(String artifact, String... classNames) {
     this.artifact = artifact;
-    this.types = List.of(types);
+    this.classNames = List.of(classNames);
   }
 
   /**
    * Checks that the application has this dependency.
    *
-   * @param features the features that need it, in the plural, for the error message
-   * @throws IllegalStateException if it is missing; the message names the dependency to add
+   * @param features the plural subject of the error message, such as {@code Metrics}
+   * @throws IllegalStateException if the dependency is missing; the message names it
    */
   public void requireFor(String features) {
     try {
-      for (var type : types) {
-        Class.forName(type, false, OptionalDependency.class.getClassLoader());
+      for (var className : classNames) {
+        Class.forName(className, false, OptionalDependency.class.getClassLoader());
       }
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(

@@ -7,6 +7,9 @@ package io.pekkoraft.internal.util;
 public final class PrintableText {
   private PrintableText() {}
 
+  /**
+   * Returns the text as one line. Control characters, line separators, bidirectional controls and unpaired surrogates are replaced with Java escape sequences.
+   */
   public static String line(String text) {
     return escape(text, false);
   }
@@ -16,12 +19,12 @@ public final class PrintableText {
     return escape(text, true);
   }
 
-  private static String escape(String text, boolean hasLines) {
+  private static String escape(String text, boolean keepLineFeeds) {
     var escaped = new StringBuilder(text.length());
     text.codePoints()
         .forEach(
             c -> {
-              if (isPrintable(c) || (hasLines && c == '\n')) {
+              if (isPrintable(c) || (keepLineFeeds && c == '\n')) {
                 escaped.appendCodePoint(c);
               } else {
                 escaped.append(escape(c));
@@ -46,10 +49,10 @@ public final class PrintableText {
   }
 
   private static boolean isPrintable(int c) {
-    var isLineEnd = c == '\u2028' || c == '\u2029';
-    var turnsDirection = (c >= '\u202A' && c <= '\u202E') || (c >= '\u2066' && c <= '\u2069');
+    var isLineSeparator = c == '\u2028' || c == '\u2029';
+    var isBidiControl = (c >= '\u202A' && c <= '\u202E') || (c >= '\u2066' && c <= '\u2069');
     // An unpaired surrogate has no UTF-8 encoding and would become a question mark.
-    var isHalf = Character.getType(c) == Character.SURROGATE;
-    return !Character.isISOControl(c) && !isLineEnd && !turnsDirection && !isHalf;
+    var isUnpairedSurrogate = Character.getType(c) == Character.SURROGATE;
+    return !Character.isISOControl(c) && !isLineSeparator && !isBidiControl && !isUnpairedSurrogate;
   }
 }

@@ -7,8 +7,8 @@ import java.lang.reflect.RecordComponent;
 public final class Records {
   private Records() {}
 
-  /** Returns the value of each component of a new record. */
-  interface Values {
+  /** Supplies the value of each component of a new record. */
+  interface ComponentValues {
     Object of(RecordComponent component) throws ReflectiveOperationException;
   }
 
@@ -16,7 +16,7 @@ public final class Records {
    * Returns a copy of a record in which one component has a new value.
    *
    * @param component the name of the component that changes
-   * @throws RuntimeException if the record does not accept the value
+   * @throws RuntimeException the exception of the record's constructor, if it rejects the value
    */
   @SuppressWarnings("unchecked") // A record class has no subclasses.
   public static <R extends Record> R with(R original, String component, Object value) {
@@ -25,16 +25,16 @@ public final class Records {
         each -> each.getName().equals(component) ? value : each.getAccessor().invoke(original));
   }
 
-  static <R extends Record> R create(Class<R> type, Values values) {
+  static <R extends Record> R create(Class<R> type, ComponentValues values) {
     var components = type.getRecordComponents();
     var types = new Class<?>[components.length];
-    var all = new Object[components.length];
+    var arguments = new Object[components.length];
     try {
       for (var i = 0; i < components.length; i++) {
         types[i] = components[i].getType();
-        all[i] = values.of(components[i]);
+        arguments[i] = values.of(components[i]);
       }
-      return type.getDeclaredConstructor(types).newInstance(all);
+      return type.getDeclaredConstructor(types).newInstance(arguments);
     } catch (InvocationTargetException e) {
       throw (RuntimeException) e.getCause(); // Canonical constructors throw no checked exceptions.
     } catch (ReflectiveOperationException e) {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** Reads records of settings from a configuration. */
+/** Reads settings from a Typesafe {@code Config} into records, and formats their values. */
 public final class SettingsReader {
   private static final Map<Class<?>, BiFunction<Config, String, Object>> GETTERS =
       Map.of(
@@ -22,31 +22,29 @@ public final class SettingsReader {
   private SettingsReader() {}
 
   /**
-   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is
-   * {@code max-pending}, and {@code maxPendingBytes} is {@code max-pending-size}. A component that
-   * is a record has a section of its own.
+   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is read from {@code max-pending}, and {@code maxPendingBytes} from {@code max-pending-size}. A component that is a record is read from a subsection. An {@code Optional} component is a duration that can be {@code off}.
    *
-   * @param raft the section {@code pekko-raft}
-   * @param section the path of the record's section, relative to {@code raft}
-   * @throws IllegalArgumentException if the record does not accept a value
+   * @param raftConfig the section {@code pekko-raft}
+   * @param section the path of the record's section, relative to {@code raftConfig}
+   * @throws IllegalArgumentException if the record's constructor rejects a value
    */
-  public static <R extends Record> R read(Class<R> type, Config raft, String section) {
+  public static <R extends Record> R read(Class<R> type, Config raftConfig, String section) {
     return Records.create(
         type,
         component -> {
           var name = component.getName().replaceFirst("Bytes$", "Size");
           var key = section + "." + name.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
           if (!name.equals(component.getName())) {
-            return bytes(raft, key, component.getType());
+            return bytes(raftConfig, key, component.getType());
           }
           return component.getType().isRecord()
-              ? read(component.getType().asSubclass(Record.class), raft, key)
-              : GETTERS.get(component.getType()).apply(raft, key);
+              ? read(component.getType().asSubclass(Record.class), raftConfig, key)
+              : GETTERS.get(component.getType()).apply(raftConfig, key);
         });
   }
 
-  private static Number bytes(Config raft, String key, Class<?> type) {
-    var bytes = raft.getBytes(key);
+  private static Number bytes(Config raftConfig, String key, Class<?> type) {
+    var bytes = raftConfig.getBytes(key);
     if (type != int.class) {
       return bytes;
     }
@@ -57,7 +55,7 @@ public final class SettingsReader {
     return bytes.intValue();
   }
 
-  /** A duration that can be {@code off}. */
+  /** Reads a duration; empty if the value is {@code off}. */
   public static Optional<Duration> durationOrOff(Config config, String key) {
     return config.getString(key).equals("off")
         ? Optional.empty()

@@ -13,7 +13,7 @@ final class SlotSet<T extends SlotSet.Element> {
   private static final int SLOTS = 4096;
   private static final int MAX_PROBES = 8;
 
-  /** The distance to the next slot that is tried when one is taken, probably by another thread. */
+  /** The number of slots to skip when a slot is occupied, probably by another thread's object. */
   private static final int PROBE_DISTANCE = SLOTS / MAX_PROBES;
 
   private static final int NO_SLOT = -1;
@@ -21,11 +21,10 @@ final class SlotSet<T extends SlotSet.Element> {
   private final AtomicReferenceArray<T> slots = new AtomicReferenceArray<>(SLOTS);
 
   /** The objects that found no free slot. */
-  private final Set<T> others = ConcurrentHashMap.newKeySet();
+  private final Set<T> overflow = ConcurrentHashMap.newKeySet();
 
   /**
-   * Each thread takes consecutive slots. The objects are usually removed in the same order by
-   * another thread, so that a cache line moves between two cores once for many objects.
+   * The cursor of each thread, with which the thread fills consecutive slots. Another thread usually removes the objects in the same order. Many objects therefore share one transfer of a cache line between the two cores.
    */
   private final ThreadLocal<Cursor> cursors = ThreadLocal.withInitial(Cursor::new);
 
@@ -34,7 +33,7 @@ final class SlotSet<T extends SlotSet.Element> {
     private int slot;
   }
 
-  /** An object that can be added to one set, once. */
+  /** An object that stores its own slot, so it can be added only once, and to only one set. */
   abstract static class Element {
     int slot = NO_SLOT;
   }
@@ -49,19 +48,18 @@ final class SlotSet<T extends SlotSet.Element> {
       }
     }
     added.slot = NO_SLOT;
-    others.add(added);
+    overflow.add(added);
   }
 
   /** Returns false if the object was already removed. */
   boolean remove(T removed) {
     return removed.slot == NO_SLOT
-        ? others.remove(removed)
+        ? overflow.remove(removed)
         : slots.compareAndSet(removed.slot, removed, null);
   }
 
   /**
-   * Calls {@code action} for each object that was added before this call and is not removed during
-   * it.
+   * Calls {@code action} for each object that was added before this call and is not removed during the call.
    */
   void forEach(Consumer<T> action) {
     for (var slot = 0; slot < SLOTS; slot++) {
@@ -70,6 +68,6 @@ final class SlotSet<T extends SlotSet.Element> {
         action.accept(element);
       }
     }
-    others.forEach(action);
+    overflow.forEach(action);
   }
 }

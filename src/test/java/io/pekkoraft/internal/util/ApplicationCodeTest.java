@@ -9,7 +9,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ApplicationCodeTest {
-  private static ApplicationFailure failure(Throwable thrown) {
+  private static ApplicationFailure failureFor(Throwable thrown) {
     return catchThrowableOfType(
         ApplicationFailure.class,
         () ->
@@ -25,52 +25,52 @@ class ApplicationCodeTest {
     throw (T) thrown;
   }
 
-  private static int endless(int depth) {
-    return endless(depth + 1) + 1;
+  private static int recurseForever(int depth) {
+    return recurseForever(depth + 1) + 1;
   }
 
   @Test
   @DisplayName("most exceptions and failed assertions count as deterministic failures")
   void deterministic() {
-    assertThat(failure(new IllegalStateException("no")).isDeterministic()).isTrue();
-    assertThat(failure(new Exception("checked")).isDeterministic()).isTrue();
-    assertThat(failure(new AssertionError("no")).isDeterministic()).isTrue();
+    assertThat(failureFor(new IllegalStateException("no")).isDeterministic()).isTrue();
+    assertThat(failureFor(new Exception("checked")).isDeterministic()).isTrue();
+    assertThat(failureFor(new AssertionError("no")).isDeterministic()).isTrue();
   }
 
   @Test
   @DisplayName(
-      "errors such as a full heap are not deterministic, also as the cause of an exception")
+      "errors such as a full heap are not deterministic, even if an exception wraps them")
   void notDeterministic() {
-    assertThat(failure(new OutOfMemoryError("heap")).isDeterministic()).isFalse();
-    assertThat(failure(new NoClassDefFoundError("x/Y")).isDeterministic()).isFalse();
-    assertThat(failure(new ExceptionInInitializerError("x")).isDeterministic()).isFalse();
-    assertThat(failure(new Error("unknown")).isDeterministic()).isFalse();
-    assertThat(failure(new ExecutionException(new StackOverflowError())).isDeterministic())
+    assertThat(failureFor(new OutOfMemoryError("heap")).isDeterministic()).isFalse();
+    assertThat(failureFor(new NoClassDefFoundError("x/Y")).isDeterministic()).isFalse();
+    assertThat(failureFor(new ExceptionInInitializerError("x")).isDeterministic()).isFalse();
+    assertThat(failureFor(new Error("unknown")).isDeterministic()).isFalse();
+    assertThat(failureFor(new ExecutionException(new StackOverflowError())).isDeterministic())
         .isFalse();
   }
 
   @Test
-  @DisplayName("a stack overflow is caught, and the message names the place")
+  @DisplayName("a stack overflow is caught, and the message names the method that overflowed")
   void stackOverflow() {
     var failure =
         catchThrowableOfType(
-            ApplicationFailure.class, () -> ApplicationCode.call(() -> endless(0)));
-    assertThat(failure).hasMessageContaining("StackOverflowError").hasMessageContaining("endless");
+            ApplicationFailure.class, () -> ApplicationCode.call(() -> recurseForever(0)));
+    assertThat(failure).hasMessageContaining("StackOverflowError").hasMessageContaining("recurseForever");
   }
 
   @Test
   @DisplayName("a long message is shortened, and the cause keeps the full message")
   void longMessage() {
-    var failure = failure(new IllegalStateException("Unexpected in " + "x".repeat(1_000_000)));
+    var failure = failureFor(new IllegalStateException("Unexpected in " + "x".repeat(1_000_000)));
     assertThat(failure).hasMessageContaining("IllegalStateException: Unexpected in xxx");
-    assertThat(failure.getMessage()).hasSizeLessThan(2 * ApplicationFailure.MAX_MESSAGE);
+    assertThat(failure.getMessage()).hasSizeLessThan(2 * ApplicationFailure.MAX_MESSAGE_LENGTH);
     assertThat(failure.getCause().getMessage()).hasSizeGreaterThan(1_000_000);
   }
 
   @Test
   @DisplayName("the thread stays interrupted after an InterruptedException")
   void interrupted() {
-    assertThat(failure(new InterruptedException()).isDeterministic()).isFalse();
+    assertThat(failureFor(new InterruptedException()).isDeterministic()).isFalse();
     assertThat(Thread.interrupted()).isTrue();
   }
 
@@ -86,6 +86,6 @@ class ApplicationCodeTest {
             throw new IllegalStateException();
           }
         };
-    assertThat(failure(unprintable)).hasMessageContaining("ApplicationCodeTest");
+    assertThat(failureFor(unprintable)).hasMessageContaining("ApplicationCodeTest");
   }
 }

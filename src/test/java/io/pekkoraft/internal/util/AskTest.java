@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class AskTest {
-  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
   private final ActorTestKit kit = ActorTestKit.create();
 
@@ -39,7 +39,7 @@ class AskTest {
     return Ask.ask(kit.system(), actor, Request::new, timeout);
   }
 
-  private static Behavior<Request> replying() {
+  private static Behavior<Request> replyingTwice() {
     return Behaviors.receiveMessage(
         request -> {
           request.replyTo().tell("first");
@@ -49,9 +49,9 @@ class AskTest {
   }
 
   @Test
-  @DisplayName("the first reply counts")
+  @DisplayName("a request completes with the first reply, and later replies are ignored")
   void firstReply() throws Exception {
-    assertThat(ask(kit.spawn(replying()), LONG).get()).isEqualTo("first");
+    assertThat(ask(kit.spawn(replyingTwice()), LONG_TIMEOUT).get()).isEqualTo("first");
   }
 
   @Test
@@ -75,56 +75,56 @@ class AskTest {
     replies.forEach(reply -> reply.accept("first", null));
     replies.forEach(reply -> reply.accept("second", null));
     while (IntStream.range(0, count).anyMatch(number -> calls.get(number) == 0)) {
-      Thread.onSpinWait(); // The thread of the timeouts may still run a callback.
+      Thread.onSpinWait(); // The timer thread may still be running a callback.
     }
     assertThat(IntStream.range(0, count).map(calls::get)).containsOnly(1);
   }
 
   @Test
-  @DisplayName("each request has its own timeout, also if an earlier request has a longer one")
-  void timeouts() throws Exception {
+  @DisplayName("each request has its own timeout, even if an earlier request has a longer one")
+  void eachRequestHasOwnTimeout() throws Exception {
     var silent = kit.spawn(Behaviors.<Request>ignore());
-    var late = ask(silent, LONG);
+    var withLongTimeout = ask(silent, LONG_TIMEOUT);
     assertThatThrownBy(() -> ask(silent, Duration.ofMillis(50)).get())
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(TimeoutException.class);
     assertThatThrownBy(() -> ask(silent, Duration.ofMillis(60)).get())
         .hasCauseInstanceOf(TimeoutException.class);
-    assertThat(late).isNotDone();
+    assertThat(withLongTimeout).isNotDone();
   }
 
   @Test
   @DisplayName("a request to an actor that has stopped fails at once")
-  void stopped() throws Exception {
-    var actor = kit.spawn(replying());
+  void failsIfActorHasStopped() throws Exception {
+    var actor = kit.spawn(replyingTwice());
     kit.stop(actor);
-    assertThatThrownBy(() -> ask(actor, LONG).get(30, SECONDS))
+    assertThatThrownBy(() -> ask(actor, LONG_TIMEOUT).get(30, SECONDS))
         .hasCauseInstanceOf(TimeoutException.class);
   }
 
   @Test
   @DisplayName("a callback may wait for the reply to another request")
-  void blockingCallback() throws Exception {
-    var actor = kit.spawn(replying());
+  void callbackMayAskAgain() throws Exception {
+    var actor = kit.spawn(replyingTwice());
     var both =
-        ask(actor, LONG).thenApply(first -> first + " " + ask(actor, LONG).join() + " again");
+        ask(actor, LONG_TIMEOUT).thenApply(first -> first + " " + ask(actor, LONG_TIMEOUT).join() + " again");
     assertThat(both.get()).isEqualTo("first first again");
   }
 
   @Test
-  @DisplayName("requests end when the actor system terminates, and later ones fail at once")
-  void terminated() throws Exception {
+  @DisplayName("pending requests fail when the actor system terminates, and later requests fail at once")
+  void failsAfterTermination() throws Exception {
     var silent = kit.spawn(Behaviors.<Request>ignore());
-    var before = ask(silent, LONG);
+    var before = ask(silent, LONG_TIMEOUT);
     kit.shutdownTestKit();
     assertThatThrownBy(() -> before.get(30, SECONDS)).hasCauseInstanceOf(TimeoutException.class);
-    assertThatThrownBy(() -> ask(silent, LONG).get(30, SECONDS))
+    assertThatThrownBy(() -> ask(silent, LONG_TIMEOUT).get(30, SECONDS))
         .hasCauseInstanceOf(TimeoutException.class);
   }
 
   @Test
   @DisplayName("callbacks run while earlier ones block, and after one has failed")
-  void blockedCallbacks() throws Exception {
+  void blockedCallbackDoesNotStallOthers() throws Exception {
     var clients = RaftDispatchers.clients(kit.system());
     var released = new CompletableFuture<Void>();
     var done = new CountDownLatch(4);

@@ -8,16 +8,16 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class PrintableTextTest {
-  private static final String FORGED = "x\n12:00 ERROR all is lost\u001B[2J\u009B\u202E\u2028";
+  private static final String FORGED_LOG_LINE = "x\n12:00 ERROR forged line\u001B[2J\u009B\u202E\u2028";
 
   @Test
   @DisplayName("control characters are escaped and letters are kept")
   void escapes() {
-    assertThat(PrintableText.line(FORGED))
-        .isEqualTo("x\\n12:00 ERROR all is lost\\u001b[2J\\u009b\\u202e\\u2028");
+    assertThat(PrintableText.line(FORGED_LOG_LINE))
+        .isEqualTo("x\\n12:00 ERROR forged line\\u001b[2J\\u009b\\u202e\\u2028");
     assertThat(PrintableText.lines("a\nb\r\u001B")).isEqualTo("a\nb\\r\\u001b");
     assertThat(PrintableText.line("Zoë \uD83C\uDF9F \u0663")).isEqualTo("Zoë \uD83C\uDF9F \u0663");
-    assertThat(PrintableText.isPrintable(FORGED)).isFalse();
+    assertThat(PrintableText.isPrintable(FORGED_LOG_LINE)).isFalse();
     assertThat(PrintableText.line("half \uD83C")).isEqualTo("half \\ud83c");
     assertThat(PrintableText.isPrintable("half \uD83C")).isFalse();
     assertThat(PrintableText.isPrintable("whole \uD83C\uDF9F")).isTrue();

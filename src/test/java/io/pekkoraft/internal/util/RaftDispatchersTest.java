@@ -14,22 +14,22 @@ import org.junit.jupiter.api.Test;
 class RaftDispatchersTest {
   @Test
   @DisplayName(
-      "other blocking tasks do not wait for snapshots, however many snapshots are being written")
-  void snapshots() throws InterruptedException {
+      "tasks on the blocking dispatcher run even while many snapshots are being written")
+  void snapshotsDoNotDelayBlockingTasks() throws InterruptedException {
     var kit = ActorTestKit.create();
-    var written = new CompletableFuture<Void>();
+    var releaseSnapshots = new CompletableFuture<Void>();
     try {
       var settings = RaftSettings.create(kit.system()).snapshots();
-      var snapshots =
+      var snapshotDispatcher =
           kit.system().dispatchers().lookup(DispatcherSelector.fromConfig(settings.dispatcherId()));
       for (var i = 0; i < 100; i++) {
-        snapshots.execute(written::join);
+        snapshotDispatcher.execute(releaseSnapshots::join);
       }
       var done = new CountDownLatch(1);
       RaftDispatchers.blocking(kit.system()).execute(done::countDown);
       assertThat(done.await(30, SECONDS)).isTrue();
     } finally {
-      written.complete(null);
+      releaseSnapshots.complete(null);
       kit.shutdownTestKit();
     }
   }

@@ -13,11 +13,11 @@ class SlotSetTest {
   @Test
   @DisplayName(
       "the set contains each object until it is removed, even if there are more objects than slots")
-  void more() {
+  void holdsMoreObjectsThanSlots() {
     var set = new SlotSet<Item>();
     var items = IntStream.range(0, 10_000).mapToObj(i -> new Item()).toList();
     items.forEach(set::add);
-    assertThat(items).extracting(item -> item.slot).contains(-1);
+    assertThat(items).as("some items have no slot").extracting(item -> item.slot).contains(-1);
     assertThat(contentOf(set)).containsExactlyInAnyOrderElementsOf(items);
 
     assertThat(items.subList(0, 9999)).allMatch(set::remove).noneMatch(set::remove);
