@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every argument of the entry points is required (JSpecify's NullMarked). */
+/** Checks that the public entry points reject null for every argument, as {@code NullMarked} says. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NullArgumentsTest {
   private static final Set<PeerId> PEERS = PeerId.setOf("p1");
@@ -38,7 +38,7 @@ class NullArgumentsTest {
   private final ActorTestKit kit = ActorTestKit.create();
 
   /** A valid argument for each type of parameter, and an instance of each entry point. */
-  private final Map<Class<?>, Object> valid =
+  private final Map<Class<?>, Object> validValues =
       Map.ofEntries(
           Map.entry(ActorSystem.class, kit.system()),
           Map.entry(String.class, "group"),
@@ -85,13 +85,13 @@ class NullArgumentsTest {
 
   @ParameterizedTest(name = "{1} of {0}")
   @MethodSource("parameters")
-  @DisplayName("the exception for a missing argument names it")
+  @DisplayName("a null argument causes a NullPointerException that names the parameter")
   void namesTheArgument(Method method, String name, int position) {
     var types = method.getParameterTypes();
-    assertThat(valid).containsKeys(types);
-    var arguments = Arrays.stream(types).map(valid::get).toArray();
+    assertThat(validValues).containsKeys(types);
+    var arguments = Arrays.stream(types).map(validValues::get).toArray();
     arguments[position] = null;
-    assertThatThrownBy(() -> method.invoke(valid.get(method.getDeclaringClass()), arguments))
+    assertThatThrownBy(() -> method.invoke(validValues.get(method.getDeclaringClass()), arguments))
         .isInstanceOf(InvocationTargetException.class)
         .cause()
         .isInstanceOf(NullPointerException.class)

@@ -39,18 +39,18 @@ class RaftClientTest {
     kit.shutdownTestKit();
   }
 
-  private RaftSettings settings(String changed) {
-    return TestSettings.of(kit.system(), changed);
+  private RaftSettings settings(String overrides) {
+    return TestSettings.of(kit.system(), overrides);
   }
 
-  private RaftGroup group(String name) {
+  private RaftGroup spawnGroup(String name) {
     return RaftGroup.spawn(kit.system(), name, PEERS, SumMachine::new);
   }
 
   @Test
   @DisplayName("a client reads its own writes from every peer")
   void proposesAndReads() throws Exception {
-    var group = group("client");
+    var group = spawnGroup("client");
     var client = RaftClient.start(kit.system(), "client", PEERS);
     for (var sum = 1L; sum <= 20; sum++) {
       assertThat(await(client.propose(new Add(1)))).isEqualTo(sum);
@@ -67,7 +67,7 @@ class RaftClientTest {
   @Test
   @DisplayName("each command takes effect once while leaders change")
   void onceAcrossLeaders() throws Exception {
-    var group = group("leaders");
+    var group = spawnGroup("leaders");
     var client = RaftClient.start(kit.system(), "leaders", PEERS);
     await(client.propose(new Add(1)));
 
@@ -90,24 +90,24 @@ class RaftClientTest {
   @DisplayName(
       "when its session was evicted, a client opens another one, and each command takes effect"
           + " once")
-  void reopens() throws Exception {
+  void reopensEvictedSession() throws Exception {
     var settings = settings("sessions.max-sessions = 1");
-    var group = RaftGroup.spawn(kit.system(), "forgetful", PEERS, SumMachine::new, settings);
-    var one = RaftClient.start(kit.system(), "forgetful", PEERS, settings);
-    var two = RaftClient.start(kit.system(), "forgetful", PEERS, settings);
+    var group = RaftGroup.spawn(kit.system(), "eviction", PEERS, SumMachine::new, settings);
+    var firstClient = RaftClient.start(kit.system(), "eviction", PEERS, settings);
+    var secondClient = RaftClient.start(kit.system(), "eviction", PEERS, settings);
 
     for (var i = 0; i < 5; i++) {
-      await(one.propose(new Add(1)));
-      await(two.propose(new Add(1)));
+      await(firstClient.propose(new Add(1)));
+      await(secondClient.propose(new Add(1)));
     }
-    assertThat(await(one.read(new Get()))).isEqualTo(10);
+    assertThat(await(firstClient.read(new Get()))).isEqualTo(10);
     group.stop();
   }
 
   @Test
   @DisplayName("closing the client completes its pending requests and refuses new ones")
-  void closes() throws Exception {
-    var group = group("closing");
+  void closeCompletesPendingRequests() throws Exception {
+    var group = spawnGroup("closing");
     var client = RaftClient.start(kit.system(), "closing", PEERS);
     var first = client.propose(new Add(1));
 
@@ -138,7 +138,7 @@ class RaftClientTest {
   @Test
   @DisplayName("an actor can send requests to the client's actor")
   void asActor() {
-    var group = group("actors");
+    var group = spawnGroup("actors");
     var client = kit.spawn(RaftClient.create("actors", PEERS));
     var replies = kit.<StatusReply<Long>>createTestProbe();
     client.tell(new RaftClientRequest.Propose<>(new Add(4), replies.getRef()));

@@ -49,11 +49,11 @@ class RaftGroupTest {
     kit.shutdownTestKit();
   }
 
-  private RaftSettings settings(String changed) {
-    return TestSettings.of(kit.system(), changed);
+  private RaftSettings settings(String overrides) {
+    return TestSettings.of(kit.system(), overrides);
   }
 
-  /** Waits for a leader, with the long timeouts of the actor system instead of those under test. */
+  /** Waits until the group has a leader. Uses the long default timeouts of these tests instead of the group's short client timeout. */
   private void awaitLeader(RaftGroup group, String name) throws Exception {
     await(RaftGroup.of(kit.system(), name, group.admin().peers()).read(new Get()));
   }
@@ -84,7 +84,7 @@ class RaftGroupTest {
   @DisplayName("a group answers reads with every read consistency except session consistency")
   void consistencies() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "fresh", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "consistencies", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(2)));
     var written = await(group.admin().leader()).orElseThrow().lastApplied();
     for (var consistency :
@@ -102,10 +102,10 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("leadership is transferred to the named peer, and an unknown one is refused")
+  @DisplayName("leadership is transferred to the named peer, and a transfer to an unknown peer is refused")
   void transfer() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "handy", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "transfer", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(2)));
     var old = await(group.admin().leader()).orElseThrow().id();
     var successor =
@@ -120,10 +120,10 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a stopped peer transfers leadership first, and catches up after its restart")
+  @DisplayName("a leader transfers leadership before it stops, and catches up after its restart")
   void stopAndStart() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "rolls", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "rolling-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
     var leader = await(group.admin().leader()).orElseThrow();
 
@@ -158,7 +158,7 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a group object that has spawned no peers can't stop any")
+  @DisplayName("a RaftGroup that has spawned no peers can't stop any")
   void spawnedElsewhere() {
     var group = RaftGroup.of(kit.system(), "others", PeerId.setOf("p1"));
     assertThatThrownBy(() -> group.admin().stopPeer(PeerId.of("p1")))
@@ -167,7 +167,7 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("each peer that makes no progress is explained, also one that does not run")
+  @DisplayName("explain gives a reason for each peer that makes no progress, including stopped peers")
   void explain() throws Exception {
     var settings = settings("client.timeout = 5s");
     var group =
@@ -204,7 +204,7 @@ class RaftGroupTest {
       "§6 a group adds peers that were spawned later, and removes others, while it serves requests")
   void membership() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "open", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "membership", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(2)));
     await(group.admin().spawnPeer(PeerId.of("p4")));
     var before = await(group.admin().members());
@@ -224,11 +224,11 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("callbacks on pending futures run on the client dispatcher, so they may block")
-  void callbacks() throws Exception {
+  void callbacksRunOnClientDispatcher() throws Exception {
     var peers = PeerId.setOf("p1", "p2", "p3");
-    var group = RaftGroup.spawn(kit.system(), "calls", peers, SumMachine::new);
+    var group = RaftGroup.spawn(kit.system(), "callbacks", peers, SumMachine::new);
     var admin = group.admin();
-    var client = RaftClient.start(kit.system(), "calls", peers);
+    var client = RaftClient.start(kit.system(), "callbacks", peers);
     var requests =
         Map.<String, Supplier<CompletionStage<?>>>of(
             "propose",
@@ -279,7 +279,7 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("concurrent commands get their own replies and take effect once")
-  void manyAtOnce() throws Exception {
+  void concurrentCommands() throws Exception {
     var group =
         RaftGroup.spawn(kit.system(), "many", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
 
@@ -299,7 +299,7 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("before the first election, a request fails with NotLeader, so it has no effect")
-  void noMajority() throws Exception {
+  void requestFailsBeforeFirstElection() throws Exception {
     var settings = settings("client.timeout = 2s");
     var peers = PeerId.setOf("p1", "p2", "p3");
     kit.spawn(Raft.create("alone", PeerId.of("p1"), peers, SumMachine::new, settings));
@@ -314,8 +314,8 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("the start of the peers does not count as part of the first request's timeout")
-  void firstRequest() throws Exception {
+  @DisplayName("the time that the peers need to start does not count towards the first request's timeout")
+  void firstRequestWaitsForStart() throws Exception {
     var group =
         RaftGroup.spawn(
             kit.system(),
@@ -328,7 +328,7 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a peer on another dispatcher logs a warning, because the application may block it")
+  @DisplayName("a peer that does not run on pekko-raft.dispatcher logs a warning")
   void otherDispatcher() {
     var peer = Raft.create("elsewhere", PeerId.of("p1"), PeerId.setOf("p1"), SumMachine::new);
     LoggingTestKit.warn("elsewhere/p1 does not run on the dispatcher pekko-raft.dispatcher")
@@ -346,7 +346,7 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("a request to a stopped group fails")
-  void stopped() throws Exception {
+  void requestToStoppedGroupFails() throws Exception {
     var settings = settings("client.timeout = 2s");
     var group =
         RaftGroup.spawn(
@@ -361,7 +361,7 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("a group with an invalid name or without peers is refused at once")
-  void illegal() {
+  void refusesInvalidGroup() {
     assertThatThrownBy(
             () -> RaftGroup.spawn(kit.system(), "a/b", PeerId.setOf("p1"), SumMachine::new))
         .isInstanceOf(IllegalArgumentException.class)
@@ -378,8 +378,8 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a group can be spawned again as soon as it has stopped, and stopped twice")
-  void spawnAgain() throws Exception {
+  @DisplayName("a group can be stopped twice, and can be spawned again as soon as it has stopped")
+  void spawnAfterStop() throws Exception {
     for (var i = 1; i <= 10; i++) {
       var group = RaftGroup.spawn(kit.system(), "again", PeerId.setOf("p1"), SumMachine::new);
       assertThat(await(group.propose(new Add(1)))).isEqualTo(i);
@@ -390,7 +390,7 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("a stop that took too long can be repeated")
-  void stopAgain() throws Exception {
+  void timedOutStopCanBeRepeated() throws Exception {
     var created = new AtomicInteger();
     var released = new CompletableFuture<Void>();
     var group =
@@ -416,7 +416,7 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("a running group can't be spawned again")
-  void spawnTwice() throws Exception {
+  void refusesSecondSpawn() throws Exception {
     var group = RaftGroup.spawn(kit.system(), "twice", PeerId.setOf("p1"), SumMachine::new);
     await(group.propose(new Add(1)));
     assertThatThrownBy(
@@ -428,11 +428,11 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("a request fails after the actor system has terminated")
-  void terminated() throws Exception {
-    var brief = ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-    var group = RaftGroup.spawn(brief.system(), "brief", PeerId.setOf("p1"), SumMachine::new);
+  void requestFailsAfterTermination() throws Exception {
+    var shortLivedKit = ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
+    var group = RaftGroup.spawn(shortLivedKit.system(), "brief", PeerId.setOf("p1"), SumMachine::new);
     assertThat(await(group.propose(new Add(1)))).isEqualTo(1);
-    brief.shutdownTestKit();
+    shortLivedKit.shutdownTestKit();
     assertThatThrownBy(() -> await(group.propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.class)
         .hasMessageContaining("has terminated");
@@ -440,17 +440,17 @@ class RaftGroupTest {
 
   @Test
   @DisplayName("without a running peer, a request fails, and the error says so")
-  void noPeer() {
-    var nowhere =
+  void requestFailsWithoutRunningPeer() {
+    var group =
         RaftGroup.of(
             kit.system(), "nowhere", PeerId.setOf("p1"), settings("client.timeout = 100ms"));
-    assertThatThrownBy(() -> await(nowhere.propose(new Add(1))))
+    assertThatThrownBy(() -> await(group.propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.NotLeader.class)
         .hasMessageContaining("No peer of group nowhere");
   }
 
   @Test
-  @DisplayName("a journal that can't be opened is an error for the caller of spawn")
+  @DisplayName("spawn throws if the journal can't be opened")
   void journalInUse(@TempDir Path directory) throws Exception {
     var config =
         ConfigFactory.parseString("pekko-raft.journal.dir = \"" + directory + "\"")
@@ -475,7 +475,7 @@ class RaftGroupTest {
   @DisplayName("a peer reports the end of its log and, unless it leads, its election timeout")
   void inspects() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "seen", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(kit.system(), "inspected", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     for (var i = 0; i < 5; i++) {
       await(group.propose(new Add(1)));
     }

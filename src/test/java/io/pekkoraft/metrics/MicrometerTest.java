@@ -27,9 +27,9 @@ class MicrometerTest {
   @TempDir Path directory;
 
   @Test
-  @DisplayName("the work of a group is counted and measured for each peer, including its disk")
-  void counts() throws Exception {
-    try (var node = new ScrapedNode(directory, "").busy()) {
+  @DisplayName("the meters record the commands, reads, elections and disk writes of a group")
+  void recordsWorkload() throws Exception {
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
       assertThat(node.sum("pekko_raft_commands_total", "")).isEqualTo(10);
       assertThat(node.sum("pekko_raft_commands_size_bytes_total", "")).isGreaterThan(1000);
       assertThat(node.sum("pekko_raft_reads_total", "consistency=\"linearizable\"")).isEqualTo(10);
@@ -37,7 +37,7 @@ class MicrometerTest {
       assertThat(node.sum("pekko_raft_write_seconds_count", "peer=\"p3\"")).isPositive();
       assertThat(node.sum("pekko_raft_election_seconds_count", "")).isPositive();
       assertThat(node.sum("pekko_raft_journal_sync_seconds_count", "")).isPositive();
-      // One more sync may end between the two reads.
+      // One more sync may end between the two scrapes.
       assertThat(node.sum("pekko_raft_journal_writes_total", ""))
           .isGreaterThanOrEqualTo(node.sum("pekko_raft_journal_sync_seconds_count", "") - 1);
       assertThat(node.sum("pekko_raft_journal_free_bytes", "")).isPositive();
@@ -55,12 +55,12 @@ class MicrometerTest {
 
   @Test
   @DisplayName("events that need an operator are counted by kind")
-  void events() throws Exception {
-    try (var node = new ScrapedNode(directory, "").busy()) {
+  void countsWarnings() throws Exception {
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
       var event =
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1));
-      node.tell(event);
+      node.publish(event);
       node.eventually(
           () ->
               assertThat(node.sum("pekko_raft_warnings_total", "event=\"QuorumLost\""))
@@ -70,8 +70,8 @@ class MicrometerTest {
 
   @Test
   @DisplayName("groups beyond max-groups are counted together, without gauges")
-  void bounded() throws Exception {
-    try (var node = new ScrapedNode(directory, "pekko-raft.metrics.max-groups = 1").busy()) {
+  void limitsGroupsWithOwnMeters() throws Exception {
+    try (var node = new ScrapedNode(directory, "pekko-raft.metrics.max-groups = 1").runWorkload()) {
       for (var name : new String[] {"second", "third"}) {
         await(node.spawn(name).admin().members());
       }
@@ -83,10 +83,10 @@ class MicrometerTest {
   }
 
   @Test
-  @DisplayName("every meter exists after a group has worked, with the tags that RaftMeter lists")
-  void complete() throws Exception {
-    try (var node = new ScrapedNode(directory, "").busy()) {
-      node.tell(
+  @DisplayName("after a workload, every meter exists and has the tags that RaftMeter lists")
+  void everyMeterExists() throws Exception {
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
+      node.publish(
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1)));
       node.eventually(
@@ -107,8 +107,8 @@ class MicrometerTest {
 
   @Test
   @DisplayName(
-      "in a registry that outlives an actor system, the values of the next system replace the old")
-  void restarted() {
+      "in a registry that outlives an actor system, the meters of the next actor system replace those of the earlier one")
+  void replacesMetersAfterRestart() {
     var registry = new SimpleMeterRegistry();
     var dropped = Tags.of("reason", "late");
     DoubleSupplier first = () -> 1;
@@ -124,7 +124,7 @@ class MicrometerTest {
   @ParameterizedTest
   @DisplayName("an invalid setting is refused, and the error names it")
   @ValueSource(strings = {"registry = statsd", "max-groups = -1", "interval = 1ms"})
-  void refuses(String setting) {
+  void refusesInvalidSetting(String setting) {
     var config =
         ConfigFactory.parseString("pekko-raft.metrics." + setting)
             .withFallback(ConfigFactory.load());
@@ -135,7 +135,7 @@ class MicrometerTest {
 
   @Test
   @DisplayName("a group does not start with an invalid setting")
-  void refusesGroup() {
+  void invalidSettingPreventsSpawn() {
     var kit =
         ActorTestKit.create(
             ConfigFactory.parseString("pekko-raft.metrics.interval = 1ms")

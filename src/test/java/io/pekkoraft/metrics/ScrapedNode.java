@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
-/** A node with a group on the embedded journal, and its metrics as Prometheus reads them. */
+/** A test node that runs a group on the embedded journal, and returns its metrics as Prometheus would scrape them. */
 public final class ScrapedNode implements AutoCloseable {
   private static final Pattern SAMPLE =
       Pattern.compile("(?m)^([a-zA-Z_:][a-zA-Z0-9_:]*)(\\{[^}]*})? (\\S+)$");
@@ -32,7 +32,7 @@ public final class ScrapedNode implements AutoCloseable {
   /**
    * Starts a node with the group {@code kv}.
    *
-   * @param directory the parent of its data directory
+   * @param directory the parent of the node's data directory
    * @param settings further settings, in HOCON
    */
   public ScrapedNode(Path directory, String settings) {
@@ -63,7 +63,8 @@ public final class ScrapedNode implements AutoCloseable {
     return kit;
   }
 
-  public ScrapedNode busy() throws Exception {
+  /** Runs commands, reads, snapshots and a refused leadership transfer, so that meters have values. */
+  public ScrapedNode runWorkload() throws Exception {
     for (var i = 0; i < 10; i++) {
       await(group.propose(new Put("key" + i, new byte[100], List.of())));
       await(group.read(new Get("key" + i)));
@@ -93,7 +94,7 @@ public final class ScrapedNode implements AutoCloseable {
   }
 
   /** Publishes an event as a peer does. */
-  public void tell(RaftEvent event) {
+  public void publish(RaftEvent event) {
     kit.system().eventStream().tell(new EventStream.Publish<>(event));
   }
 
@@ -107,6 +108,7 @@ public final class ScrapedNode implements AutoCloseable {
             });
   }
 
+  /** The sum of the samples with this name whose labels contain the text {@code label}. */
   double sum(String name, String label) {
     return samples().stream()
         .filter(sample -> sample.name().equals(name) && sample.labels().contains(label))

@@ -10,7 +10,7 @@ import io.pekkoraft.testkit.Registers;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Stories of clients (thesis §6.3). */
+/** Stories (simulated test scenarios) of clients that retry commands and read in sessions (thesis §6.3). */
 final class ClientStories {
   private ClientStories() {}
 
@@ -48,7 +48,7 @@ final class ClientStories {
                     cluster, Duration.ofSeconds(5), new Registers.Workload().withGroupClients(2)));
   }
 
-  /** Copies of a command arrive after it has been answered. It must take effect once. */
+  /** Duplicates of a command arrive after its reply. The command must take effect only once. */
   static void lateDuplicates(long seed) {
     PaperStories.registers(seed)
         .settings(elections(50, 500, 1000))
@@ -56,7 +56,7 @@ final class ClientStories {
         .run(
             cluster -> {
               cluster.awaitLeader();
-              slowDown(cluster);
+              delayReplies(cluster);
               var client = cluster.newClient();
               for (var i = 0; i < 40; i++) {
                 client.propose(new Registers.Put("k" + i % 4, "v" + i));
@@ -65,14 +65,14 @@ final class ClientStories {
             });
   }
 
-  /** No read of a client may return an older state than an earlier one. */
+  /** A client's read must not return an older state than the client's previous read. */
   static void monotonicReads(long seed) {
     PaperStories.registers(seed)
         .settings(elections(50, 500, 1000))
         .run(
             cluster -> {
               var leader = cluster.awaitLeader();
-              slowDown(cluster);
+              delayReplies(cluster);
               var client = cluster.newClient();
               for (var i = 0; i < 100; i++) {
                 cluster.propose(leader, new Registers.Put("k", "v" + i));
@@ -91,7 +91,7 @@ final class ClientStories {
         .run(
             cluster -> {
               cluster.awaitLeader();
-              slowDown(cluster);
+              delayReplies(cluster);
               var client = cluster.newClient();
               for (var i = 0; i < 20; i++) {
                 client.propose(new Registers.Put("k", "v" + i));
@@ -104,7 +104,7 @@ final class ClientStories {
 
   /**
    * A leader replicates a command and receives no reply, so it steps down and can't tell the client
-   * the outcome. Before the client finds the next leader, its session is evicted. The command must
+   * the outcome. Before the client finds the next leader, the client's session is evicted. The command must
    * not take effect twice.
    */
   static void evictedSession(long seed) {
@@ -124,7 +124,7 @@ final class ClientStories {
             });
   }
 
-  private static void slowDown(Cluster cluster) {
+  private static void delayReplies(Cluster cluster) {
     cluster.network().delayReplies(Duration.ofMillis(100), Duration.ofMillis(100));
   }
 }

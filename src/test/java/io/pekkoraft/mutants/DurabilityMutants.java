@@ -6,18 +6,18 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Mistakes about durable writes, and about the replies to clients. */
+/** Mutants (deliberate mistakes) in making writes durable and in replying to clients. */
 final class DurabilityMutants {
   private DurabilityMutants() {}
 
   static Stream<Mutant> all() {
-    return Stream.of(store(), clients()).flatMap(List::stream);
+    return Stream.of(storageMutants(), clientReplyMutants()).flatMap(List::stream);
   }
 
-  private static List<Mutant> store() {
+  private static List<Mutant> storageMutants() {
     return List.of(
         mutant(
-            "a heartbeat round is answered with entries that are not on disk",
+            "a reply to a heartbeat acknowledges entries that are not on disk",
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
@@ -25,16 +25,16 @@ final class DurabilityMutants {
                 "request.lastIndex().min(peer.store().durableIndex())",
                 "request.lastIndex()")),
         mutant(
-                "a heartbeat round is answered in a term that is not on disk",
+                "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
                 Story.CHAOS,
                 edit(
                     "internal/role/Follower.java",
                     "|| !peer.store().isDurable(state.replyBarrier())",
                     ""))
-            .from(222),
+            .withFirstSeed(222),
         mutant(
-            "any write releases all waiting messages",
+            "the outbox releases messages before the writes that they depend on are durable",
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
@@ -42,7 +42,7 @@ final class DurabilityMutants {
                 "return message != null && store.isDurable(message.staged());",
                 "return message != null;")),
         mutant(
-                "a truncation is lost when events are merged",
+                "a log truncation is lost when store events are merged",
                 "§5.3",
                 Story.CHAOS,
                 edit(
@@ -50,16 +50,16 @@ final class DurabilityMutants {
                     "events.add(next.event());",
                     "if (!(next.event() instanceof StoreEvent.LogTruncated)) {"
                         + " events.add(next.event()); }"))
-            .from(7),
+            .withFirstSeed(7),
         mutant(
-                "a truncation is not recovered",
+                "recovery ignores a log truncation",
                 "§5.3",
                 Story.CHAOS,
                 edit(
                     "internal/storage/RecoveredState.java",
                     "recovering = recovering.slice(0, (int) kept);",
                     ""))
-            .from(7),
+            .withFirstSeed(7),
         mutant(
             "a leader that steps down does not store its last entries",
             "thesis §10.2.1",
@@ -70,7 +70,7 @@ final class DurabilityMutants {
                 "abandonRequests();")));
   }
 
-  private static List<Mutant> clients() {
+  private static List<Mutant> clientReplyMutants() {
     return List.of(
         mutant(
                 "a client receives the result of another leader's entry at the same index",
@@ -93,7 +93,7 @@ final class DurabilityMutants {
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) { "
                         + "if (peer.pending != null) { peer.pending.applied(index, outcome); "
                         + "} }"))
-            .from(12),
+            .withFirstSeed(12),
         mutant(
                 "an unknown outcome is reported as a refusal",
                 "§8",
@@ -103,12 +103,12 @@ final class DurabilityMutants {
                     "new OutcomeUnknown( state.id() + \" no longer leads term \" + term"
                         + " + \". The command may still take effect.\")",
                     "new RaftException.NotLeader(Optional.empty())"))
-            .from(4),
+            .withFirstSeed(4),
         mutant(
                 "clients of a leader that steps down get no reply",
                 "§8",
                 Story.CHAOS,
                 edit("internal/role/Leader.java", "stageNew(); abandonRequests();", "stageNew();"))
-            .from(4));
+            .withFirstSeed(4));
   }
 }

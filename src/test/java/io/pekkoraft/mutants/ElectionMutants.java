@@ -6,7 +6,7 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Mistakes about votes and terms. */
+/** Mutants (deliberate mistakes) in the handling of votes and terms. */
 final class ElectionMutants {
   private ElectionMutants() {}
 
@@ -29,7 +29,7 @@ final class ElectionMutants {
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
                         + "java.util.Optional.empty()); return peer; } Term term() {"))
-            .from(14),
+            .withFirstSeed(14),
         mutant(
             "a peer votes twice in a term",
             "§5.2",
@@ -47,7 +47,7 @@ final class ElectionMutants {
                     "return term.equals(other.term) ?"
                         + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                     "return true;"))
-            .from(18),
+            .withFirstSeed(18),
         mutant(
             "logs are compared only by their length",
             "§5.4.1",
@@ -66,9 +66,9 @@ final class ElectionMutants {
                     "return term.equals(other.term) ?"
                         + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                     "return !other.term.isNewerThan(term);"))
-            .from(11),
+            .withFirstSeed(11),
         mutant(
-            "replies are counted instead of voters",
+            "a candidate counts duplicate votes of the same voter",
             "§5.2",
             Story.MINORITY,
             edit("internal/election/VoteTally.java", "granted.add(voter);", "count++;"),
@@ -81,7 +81,7 @@ final class ElectionMutants {
                 "private final Configuration",
                 "private int count; private final Configuration")),
         mutant(
-            "a refusal counts as a vote",
+            "a refused vote counts as granted",
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
@@ -119,7 +119,7 @@ final class ElectionMutants {
                 "peer.outbox().whenDurable(other, request)",
                 "peer.outbox().now(other, request)")),
         mutant(
-            "a vote is not recovered",
+            "a peer forgets its vote when it restarts",
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
@@ -153,9 +153,9 @@ final class ElectionMutants {
                     "asFollower(Follower::onAppendEntries), Role::refuseStale",
                     "asFollower(Follower::onAppendEntries),"
                         + " asFollower(Follower::onAppendEntries)"))
-            .from(3),
+            .withFirstSeed(3),
         mutant(
-            "there is no pre-vote",
+            "a peer becomes a candidate without a pre-vote",
             "thesis §9.6",
             Story.ISOLATED_FOLLOWER,
             edit(
@@ -184,6 +184,6 @@ final class ElectionMutants {
                     "quiescence.scheduleHeartbeat(); replicator.append(LogEntry.noOp(term)); "
                         + "replicator.endBatch();",
                     "quiescence.scheduleHeartbeat(); replicator.endBatch();"))
-            .from(5));
+            .withFirstSeed(5));
   }
 }

@@ -5,16 +5,17 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
+/** Mutants (deliberate mistakes) in the routing and processing of commands to entities. */
 final class EntityMutants {
   private static final String LINEARIZABLE = "entities are linearizable";
-  private static final String ORDER = "commands of one sender to one entity keep their order";
+  private static final String COMMAND_ORDER = "commands of one sender to one entity keep their order";
 
   private EntityMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "events are added to another version of the entity than they were decided on",
+            "a write is applied although the entity no longer has the version that the write is based on",
             LINEARIZABLE,
             Story.ENTITIES,
             edit(
@@ -22,7 +23,7 @@ final class EntityMutants {
                 "current.version().equals(change.base())",
                 "true")),
         mutant(
-            "an entity's read is answered although the events that it saw are lost",
+            "a read of an entity is answered from events that were never committed",
             LINEARIZABLE,
             Story.ENTITIES,
             edit(
@@ -32,20 +33,20 @@ final class EntityMutants {
                 "if (i < lastCommittedWrite || next.outcome == Outcome.DONE) {")),
         mutant(
             "a command to an entity overtakes earlier ones that another node has not answered",
-            ORDER,
+            COMMAND_ORDER,
             Story.ENTITIES,
             edit(
                 "internal/sharding/EntityRegion.java",
                 "if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {",
                 "if (false) {")),
         mutant(
-            "a command to an entity overtakes earlier ones that a former leader still decides",
-            ORDER,
+            "a command to an entity overtakes earlier ones that a former leader is still processing",
+            COMMAND_ORDER,
             Story.ENTITIES,
             edit("internal/sharding/EntityRegion.java", "if (group.isBusy(id)) {", "if (false) {")),
         mutant(
-            "a command to an entity is sent before a former leader has returned earlier ones",
-            ORDER,
+            "a command to an entity is sent to the new leader before the former leader has returned earlier commands",
+            COMMAND_ORDER,
             Story.ENTITIES,
             edit(
                 "internal/sharding/EntityRegion.java",

@@ -5,14 +5,14 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mistakes about changes of the leader. */
+/** Mutants (deliberate mistakes) in stepping down and in leadership transfers. The prefix {@code own:} marks a guarantee of this library that is not in the paper or the thesis. */
 final class LeadershipMutants {
   private LeadershipMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "a leader without replies does not step down",
+            "a leader that hears from no quorum does not step down",
             "thesis §6.2",
             Story.LEADER_WITHOUT_REPLIES,
             edit(
@@ -40,7 +40,7 @@ final class LeadershipMutants {
             Story.STALLED_DISK,
             edit("internal/role/Peer.java", "&& !disk.isStalled();", ";")),
         mutant(
-            "a failed transfer is never given up",
+            "a leadership transfer that times out is never aborted",
             "thesis §3.10",
             Story.FAILED_TRANSFER,
             edit(
@@ -65,7 +65,7 @@ final class LeadershipMutants {
                     + "|| peer.applyRetry().failure().isPresent())",
                 "")),
         mutant(
-            "a peer with a low priority waits too long for the preferred ones",
+            "a peer with a low priority waits too long for peers with higher priorities to become candidates",
             "own: priorities never leave a group without a leader",
             Story.PREFERRED_LEADER_ISOLATED,
             edit(

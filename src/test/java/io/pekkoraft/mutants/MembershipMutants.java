@@ -6,6 +6,9 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
+/**
+ * Mutants (deliberate mistakes) in membership changes. The prefix {@code own:} marks a guarantee of this library that is not in the paper or the thesis.
+ */
 final class MembershipMutants {
   private MembershipMutants() {}
 
@@ -63,7 +66,7 @@ final class MembershipMutants {
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwn))",
                 "return current().isJoint() && committed.isAtLeast(firstOwn)")),
         mutant(
-            "in a joint configuration the new majority is enough",
+            "in a joint configuration, a majority of the new voters is enough",
             "§6",
             Story.CHANGE_IN_MINORITY,
             edit(
@@ -79,7 +82,7 @@ final class MembershipMutants {
   private static List<Mutant> peers() {
     return List.of(
         mutant(
-            "acknowledgements of learners count",
+            "acknowledgements of learners count towards a quorum",
             "thesis §4.2.1",
             Story.LEARNERS,
             edit(
@@ -112,7 +115,7 @@ final class MembershipMutants {
                 "return isDisruptive || termCheck.rejectSender(this, request) ? this : "
                     + "termCheck.handle(")),
         mutant(
-            "votes and acknowledgements of another incarnation count",
+            "votes and acknowledgements of another incarnation count towards a quorum",
             "own: incarnation mismatch",
             Story.LOST_DISK,
             edit(
@@ -140,7 +143,7 @@ final class MembershipMutants {
                 "founded.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(
-            "a removed peer is not notified",
+            "a removed peer is not notified of its removal",
             "§6",
             Story.REMOVAL_NOTICE,
             edit(
@@ -153,7 +156,7 @@ final class MembershipMutants {
                 "import java.util.Set;",
                 "import java.util.*;")),
         mutant(
-            "a learner is promoted by its match index before it has replied",
+            "a learner is promoted on the basis of an old match index, without a new reply",
             "own: incarnation mismatch",
             Story.LEARNER_WITHOUT_DISK,
             edit(
@@ -161,7 +164,7 @@ final class MembershipMutants {
                 "hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,",
                 "replicator.match(newVoter),")),
         mutant(
-            "a new voter need not catch up",
+            "a new voter is added before it has caught up",
             "thesis §4.2.1",
             Story.UNREACHABLE_VOTER,
             edit(

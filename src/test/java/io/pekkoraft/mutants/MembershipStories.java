@@ -16,10 +16,10 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.SortedSet;
 
-/** Stories of peers that are added, removed, or lose their disks (§6, thesis §4). */
+/** Stories (simulated test scenarios) of peers that are added, removed, or lose their disks (§6, thesis §4). */
 final class MembershipStories {
-  private static final PeerId NEW = PeerId.of("new");
-  private static final SortedSet<PeerId> NONE = PeerId.setOf();
+  private static final PeerId NEW_PEER = PeerId.of("new");
+  private static final SortedSet<PeerId> NO_PEERS = PeerId.setOf();
 
   private MembershipStories() {}
 
@@ -29,11 +29,11 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              cluster.join(NEW);
+              cluster.join(NEW_PEER);
               cluster.join(PeerId.of("newer"));
-              cluster.admin().changeMembership(PeerId.setOf("new", "newer"), NONE, NONE);
+              cluster.admin().changeMembership(PeerId.setOf("new", "newer"), NO_PEERS, NO_PEERS);
               propose(cluster, cluster.awaitLeader(), 5);
-              cluster.admin().changeMembership(NONE, PeerId.setOf("p1", "p2"), NONE);
+              cluster.admin().changeMembership(NO_PEERS, PeerId.setOf("p1", "p2"), NO_PEERS);
               cluster.replicate(new Mark("after"), 3);
             });
   }
@@ -48,35 +48,35 @@ final class MembershipStories {
             cluster -> {
               cluster.replicate(new Mark("before"), 5);
               pass(cluster, 200);
-              var old = cluster.awaitLeader();
-              var near = others(cluster, old).get(0);
-              var far = others(cluster, old, near);
-              cluster.network().partition(Set.of(old, near), far);
+              var oldLeader = cluster.awaitLeader();
+              var minorityFollower = others(cluster, oldLeader).get(0);
+              var majority = others(cluster, oldLeader, minorityFollower);
+              cluster.network().partition(Set.of(oldLeader, minorityFollower), majority);
               cluster
                   .admin()
                   .change(
-                      old,
-                      members(cluster, old)
+                      oldLeader,
+                      members(cluster, oldLeader)
                           .change()
-                          .remove(far.get(0))
-                          .remove(far.get(1))
-                          .remove(far.get(2)));
-              propose(cluster, old, 3);
+                          .remove(majority.get(0))
+                          .remove(majority.get(1))
+                          .remove(majority.get(2)));
+              propose(cluster, oldLeader, 3);
               pass(cluster, 1_000);
               cluster.replicate(new Mark("meanwhile"), 3);
               cluster.heal();
               cluster.replicate(new Mark("after"), 5);
-              cluster.admin().changeMembership(NONE, Set.of(old), NONE);
+              cluster.admin().changeMembership(NO_PEERS, Set.of(oldLeader), NO_PEERS);
               cluster.replicate(new Mark("without it"), 4);
             });
   }
 
-  private static VersionedConfiguration members(Cluster cluster, PeerId at) {
-    return cluster.status(at).orElseThrow().configuration();
+  private static VersionedConfiguration members(Cluster cluster, PeerId peer) {
+    return cluster.status(peer).orElseThrow().configuration();
   }
 
   /**
-   * A new leader must start no configuration change before it has committed an entry of its own
+   * A new leader must not start a configuration change before it has committed an entry of its own
    * term (thesis §4.1).
    */
   static void changeAfterElection(long seed) {
@@ -86,35 +86,35 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               pass(cluster, 200);
               cluster.slowDisks(Duration.ofMillis(30));
-              var old = cluster.awaitLeader();
-              var members = members(cluster, old);
-              cluster.crash(old);
-              var next = StoryDsl.watchForLeader(cluster, others(cluster, old), Term.of(1));
-              var learner = others(cluster, next).get(0);
+              var oldLeader = cluster.awaitLeader();
+              var members = members(cluster, oldLeader);
+              cluster.crash(oldLeader);
+              var newLeader = StoryDsl.watchForLeader(cluster, others(cluster, oldLeader), Term.of(1));
+              var learner = others(cluster, newLeader).get(0);
               for (var i = 0; i < 60; i++) {
-                cluster.admin().change(next, members.change().addLearner(learner));
+                cluster.admin().change(newLeader, members.change().addLearner(learner));
                 pass(cluster, 1);
               }
             });
   }
 
-  /** Entries on two learners and only one voter are not committed (thesis §4.2.1). */
+  /** An entry is not committed if only the leader and two learners have stored it (thesis §4.2.1). */
   static void learners(long seed) {
     simulation(3, seed)
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              cluster.join(NEW);
+              cluster.join(NEW_PEER);
               cluster.join(PeerId.of("newer"));
-              cluster.admin().changeMembership(NONE, NONE, PeerId.setOf("new", "newer"));
+              cluster.admin().changeMembership(NO_PEERS, NO_PEERS, PeerId.setOf("new", "newer"));
               var leader = cluster.awaitLeader();
-              others(cluster, leader, NEW, PeerId.of("newer")).forEach(cluster::isolate);
+              others(cluster, leader, NEW_PEER, PeerId.of("newer")).forEach(cluster::isolate);
               propose(cluster, leader, 2);
               pass(cluster, 1_000);
             });
   }
 
-  /** A leader removes itself: it replies after the change, and then it is no longer leader. */
+  /** A leader removes itself. It must complete the change, reply, and then step down. */
   static void removedLeader(long seed) {
     simulation(3, seed)
         .run(
@@ -136,8 +136,7 @@ final class MembershipStories {
   }
 
   /**
-   * A voter that was isolated does not know the new peer that requests its vote. The voter must
-   * grant it nevertheless (§6).
+   * A voter that was isolated does not know the new peer that requests its vote. The voter must grant the vote nevertheless (§6).
    */
   static void unknownCandidate(long seed) {
     simulation(3, seed)
@@ -146,16 +145,16 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               pass(cluster, 200);
               var leader = cluster.awaitLeader();
-              var late = others(cluster, leader).get(0);
-              var third = others(cluster, leader, late).get(0);
-              cluster.join(NEW);
-              cluster.isolate(late);
-              cluster.admin().changeMembership(Set.of(NEW), Set.of(leader), NONE);
+              var lagging = others(cluster, leader).get(0);
+              var third = others(cluster, leader, lagging).get(0);
+              cluster.join(NEW_PEER);
+              cluster.isolate(lagging);
+              cluster.admin().changeMembership(Set.of(NEW_PEER), Set.of(leader), NO_PEERS);
               cluster.crash(leader);
               cluster.crash(third);
-              cluster.restart(NEW);
-              cluster.heal(late);
-              cluster.await("the two remaining peers elect a leader", () -> leads(cluster, NEW));
+              cluster.restart(NEW_PEER);
+              cluster.heal(lagging);
+              cluster.await("the two remaining peers elect a leader", () -> leads(cluster, NEW_PEER));
             });
   }
 
@@ -163,7 +162,7 @@ final class MembershipStories {
     return cluster.status(peer).map(RaftStatus::isLeader).orElse(false);
   }
 
-  /** An entry on the disks of a majority survives the loss of one of them. */
+  /** An entry that a majority has stored survives when one peer of that majority loses its disk. */
   static void lostDisk(long seed) {
     simulation(3, seed)
         .run(
@@ -171,14 +170,14 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               pass(cluster, 200);
               var leader = cluster.awaitLeader();
-              var late = others(cluster, leader).get(0);
-              var holder = others(cluster, leader, late).get(0);
-              cluster.isolate(late);
+              var lagging = others(cluster, leader).get(0);
+              var upToDate = others(cluster, leader, lagging).get(0);
+              cluster.isolate(lagging);
               cluster.replicate(new Mark("on two disks"), 2);
               cluster.isolate(leader);
-              cluster.loseDisk(holder);
-              cluster.start(holder);
-              cluster.heal(late);
+              cluster.loseDisk(upToDate);
+              cluster.start(upToDate);
+              cluster.heal(lagging);
               pass(cluster, 2_000);
               cluster.heal();
               cluster.replicate(new Mark("after"), 2);
@@ -206,7 +205,7 @@ final class MembershipStories {
             cluster -> {
               cluster.replicate(new Mark("before"), 4);
               var removed = others(cluster, cluster.awaitLeader()).get(0);
-              cluster.admin().changeMembership(NONE, Set.of(removed), NONE);
+              cluster.admin().changeMembership(NO_PEERS, Set.of(removed), NO_PEERS);
               pass(cluster, 500);
               require(
                   cluster.status(removed).map(MembershipStories::knowsOfRemoval).orElse(false),
@@ -219,21 +218,20 @@ final class MembershipStories {
   }
 
   /**
-   * A caught-up learner is promoted, but it and a voter have just lost their disks. The learner
-   * must not count with the entries that it had before.
+   * A learner that had caught up is to be promoted, but the learner and a voter have just lost their disks. The leader must not rely on the learner's old match index.
    */
   static void learnerWithoutDisk(long seed) {
     simulation(3, seed)
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              cluster.join(NEW);
-              cluster.admin().changeMembership(NONE, NONE, Set.of(NEW));
+              cluster.join(NEW_PEER);
+              cluster.admin().changeMembership(NO_PEERS, NO_PEERS, Set.of(NEW_PEER));
               pass(cluster, 500);
               var leader = cluster.awaitLeader();
-              cluster.loseDisk(others(cluster, leader, NEW).get(0));
-              cluster.loseDisk(NEW);
-              cluster.admin().change(leader, members(cluster, leader).change().add(NEW));
+              cluster.loseDisk(others(cluster, leader, NEW_PEER).get(0));
+              cluster.loseDisk(NEW_PEER);
+              cluster.admin().change(leader, members(cluster, leader).change().add(NEW_PEER));
               // The leader gives up the change after 10 s, because the learner can't catch up.
               pass(cluster, 11_000);
               cluster.replicate(new Mark("after"), 2);
@@ -248,7 +246,7 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 1);
               pass(cluster, 100);
               var leader = cluster.awaitLeader();
-              cluster.admin().change(leader, members(cluster, leader).change().add(NEW));
+              cluster.admin().change(leader, members(cluster, leader).change().add(NEW_PEER));
               cluster.propose(leader, new Mark("meanwhile"));
               pass(cluster, 500);
               require(

@@ -9,20 +9,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * An edit of the main source that breaks one rule.
+ * A deliberate mistake in the main source code. It breaks one rule, and a story (a simulated test scenario) must reveal it.
  *
- * @param name the mistake
- * @param breaks the rule: a section of the paper or the thesis, or a guarantee of this library
- * @param story the story that must fail
- * @param seed the first seed to run; for a mutant that few seeds catch, a seed that is known to
+ * @param name describes the mistake
+ * @param brokenRule a section of the paper or the thesis, or a guarantee of this library. The prefix {@code own:} marks such a guarantee
+ * @param story the story that must fail with this mutant
+ * @param firstSeed the first seed to run; for a mutant that few seeds catch, a seed that is known to
  *     catch it
  * @param edits the changes that make the mistake
  */
-record Mutant(String name, String breaks, Story story, long seed, List<Edit> edits) {
+record Mutant(String name, String brokenRule, Story story, long firstSeed, List<Edit> edits) {
   /**
    * Replaces code in one file.
    *
-   * @param file relative to {@code io/pekkoraft}
+   * @param file the path of the source file, relative to {@code io/pekkoraft}
    * @param text the code to replace, which must occur exactly once; white space is ignored
    */
   record Edit(String file, String text, String replacement) {
@@ -40,12 +40,12 @@ record Mutant(String name, String breaks, Story story, long seed, List<Edit> edi
     }
   }
 
-  static Mutant mutant(String name, String breaks, Story story, Edit... edits) {
-    return new Mutant(name, breaks, story, 1, List.of(edits));
+  static Mutant mutant(String name, String brokenRule, Story story, Edit... edits) {
+    return new Mutant(name, brokenRule, story, 1, List.of(edits));
   }
 
-  Mutant from(long firstSeed) {
-    return new Mutant(name, breaks, story, firstSeed, edits);
+  Mutant withFirstSeed(long seed) {
+    return new Mutant(name, brokenRule, story, seed, edits);
   }
 
   static Edit edit(String file, String text, String replacement) {
@@ -53,9 +53,9 @@ record Mutant(String name, String breaks, Story story, long seed, List<Edit> edi
   }
 
   /**
-   * The changed source files by name.
+   * Applies the edits, and returns the text of each changed file by its path.
    *
-   * @param source reads the original of a file
+   * @param source returns the original text of a file
    */
   Map<String, String> patched(UnaryOperator<String> source) {
     var patched = new LinkedHashMap<String, String>();
@@ -66,7 +66,7 @@ record Mutant(String name, String breaks, Story story, long seed, List<Edit> edi
             (file, before) -> edit.applyTo(before == null ? source.apply(file) : before));
       } catch (IllegalStateException e) {
         throw new IllegalStateException(
-            "The mutant \"" + name + "\" does not fit the source any more: change its edits.", e);
+            "The mutant \"" + name + "\" no longer matches the source. Update its edits.", e);
       }
     }
     return patched;

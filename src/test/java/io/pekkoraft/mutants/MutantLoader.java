@@ -22,7 +22,7 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Defines the classes of the packages that a mutant changes, and of those that depend on them. */
+/** A class loader that compiles a mutant's edited sources in memory. It defines the classes of the changed packages, and of all packages that depend on them. The parent loads all other classes. */
 final class MutantLoader extends ClassLoader {
   private static final PackageDependencies PACKAGES =
       PackageDependencies.of(
@@ -31,24 +31,24 @@ final class MutantLoader extends ClassLoader {
           Path.of("target/test-classes/io/pekkoraft/mutants"));
 
   /** A class that the parent always loads, because reading the configuration takes long. */
-  private static final String CONFIGURATION = NodeConfig.class.getName();
+  private static final String SHARED_CONFIG_CLASS = NodeConfig.class.getName();
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 
   /** Shared and never closed, so that the classes of all jars are indexed only once. */
-  private static final StandardJavaFileManager FILES =
+  private static final StandardJavaFileManager FILE_MANAGER =
       COMPILER.getStandardFileManager(null, null, null);
 
   private static final Path SOURCES = Path.of("src/main/java/io/pekkoraft");
 
-  private final Map<String, byte[]> changed;
-  private final Set<String> redefined;
+  private final Map<String, byte[]> mutatedClasses;
+  private final Set<String> redefinedPackages;
 
   MutantLoader(Mutant mutant) {
     super(MutantLoader.class.getClassLoader());
     var patched = mutant.patched(MutantLoader::source);
-    changed = patched.isEmpty() ? Map.of() : compile(mutant.name(), patched);
-    redefined = PACKAGES.dependentsOf(changed.keySet());
+    mutatedClasses = patched.isEmpty() ? Map.of() : compile(mutant.name(), patched);
+    redefinedPackages = PACKAGES.dependentsOf(mutatedClasses.keySet());
   }
 
   private static String source(String file) {
@@ -61,7 +61,7 @@ final class MutantLoader extends ClassLoader {
 
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (!redefined.contains(PackageDependencies.packageOf(name)) || name.equals(CONFIGURATION)) {
+    if (!redefinedPackages.contains(PackageDependencies.packageOf(name)) || name.equals(SHARED_CONFIG_CLASS)) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {
@@ -75,7 +75,7 @@ final class MutantLoader extends ClassLoader {
       if (original == null) {
         throw new ClassNotFoundException(name);
       }
-      var bytes = changed.containsKey(name) ? changed.get(name) : original.readAllBytes();
+      var bytes = mutatedClasses.containsKey(name) ? mutatedClasses.get(name) : original.readAllBytes();
       return defineClass(name, bytes, 0, bytes.length);
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
@@ -86,23 +86,23 @@ final class MutantLoader extends ClassLoader {
   private static Map<String, byte[]> compile(String mutant, Map<String, String> patched) {
     var errors = new StringWriter();
     var classes = new HashMap<String, ByteArrayOutputStream>();
-    var sources = patched.entrySet().stream().map(e -> new Source(e.getKey(), e.getValue()));
+    var sources = patched.entrySet().stream().map(e -> new InMemorySource(e.getKey(), e.getValue()));
     var options = List.of("-proc:none", "-nowarn", "-parameters", "-g");
     if (!COMPILER
-        .getTask(errors, new Output(classes), null, options, null, sources.toList())
+        .getTask(errors, new InMemoryOutput(classes), null, options, null, sources.toList())
         .call()) {
       throw new IllegalStateException(
-          "The mutant \"" + mutant + "\" does not compile: change its edits.\n" + errors);
+          "The mutant \"" + mutant + "\" does not compile. Update its edits.\n" + errors);
     }
     var compiled = new HashMap<String, byte[]>();
     classes.forEach((name, bytes) -> compiled.put(name, bytes.toByteArray()));
     return compiled;
   }
 
-  private static final class Source extends SimpleJavaFileObject {
+  private static final class InMemorySource extends SimpleJavaFileObject {
     private final String text;
 
-    private Source(String file, String text) {
+    private InMemorySource(String file, String text) {
       super(URI.create("memory:///io/pekkoraft/" + file), Kind.SOURCE);
       this.text = text;
     }
@@ -113,11 +113,11 @@ final class MutantLoader extends ClassLoader {
     }
   }
 
-  private static final class Output extends ForwardingJavaFileManager<StandardJavaFileManager> {
+  private static final class InMemoryOutput extends ForwardingJavaFileManager<StandardJavaFileManager> {
     private final Map<String, ByteArrayOutputStream> classes;
 
-    private Output(Map<String, ByteArrayOutputStream> classes) {
-      super(FILES);
+    private InMemoryOutput(Map<String, ByteArrayOutputStream> classes) {
+      super(FILE_MANAGER);
       this.classes = classes;
     }
 

@@ -29,21 +29,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
- * rule and the seed of each; {@code -Dmutants.from=N} starts with seed N, and {@code
+ * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the broken rule and the seed of each mutant. {@code -Dmutants.from=N} starts with seed N, and {@code
  * -Dmutants.named=REGEX} selects mutants by name.
  */
 @Tag("simulated")
 class MutantTest {
-  private static final Optional<Long> FROM = Optional.ofNullable(Long.getLong("mutants.from"));
-  private static final Predicate<String> NAMED =
+  private static final Optional<Long> FIRST_SEED = Optional.ofNullable(Long.getLong("mutants.from"));
+  private static final Predicate<String> NAME_FILTER =
       Pattern.compile(System.getProperty("mutants.named", "")).asPredicate();
-  private static final Logger ROOT =
+  private static final Logger ROOT_LOGGER =
       (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-  private static final Level LEVEL = ROOT.getLevel();
-  private static final List<String> CAUGHT = new ArrayList<>();
+  private static final Level ORIGINAL_LOG_LEVEL = ROOT_LOGGER.getLevel();
+  private static final List<String> REPORT_ROWS = new ArrayList<>();
 
-  /** The pairs of story and seed that the unchanged source has run. */
+  /** The pairs of story and seed that have already been run with the unchanged source. */
   private static final Set<String> UNCHANGED_RUNS = new HashSet<>();
 
   private static StoryRunner unchanged;
@@ -51,34 +50,34 @@ class MutantTest {
   /** Turns the log off, because mutants log many errors. */
   @BeforeAll
   static void prepare() {
-    ROOT.setLevel(Level.OFF);
+    ROOT_LOGGER.setLevel(Level.OFF);
     unchanged = new StoryRunner(Mutants.NONE);
   }
 
   @AfterAll
   static void report() throws IOException {
-    ROOT.setLevel(LEVEL);
+    ROOT_LOGGER.setLevel(ORIGINAL_LOG_LEVEL);
     unchanged = null;
     var table = new ArrayList<String>();
     table.add("| mutant | breaks | story | reported as | seed | seconds |");
     table.add("|---|---|---|---|---|---|");
-    table.addAll(CAUGHT);
-    CAUGHT.clear();
+    table.addAll(REPORT_ROWS);
+    REPORT_ROWS.clear();
     Files.write(Path.of("target", "mutants.md"), table);
     table.forEach(System.out::println);
   }
 
   static Stream<Mutant> mutants() {
-    return Mutants.all().filter(mutant -> NAMED.test(mutant.name()));
+    return Mutants.all().filter(mutant -> NAME_FILTER.test(mutant.name()));
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("mutants")
   @DisplayName("a mutant is caught, and the unchanged source passes the same seed")
   void isCaught(Mutant mutant) {
-    var began = System.nanoTime();
+    var startNanos = System.nanoTime();
     var runner = new StoryRunner(mutant);
-    var first = FROM.orElse(mutant.seed());
+    var first = FIRST_SEED.orElse(mutant.firstSeed());
     var seed = first;
     var message = runner.run(mutant.story(), seed);
     while (message == null && seed < first + mutant.story().seeds() - 1) {
@@ -88,8 +87,8 @@ class MutantTest {
         .as("the failure of %s, which must catch \"%s\"", mutant.story(), mutant)
         .startsWith("Seed " + seed + " failed: ");
     assertThat(message).doesNotContain("not deterministic");
-    var seconds = (System.nanoTime() - began) / 1e9;
-    CAUGHT.add(row(mutant, summary(message), seed, seconds));
+    var seconds = (System.nanoTime() - startNanos) / 1e9;
+    REPORT_ROWS.add(row(mutant, summary(message), seed, seconds));
     if (UNCHANGED_RUNS.add(mutant.story() + " " + seed)) {
       assertThat(unchanged.run(mutant.story(), seed))
           .as("the unchanged source, seed %s", seed)
@@ -98,22 +97,22 @@ class MutantTest {
   }
 
   @Test
-  @DisplayName("a slower but correct leader is not caught")
-  void slowerLeader() {
+  @DisplayName("an edit that makes the leader slower but keeps it correct does not fail its story")
+  void correctVariantIsNotCaught() {
     var runner = new StoryRunner(Mutants.SLOWER_LEADER);
-    var first = FROM.orElse(1L);
+    var first = FIRST_SEED.orElse(1L);
     for (var seed = first; seed < first + 5; seed++) {
       assertThat(runner.run(Mutants.SLOWER_LEADER.story(), seed)).as("seed %s", seed).isNull();
     }
   }
 
   @Test
-  @DisplayName("a mutant that does not fit the source any more is reported")
-  void doesNotFit() {
-    var lost =
-        mutant("lost", "", Story.CHAOS, edit("internal/role/Follower.java", "no such code", ""));
-    assertThatThrownBy(() -> new StoryRunner(lost))
-        .hasMessageContaining("\"lost\" does not fit")
+  @DisplayName("a mutant whose edits no longer match the source is reported")
+  void reportsOutdatedMutant() {
+    var outdated =
+        mutant("outdated", "", Story.CHAOS, edit("internal/role/Follower.java", "no such code", ""));
+    assertThatThrownBy(() -> new StoryRunner(outdated))
+        .hasMessageContaining("\"outdated\" no longer matches")
         .hasStackTraceContaining("role/Follower.java has this code 0 times");
   }
 
@@ -122,7 +121,7 @@ class MutantTest {
         Locale.ROOT,
         "| %s | %s | %s | %s | %d | %.2f |",
         mutant.name(),
-        mutant.breaks(),
+        mutant.brokenRule(),
         mutant.story(),
         summary,
         seed,

@@ -6,14 +6,14 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
+/** The list of all mutants: deliberate mistakes in the source, which stories must reveal. */
 final class Mutants {
   /** The unchanged source, with which no story may fail. */
   static final Mutant NONE = mutant("none", "nothing", Story.CHAOS);
 
   /**
    * Makes a leader probe from the match index after each rejection. This is correct (§5.3), but
-   * slower. Some mutants of the follower need this edit: the unchanged leader searches for the
-   * first entry in which the logs differ, and that hides their mistakes.
+   * slower. Some mutants of the follower need this edit. The unchanged leader searches for the first entry in which the logs differ, and that search would hide the follower's mistake.
    */
   static final Mutant.Edit PROBE_FROM_MATCH =
       edit(

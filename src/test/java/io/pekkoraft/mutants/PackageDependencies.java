@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class PackageDependencies {
   private static final Pattern CLASS_NAME = Pattern.compile("(io/pekkoraft(?:/[a-z]+)*)/[A-Z]");
 
-  /** The packages that use a package, by its name. */
+  /** For each package, the packages that use it. Names have slashes, as in class files. */
   private final Map<String, Set<String>> users = new HashMap<>();
 
   private PackageDependencies() {}
@@ -42,7 +42,7 @@ final class PackageDependencies {
 
   private void add(Path file) {
     try {
-      // In a class file, each character of these names is one byte, so a text search finds them.
+      // A class file stores ASCII class names as plain bytes, so a text search finds them.
       var constants = Files.readString(file, StandardCharsets.ISO_8859_1);
       var names =
           CLASS_NAME.matcher(constants).results().map(name -> name.group(1)).collect(toSet());
@@ -57,12 +57,12 @@ final class PackageDependencies {
   /** The packages of {@code classes}, and all that depend on them directly or indirectly. */
   Set<String> dependentsOf(Collection<String> classes) {
     var dependents = new HashSet<String>();
-    var next = new ArrayDeque<String>();
-    classes.forEach(name -> next.add(packageOf(name).replace('.', '/')));
-    while (!next.isEmpty()) {
-      var used = next.remove();
+    var toVisit = new ArrayDeque<String>();
+    classes.forEach(name -> toVisit.add(packageOf(name).replace('.', '/')));
+    while (!toVisit.isEmpty()) {
+      var used = toVisit.remove();
       if (dependents.add(used)) {
-        next.addAll(users.getOrDefault(used, Set.of()));
+        toVisit.addAll(users.getOrDefault(used, Set.of()));
       }
     }
     return dependents.stream().map(name -> name.replace('/', '.')).collect(toSet());

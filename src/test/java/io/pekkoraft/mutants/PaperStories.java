@@ -17,44 +17,43 @@ import io.pekkoraft.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
 
+/** Stories (simulated test scenarios) for the safety rules of the Raft paper and the thesis. */
 final class PaperStories {
   private PaperStories() {}
 
   /**
-   * A long log that ends in an old term loses an election against a short one that ends in a newer
-   * term (§5.4.1).
+   * A peer with a long log that ends in an old term loses an election against a peer with a short log that ends in a newer term (§5.4.1).
    */
   static void longLog(long seed) {
     simulation(3, seed).run(cluster -> diverge(cluster, 20, 1));
   }
 
-  /** A stale tail of the log is replaced from the first difference on, and no earlier (§5.3). */
+  /** A follower replaces its log from the first conflicting entry on, and keeps the entries before that entry (§5.3). */
   static void staleTail(long seed) {
     simulation(3, seed).settings(LOW_LIMITS).run(cluster -> diverge(cluster, 3, 10));
   }
 
   /**
-   * Isolates a leader with entries that no other peer has. The others commit other entries, and
-   * then the old leader is connected with one of them.
+   * Isolates a leader with entries that no other peer has. The others commit other entries, and then their leader is isolated and the old leader is reconnected.
    *
-   * @param stale the number of entries of the isolated leader
+   * @param stale the number of entries that only the isolated leader has
    * @param committed the number of entries that the others commit
    */
   private static void diverge(Cluster cluster, int stale, int committed) {
     cluster.replicate(new Mark("before"), 3);
-    var old = cluster.awaitLeader();
-    cluster.isolate(old);
-    propose(cluster, old, stale);
+    var oldLeader = cluster.awaitLeader();
+    cluster.isolate(oldLeader);
+    propose(cluster, oldLeader, stale);
     for (var i = 0; i < committed; i++) {
       cluster.replicate(new Mark("committed " + i), 2);
     }
-    var newer = cluster.awaitLeader();
-    cluster.isolate(newer);
-    cluster.heal(old);
+    var newLeader = cluster.awaitLeader();
+    cluster.isolate(newLeader);
+    cluster.heal(oldLeader);
     pass(cluster, 2_000);
   }
 
-  /** Two of five peers elect no leader, even if replies arrive more than once (§5.2). */
+  /** A minority of two out of five peers elects no leader, even if replies arrive more than once (§5.2). */
   static void minority(long seed) {
     simulation(5, seed)
         .settings(elections(5, 15, 30))
@@ -62,8 +61,8 @@ final class PaperStories {
             cluster -> {
               cluster.replicate(new Mark("before"), 5);
               var leader = cluster.awaitLeader();
-              var two = others(cluster, leader).subList(0, 2);
-              cluster.network().partition(two, others(cluster, two.get(0), two.get(1)));
+              var minority = others(cluster, leader).subList(0, 2);
+              cluster.network().partition(minority, others(cluster, minority.get(0), minority.get(1)));
               propose(cluster, leader, 1);
               cluster.network().delayReplies(Duration.ofMillis(1), Duration.ofMillis(10));
               pass(cluster, 3_000);
@@ -108,15 +107,15 @@ final class PaperStories {
     cluster.heal();
     cluster.isolate(leader);
     cluster.isolate(follower);
-    var between = cluster.awaitLeader();
+    var secondLeader = cluster.awaitLeader();
     cluster.heal(follower);
     cluster.heal(leader);
     cluster.replicate(new Mark("instead"), 5);
     // Only the first leader receives the second leader's last entry, so the first is elected again.
-    cluster.network().partition(List.of(leader, between), others(cluster, leader, between));
-    propose(cluster, between, 1);
+    cluster.network().partition(List.of(leader, secondLeader), others(cluster, leader, secondLeader));
+    propose(cluster, secondLeader, 1);
     cluster.heal();
-    cluster.isolate(between);
+    cluster.isolate(secondLeader);
     cluster.awaitLeader();
     // The follower receives nothing from its leader, but its messages arrive.
     cluster.network().cut(leader, follower);
@@ -132,18 +131,18 @@ final class PaperStories {
     simulation(5, seed)
         .run(
             cluster -> {
-              var old = cluster.awaitLeader();
-              var late = others(cluster, old).get(0);
-              cluster.isolate(late);
-              cluster.isolate(old);
-              propose(cluster, old, 5);
+              var oldLeader = cluster.awaitLeader();
+              var lagging = others(cluster, oldLeader).get(0);
+              cluster.isolate(lagging);
+              cluster.isolate(oldLeader);
+              propose(cluster, oldLeader, 5);
               cluster.replicate(new Mark("committed"), 3);
-              cluster.heal(late);
+              cluster.heal(lagging);
               cluster.replicate(new Mark("seen by the late peer"), 4);
-              cluster.crash(late);
+              cluster.crash(lagging);
               cluster.heal();
-              cluster.network().partition(List.of(old, late), others(cluster, old, late));
-              cluster.start(late);
+              cluster.network().partition(List.of(oldLeader, lagging), others(cluster, oldLeader, lagging));
+              cluster.start(lagging);
               pass(cluster, 1_000);
             });
   }
@@ -159,21 +158,20 @@ final class PaperStories {
               cluster.replicate(new Mark("before"), 3);
               var leader = cluster.awaitLeader();
               var follower = others(cluster, leader).get(0);
-              var away = others(cluster, leader, follower).get(0);
-              cluster.isolate(away);
+              var isolated = others(cluster, leader, follower).get(0);
+              cluster.isolate(isolated);
               cluster.disk(leader).stall(Duration.ofSeconds(1));
               propose(cluster, leader, 1);
               pass(cluster, 20);
               cluster.isolate(follower);
               cluster.restart(leader);
-              cluster.heal(away);
+              cluster.heal(isolated);
               pass(cluster, 1_000);
             });
   }
 
   /**
-   * Figure 8: an entry of an older term is not committed when a majority has stored it, because a
-   * peer without it may be elected and overwrite it (§5.4.2).
+   * Figure 8: an entry of an older term is not committed merely because a majority has stored it. A peer without the entry may still be elected and overwrite it (§5.4.2).
    */
   static void figure8(long seed) {
     simulation(5, seed)
@@ -191,7 +189,7 @@ final class PaperStories {
     cluster.network().partition(List.of(s1, s2), rest);
     propose(cluster, s1, 1);
     pass(cluster, 5);
-    var entry = cluster.status(s1).orElseThrow().lastIndex();
+    var oldEntryIndex = cluster.status(s1).orElseThrow().lastIndex();
     // (b) S5 is elected in a newer term, and is isolated with its own entry at once.
     var s5 = watchForLeader(cluster, rest, term(cluster, s1));
     cluster.isolate(s5);
@@ -200,11 +198,11 @@ final class PaperStories {
     var s4 = others(cluster, s1, s2, s3, s5).get(0);
     cluster.isolate(s4);
     cluster.heal(s3);
-    var again = watchForLeader(cluster, List.of(s1, s2), term(cluster, s5));
+    var reelected = watchForLeader(cluster, List.of(s1, s2), term(cluster, s5));
     watch(
         cluster,
-        again + " commits the entry at " + entry,
-        () -> cluster.status(again).orElseThrow().commitIndex().isAtLeast(entry));
+        reelected + " commits the entry at " + oldEntryIndex,
+        () -> cluster.status(reelected).orElseThrow().commitIndex().isAtLeast(oldEntryIndex));
     // (d) The last term of S5 is newer than that of the old entry, so S5 can be elected, unless
     // (e) an entry of the leader's own term is stored on the majority as well.
     cluster.isolate(s1);
@@ -220,14 +218,15 @@ final class PaperStories {
         .run(
             cluster -> {
               cluster.replicate(new Registers.Put("k", "before"), 3);
-              var old = cluster.awaitLeader();
-              cluster.isolate(old);
+              var oldLeader = cluster.awaitLeader();
+              cluster.isolate(oldLeader);
               cluster.replicate(new Registers.Put("k", "after"), 2);
-              cluster.read(old, new Registers.Get("k"));
+              cluster.read(oldLeader, new Registers.Get("k"));
               pass(cluster, 1_000);
             });
   }
 
+  /** A simulation of three peers that store key-value registers, checked for linearizability. */
   static Simulation registers(long seed) {
     return Simulation.of(Registers::new)
         .peers(3)

@@ -5,6 +5,9 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
+/**
+ * Mutants (deliberate mistakes) in quiescence, the state of an idle group that sends almost no heartbeats. The prefix {@code own:} marks a guarantee of this library that is not in the paper or the thesis.
+ */
 final class QuiescenceMutants {
   private static final String FEW_MESSAGES = "own: an idle group sends hardly any messages";
   private static final String AVAILABLE = "own: a quiescent group is as available as any other";
@@ -32,7 +35,7 @@ final class QuiescenceMutants {
                 "quiescence.wake();"),
             edit("internal/role/Follower.java", "&& isMember(from)", "")),
         mutant(
-            "a command does not wake its leader",
+            "a command does not wake a quiescent leader",
             AVAILABLE,
             Story.QUIESCENT_IDLE,
             edit(
@@ -97,7 +100,7 @@ final class QuiescenceMutants {
                 "")),
         mutant(
             "a group becomes quiescent before leadership has returned to the preferred leader",
-            "own: return-leadership-after",
+            "own: leadership returns to the preferred leader",
             Story.QUIESCENT_RETURNED_LEADERSHIP,
             edit("internal/role/Leader.java", "&& !willReturnLeadership()", "")),
         mutant(

@@ -28,7 +28,7 @@ final class ReadMutants {
                     "internal/role/LeaderReads.java",
                     "state.log().committed().max(replicator.firstOwnIndex())",
                     "state.log().committed()"))
-            .from(16),
+            .withFirstSeed(16),
         mutant(
             "a read does not wait for a heartbeat round of its own",
             "thesis §6.4",
@@ -57,7 +57,7 @@ final class ReadMutants {
                     "internal/role/Follower.java",
                     "if (reads.isFreshEnough(consistency)) {",
                     "if (consistency instanceof ReadConsistency.Follower) {"))
-            .from(3),
+            .withFirstSeed(3),
         mutant(
             "a lease starts 50 ms after its heartbeat round begins",
             "thesis §6.4.1",
@@ -74,7 +74,7 @@ final class ReadMutants {
                     "internal/role/Role.java",
                     "&& mayHaveActiveLeader() && !request.transfer();",
                     "&& false;"))
-            .from(15),
+            .withFirstSeed(15),
         mutant(
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",

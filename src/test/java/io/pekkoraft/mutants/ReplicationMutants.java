@@ -32,7 +32,7 @@ final class ReplicationMutants {
                     "internal/log/RaftLog.java",
                     "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
                     "if (false) {"))
-            .from(7),
+            .withFirstSeed(7),
         mutant(
                 "entries after those of a message are truncated",
                 "§5.3",
@@ -44,7 +44,7 @@ final class ReplicationMutants {
                         + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
                         + " return new Appended(false, index.next(),"
                         + " addAll(batch.drop(alreadyInLog)));"))
-            .from(3),
+            .withFirstSeed(3),
         mutant(
             "entries are acknowledged before they are durable",
             "thesis §10.2.1",
@@ -91,7 +91,7 @@ final class ReplicationMutants {
                     "internal/replication/CommitRule.java",
                     "&& log.at(stored).term().equals(term)",
                     ""))
-            .from(31),
+            .withFirstSeed(31),
         mutant(
             "a leader counts its own entries before they are on disk",
             "thesis §10.2.1",
@@ -109,7 +109,7 @@ final class ReplicationMutants {
                     "only(Leader.class, Leader::onAppendAccepted)",
                     "only(Leader.class, Leader::onAppendAccepted),"
                         + " only(Leader.class, Leader::onAppendAccepted)"))
-            .from(4),
+            .withFirstSeed(4),
         mutant(
             "sent entries count, not acknowledged ones",
             "§5.3",

@@ -53,7 +53,7 @@ final class SessionMutants {
                     "if (session == null) { session = new Session(number.session(), "
                         + "clock, new CachedReplies(number.lowestUnanswered())); "
                         + "add(session); }"))
-            .from(4),
+            .withFirstSeed(4),
         mutant(
             "sessions expire by each peer's own clock",
             ONE_EFFECT,
@@ -85,7 +85,7 @@ final class SessionMutants {
                     "internal/apply/Applier.java",
                     "sessions.restore(SessionTable.decode(snapshot.sessions()));",
                     "sessions.restore(new SessionTable());"))
-            .from(3));
+            .withFirstSeed(3));
   }
 
   private static List<Mutant> clients() {
@@ -98,13 +98,13 @@ final class SessionMutants {
                     "internal/client/ClientCommands.java",
                     "commandSequence.serialNumber(sequence)",
                     "commandSequence.serialNumber(commandSequence.nextSequence())"))
-            .from(3),
+            .withFirstSeed(3),
         mutant(
                 "a command that may have taken effect is sent again in a new session",
                 ONE_EFFECT,
                 Story.SESSIONS,
                 edit("internal/client/ClientCommands.java", "if (hadNoEffect) {", "if (true) {"))
-            .from(39),
+            .withFirstSeed(39),
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",
@@ -114,7 +114,7 @@ final class SessionMutants {
                     "hadNoEffect ? requests.noEffectError(refusal) :"
                         + " requests.outcomeUnknownError()",
                     "requests.noEffectError(refusal)"))
-            .from(11),
+            .withFirstSeed(11),
         mutant(
             "an attempt without a reply counts as one without effect",
             ONE_EFFECT,
@@ -133,7 +133,7 @@ final class SessionMutants {
                     "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
                         + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
                         + "pending.remove(number);"))
-            .from(11),
+            .withFirstSeed(11),
         mutant(
                 "a command without a session is sent again although it may have taken effect",
                 "§8",
@@ -142,7 +142,7 @@ final class SessionMutants {
                     "internal/client/RequestRetrier.java",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",
                     "if (false) {"))
-            .from(8),
+            .withFirstSeed(8),
         mutant(
             "a read ignores the client's own writes",
             SESSION_READS,

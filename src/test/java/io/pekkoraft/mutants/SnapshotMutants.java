@@ -29,7 +29,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit("internal/storage/SnapshotWriter.java", "kept.addAll(newSnapshots);", ""))
-            .from(16),
+            .withFirstSeed(16),
         mutant(
                 "the log is discarded beyond the snapshot",
                 "§7",
@@ -39,7 +39,7 @@ final class SnapshotMutants {
                     "state.discardThrough(mustFreeMemory() ? through"
                         + " : policy.lastDiscardable(through, needed));",
                     "state.discardThrough(state.log().committed());"))
-            .from(4));
+            .withFirstSeed(4));
   }
 
   private static List<Mutant> content() {
@@ -54,7 +54,7 @@ final class SnapshotMutants {
                     "var frozen = peer.applyLoop().captureState(); capturedState = new "
                         + "io.pekkoraft.internal.apply.Applier.CapturedState(state.log().last(), "
                         + "frozen.machineState(), frozen.sessions());"))
-            .from(10),
+            .withFirstSeed(10),
         mutant(
             "a snapshot does not contain the configuration",
             "§6",
@@ -76,7 +76,7 @@ final class SnapshotMutants {
                     "internal/role/SnapshotInstaller.java",
                     "peer.outbox().whenDurable(to, reply(ack.get()))",
                     "peer.outbox().now(to, reply(ack.get()))"))
-            .from(3),
+            .withFirstSeed(3),
         mutant(
             "a conflicting tail stays after a snapshot was installed",
             "Figure 13, 6",
@@ -102,7 +102,7 @@ final class SnapshotMutants {
                     "internal/role/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
                     "compact(snapshot);"))
-            .from(182),
+            .withFirstSeed(182),
         mutant(
                 "a snapshot replaces the log but not the state",
                 "§7",
@@ -112,7 +112,7 @@ final class SnapshotMutants {
                     "peer.applier().restore(new CapturedState(meta.position(),"
                         + " loaded.machineState(), loaded.sessions()));",
                     ""))
-            .from(3));
+            .withFirstSeed(3));
   }
 
   private static List<Mutant> sending() {
@@ -125,7 +125,7 @@ final class SnapshotMutants {
                     "internal/role/Replicator.java",
                     "if (progress.next().previous().compareTo(state.log().base().index()) < 0) {",
                     "if (false) {"))
-            .from(3),
+            .withFirstSeed(3),
         mutant(
             "the log does not keep the entries after a snapshot that is being sent",
             "§7",
@@ -156,6 +156,6 @@ final class SnapshotMutants {
                     "internal/snapshot/SnapshotSender.java",
                     "if (ticksWithoutReply >= limits.resendAfterHeartbeats() && !isInstalled()) {",
                     "if (false) {"))
-            .from(38));
+            .withFirstSeed(38));
   }
 }

@@ -51,8 +51,8 @@ class GrafanaTest {
   @Test
   @DisplayName("a node has every metric and label that the dashboard uses")
   void metrics() throws Exception {
-    try (var node = new ScrapedNode(directory, "").busy()) {
-      node.tell(
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
+      node.publish(
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1)));
       System.gc(); // Metrics of garbage collection exist only after the first pause.

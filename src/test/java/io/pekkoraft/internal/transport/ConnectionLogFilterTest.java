@@ -20,12 +20,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLogFilterTest {
-  private static final String SOURCE =
+  private static final String STREAM_LOG_SOURCE =
       "org.apache.pekko.stream.Log(pekko://shop/system/Materializers/1)";
 
   @Test
   @DisplayName("if a connection fails every second, there is one warning a minute")
-  void onceAMinute() {
+  void warnsOnceAMinute() {
     var now = new AtomicLong(Long.MAX_VALUE - 5);
     var windows = new Windows(now::get);
     var warnings = 0;
@@ -37,8 +37,8 @@ class ConnectionLogFilterTest {
   }
 
   @Test
-  @DisplayName("pekko-raft-node configures the filter, and other warnings pass it")
-  void isUsed() {
+  @DisplayName("pekko-raft-node.conf installs the filter, which suppresses only connection warnings")
+  void filtersOnlyConnectionWarnings() {
     var config =
         ConfigFactory.parseString(
                 "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = "
@@ -59,13 +59,13 @@ class ConnectionLogFilterTest {
       assertThat(warnings.receiveMessage().message()).asString().contains("refused");
       warnings.awaitAssert(
           () -> {
-            assertThat(filter.isWarningEnabled(Materializer.class, SOURCE)).isFalse();
+            assertThat(filter.isWarningEnabled(Materializer.class, STREAM_LOG_SOURCE)).isFalse();
             return null;
           });
       failToConnect(system);
       Logging.getLogger(system, this).warning("another warning");
       assertThat(warnings.receiveMessage().message()).isEqualTo("another warning");
-      assertThat(filter.isErrorEnabled(Materializer.class, SOURCE)).isTrue();
+      assertThat(filter.isErrorEnabled(Materializer.class, STREAM_LOG_SOURCE)).isTrue();
     } finally {
       kit.shutdownTestKit();
     }

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 
 class HeartbeatCoalescerTest {
   private static final String SELF = "pekko://kv@10.0.0.1:7400";
-  private static final Address SECOND = new Address("pekko", "kv", "10.0.0.2", 7400);
-  private static final Address THIRD = new Address("pekko", "kv", "10.0.0.3", 7400);
+  private static final Address NODE_2 = new Address("pekko", "kv", "10.0.0.2", 7400);
+  private static final Address NODE_3 = new Address("pekko", "kv", "10.0.0.3", 7400);
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
 
@@ -37,25 +37,25 @@ class HeartbeatCoalescerTest {
         SELF, group, P1, P2, new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term))));
   }
 
-  private void timePasses() {
+  private void fireTimers() {
     var due = List.copyOf(timers);
     timers.clear();
     due.forEach(Runnable::run);
   }
 
   @Test
-  @DisplayName("messages to the same node are sent together after the configured time")
-  void oneMessage() {
+  @DisplayName("messages to the same node are sent together when that node's timer fires")
+  void coalescesByNode() {
     var heartbeatCoalescer = coalescer(10_000);
-    heartbeatCoalescer.add(SECOND, delivery("a", 1));
-    heartbeatCoalescer.add(THIRD, delivery("a", 2));
-    heartbeatCoalescer.add(SECOND, delivery("b", 3));
-    heartbeatCoalescer.add(THIRD, delivery("b", 4));
-    heartbeatCoalescer.add(SECOND, delivery("c", 5));
+    heartbeatCoalescer.add(NODE_2, delivery("a", 1));
+    heartbeatCoalescer.add(NODE_3, delivery("a", 2));
+    heartbeatCoalescer.add(NODE_2, delivery("b", 3));
+    heartbeatCoalescer.add(NODE_3, delivery("b", 4));
+    heartbeatCoalescer.add(NODE_2, delivery("c", 5));
     assertThat(sent).isEmpty();
     assertThat(timers).as("one timer for each node").hasSize(2);
-    timePasses();
-    assertThat(sent.stream().map(Sent::node)).containsExactlyInAnyOrder(SECOND, THIRD);
+    fireTimers();
+    assertThat(sent.stream().map(Sent::node)).containsExactlyInAnyOrder(NODE_2, NODE_3);
     assertThat(sent.stream().map(Sent::message))
         .containsExactlyInAnyOrder(
             new CoalescedMessages(
@@ -65,39 +65,39 @@ class HeartbeatCoalescerTest {
 
   @Test
   @DisplayName("no timer runs while no message waits, and no message is sent twice")
-  void nothingWaits() {
+  void noTimerWhileEmpty() {
     var heartbeatCoalescer = coalescer(10_000);
     assertThat(timers).isEmpty();
-    heartbeatCoalescer.add(SECOND, delivery("a", 1));
-    timePasses();
+    heartbeatCoalescer.add(NODE_2, delivery("a", 1));
+    fireTimers();
     assertThat(sent).hasSize(1);
     assertThat(timers).isEmpty();
-    timePasses();
-    heartbeatCoalescer.add(SECOND, delivery("a", 2));
+    fireTimers();
+    heartbeatCoalescer.add(NODE_2, delivery("a", 2));
     assertThat(timers).hasSize(1);
-    timePasses();
+    fireTimers();
     assertThat(sent.stream().map(Sent::message))
         .containsExactly(delivery("a", 1), delivery("a", 2));
   }
 
   @Test
   @DisplayName("a single heartbeat is sent as an ordinary message")
-  void alone() {
-    coalescer(10_000).add(SECOND, delivery("a", 1));
-    timePasses();
-    assertThat(sent).containsExactly(new Sent(SECOND, delivery("a", 1), 0));
+  void singleHeartbeatIsNotWrapped() {
+    coalescer(10_000).add(NODE_2, delivery("a", 1));
+    fireTimers();
+    assertThat(sent).containsExactly(new Sent(NODE_2, delivery("a", 1), 0));
   }
 
   @Test
-  @DisplayName("a later message of a peer replaces a waiting one")
-  void replaced() {
+  @DisplayName("a later message of a peer replaces its earlier message that still waits")
+  void laterMessageReplacesWaitingOne() {
     var heartbeatCoalescer = coalescer(2 * HeartbeatCoalescer.bytes(delivery("a", 1)));
     for (var term = 1; term <= 1000; term++) {
-      heartbeatCoalescer.add(SECOND, delivery("a", term));
-      heartbeatCoalescer.add(SECOND, delivery("b", term));
+      heartbeatCoalescer.add(NODE_2, delivery("a", term));
+      heartbeatCoalescer.add(NODE_2, delivery("b", term));
     }
     assertThat(sent).isEmpty();
-    timePasses();
+    fireTimers();
     assertThat(sent.stream().map(Sent::message))
         .containsExactly(
             new CoalescedMessages(SELF, List.of(delivery("a", 1000), delivery("b", 1000))));
@@ -106,16 +106,16 @@ class HeartbeatCoalescerTest {
   @Test
   @DisplayName(
       "messages that exceed the maximum size are sent in several parts, without further delay")
-  void severalMessages() {
-    var each = HeartbeatCoalescer.bytes(delivery("0", 1));
-    var heartbeatCoalescer = coalescer(3 * each);
+  void splitsAtMaximumSize() {
+    var deliveryBytes = HeartbeatCoalescer.bytes(delivery("0", 1));
+    var heartbeatCoalescer = coalescer(3 * deliveryBytes);
     for (var i = 0; i < 8; i++) {
-      heartbeatCoalescer.add(SECOND, delivery("" + i, 1));
+      heartbeatCoalescer.add(NODE_2, delivery("" + i, 1));
       assertThat(timers).hasSize(1);
     }
     assertThat(sent).as("a full message is sent at once").hasSize(2);
-    timePasses();
-    assertThat(sent).hasSize(3).allSatisfy(it -> assertThat(it.bytes()).isLessThan(3 * each + 1));
+    fireTimers();
+    assertThat(sent).hasSize(3).allSatisfy(it -> assertThat(it.bytes()).isLessThan(3 * deliveryBytes + 1));
     assertThat(sent.stream().mapToInt(it -> ((CoalescedMessages) it.message()).deliveries().size()))
         .containsExactly(3, 3, 2);
   }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Messages of other nodes over Artery. */
+/** Tests how a node validates and delivers the messages that other nodes send it over Artery. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InboundMessageHandlerTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -49,19 +49,19 @@ class InboundMessageHandlerTest {
 
   private final ConnectedNodes nodes =
       new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.unreachable-after = 10s", "p1", "p2", "p3");
-  private final ConnectedNodes others = new ConnectedNodes(OVER_ARTERY, "p2");
-  private final RaftNode here = RaftNode.get(nodes.system("p1"));
-  private final RaftNode second = RaftNode.get(nodes.system("p2"));
-  private final BlockingQueue<Term> heard = new LinkedBlockingQueue<>();
-  private final BlockingQueue<ClientMessage> asked = new LinkedBlockingQueue<>();
+  private final ConnectedNodes unlistedNodes = new ConnectedNodes(OVER_ARTERY, "p2");
+  private final RaftNode receiver = RaftNode.get(nodes.system("p1"));
+  private final RaftNode sender = RaftNode.get(nodes.system("p2"));
+  private final BlockingQueue<Term> deliveredTerms = new LinkedBlockingQueue<>();
+  private final BlockingQueue<ClientMessage> deliveredRequests = new LinkedBlockingQueue<>();
 
   @BeforeAll
-  void serve() {
-    var where = PeerLocator.of(nodes.addresses());
-    for (var node : List.of(here, second, RaftNode.get(others.system("p2")))) {
-      node.useLocator("kv", where);
+  void setUp() {
+    var locator = PeerLocator.of(nodes.addresses());
+    for (var node : List.of(receiver, sender, RaftNode.get(unlistedNodes.system("p2")))) {
+      node.useLocator("kv", locator);
     }
-    here.serve(localPeers(heard));
+    receiver.serve(localPeers(deliveredTerms));
   }
 
   private LocalPeers localPeers(BlockingQueue<Term> terms) {
@@ -77,84 +77,84 @@ class InboundMessageHandlerTest {
           PeerId to,
           Function<ActorRef<Object>, ClientMessage> message,
           Duration timeout) {
-        asked.add(message.apply(nodes.system("p1").ignoreRef()));
+        deliveredRequests.add(message.apply(nodes.system("p1").ignoreRef()));
         return Optional.of(
-            CompletableFuture.completedStage(StatusReply.success("result " + asked.size())));
+            CompletableFuture.completedStage(StatusReply.success("result " + deliveredRequests.size())));
       }
     };
   }
 
   @AfterAll
-  void end() {
+  void shutdown() {
     nodes.close();
-    others.close();
+    unlistedNodes.close();
   }
 
-  private static Envelope from(PeerId sender, long term) {
-    return new Envelope(GroupId.of(1), new TimeoutNow(sender, Term.of(term)));
+  private static Envelope envelopeFrom(PeerId from, long term) {
+    return new Envelope(GroupId.of(1), new TimeoutNow(from, Term.of(term)));
   }
 
-  private Term heard() throws InterruptedException {
-    return heard.poll(10, TimeUnit.SECONDS);
+  private Term nextDeliveredTerm() throws InterruptedException {
+    return deliveredTerms.poll(10, TimeUnit.SECONDS);
   }
 
   @Test
   @DisplayName(
       "a message of an unknown group or sender, or for an absent peer, is counted and dropped")
-  void notDelivered() throws Exception {
-    var before = here.counters();
-    second.send(here.address(), "foreign", P1, from(P2, 1));
-    second.send(here.address(), "kv", PeerId.of("p9"), from(P2, 2));
-    second.send(here.address(), "kv", P1, from(P3, 3)); // This peer runs on another node.
-    second.send(here.address(), "kv", P1, from(PeerId.of("p8"), 4));
-    second.send(here.address(), "kv", P1, from(P2, 5));
+  void dropsUndeliverableMessages() throws Exception {
+    var before = receiver.counters();
+    sender.send(receiver.address(), "foreign", P1, envelopeFrom(P2, 1));
+    sender.send(receiver.address(), "kv", PeerId.of("p9"), envelopeFrom(P2, 2));
+    sender.send(receiver.address(), "kv", P1, envelopeFrom(P3, 3)); // p3 does not run on the sender.
+    sender.send(receiver.address(), "kv", P1, envelopeFrom(PeerId.of("p8"), 4));
+    sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 5));
 
-    assertThat(heard()).isEqualTo(Term.of(5));
-    var after = here.counters();
+    assertThat(nextDeliveredTerm()).isEqualTo(Term.of(5));
+    var after = receiver.counters();
     assertThat(after.unknownReceivers() - before.unknownReceivers()).isEqualTo(2);
     assertThat(after.unknownSenders() - before.unknownSenders()).isGreaterThanOrEqualTo(2);
-    assertThat(heard).isEmpty();
+    assertThat(deliveredTerms).isEmpty();
   }
 
   @Test
   @DisplayName("messages from an unlisted node are dropped, even if its peers have known names")
-  void unknownNode() throws Exception {
-    var unlisted = RaftNode.get(others.system("p2"));
-    var before = here.counters().unknownSenders();
+  void dropsMessagesOfUnlistedNode() throws Exception {
+    var unlisted = RaftNode.get(unlistedNodes.system("p2"));
+    var before = receiver.counters().unknownSenders();
     var reply =
         unlisted.ask(
-            here.address(),
+            receiver.address(),
             "kv",
             P1,
-            new ClientMessage.Propose<>(new Add(1), others.system("p2").ignoreRef()),
+            new ClientMessage.Propose<>(new Add(1), unlistedNodes.system("p2").ignoreRef()),
             Duration.ofSeconds(1));
-    unlisted.send(here.address(), "kv", P1, from(P2, 6));
+    unlisted.send(receiver.address(), "kv", P1, envelopeFrom(P2, 6));
     assertThat(reply).failsWithin(Duration.ofSeconds(10));
-    awaitUntil(() -> here.counters().unknownSenders() - before >= 2);
-    assertThat(unlisted.uidOf(here.address())).isEmpty();
-    assertThat(heard).isEmpty();
+    awaitUntil(() -> receiver.counters().unknownSenders() - before >= 2);
+    assertThat(unlisted.uidOf(receiver.address())).isEmpty();
+    assertThat(deliveredTerms).isEmpty();
   }
 
   @Test
   @DisplayName("an announced peer is not added unless newcomers are accepted")
   void newcomerRefused() throws Exception {
     var p9 = PeerId.of("p9");
-    var unlisted = others.address("p2").toString();
-    var before = here.counters().unknownSenders();
-    tell(nodes.system("p2"), here, new PeerAnnouncement(unlisted, "kv", p9));
+    var unlisted = unlistedNodes.address("p2").toString();
+    var before = receiver.counters().unknownSenders();
+    tell(nodes.system("p2"), receiver, new PeerAnnouncement(unlisted, "kv", p9));
     // This message arrives last, because it uses the same connection.
-    second.send(here.address(), "kv", P1, from(P2, 9));
-    assertThat(heard()).isEqualTo(Term.of(9));
-    assertThat(here.nodeOf("kv", p9)).isEmpty();
-    assertThat(here.counters().unknownSenders()).isGreaterThan(before);
+    sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 9));
+    assertThat(nextDeliveredTerm()).isEqualTo(Term.of(9));
+    assertThat(receiver.nodeOf("kv", p9)).isEmpty();
+    assertThat(receiver.counters().unknownSenders()).isGreaterThan(before);
   }
 
   @Test
   @DisplayName(
       "a request that arrives several times is delivered once, and its duplicates are counted")
-  void duplicate() throws Exception {
-    asked.clear();
-    var late = here.counters().late();
+  void deliversDuplicateRequestOnce() throws Exception {
+    deliveredRequests.clear();
+    var late = receiver.counters().late();
     var system = nodes.system("p3");
     var third = RaftNode.get(system);
     var format = new ClientMessageFormat(SerializationExtension.get(system));
@@ -162,34 +162,34 @@ class InboundMessageHandlerTest {
     for (var number : List.of(1L, 1L, 2L, 1L, 2L)) {
       tell(
           system,
-          here,
+          receiver,
           new ClientRequest(
               third.address().toString(), new RequestId(77, number), "kv", P1, 1000, content));
     }
     // This message arrives last, because it uses the same connection.
-    third.send(here.address(), "kv", P1, from(P3, 7));
-    assertThat(heard()).isEqualTo(Term.of(7));
-    assertThat(asked).hasSize(2);
-    assertThat(here.counters().late() - late).isGreaterThanOrEqualTo(3);
+    third.send(receiver.address(), "kv", P1, envelopeFrom(P3, 7));
+    assertThat(nextDeliveredTerm()).isEqualTo(Term.of(7));
+    assertThat(deliveredRequests).hasSize(2);
+    assertThat(receiver.counters().late() - late).isGreaterThanOrEqualTo(3);
   }
 
   @Test
   @DisplayName("a reply to a request from before a restart is dropped")
   void replyAfterARestart() throws Exception {
-    var late = here.counters().late();
+    var late = receiver.counters().late();
     var format = new ClientMessageFormat(SerializationExtension.get(nodes.system("p2")));
     var wrong = format.writeReply(StatusReply.success("wrong"));
     for (var number = 1L; number < 5; number++) {
       var id = new RequestId(4711, number);
-      tell(nodes.system("p2"), here, new Reply(second.address().toString(), id, wrong));
+      tell(nodes.system("p2"), receiver, new Reply(sender.address().toString(), id, wrong));
     }
-    second.send(here.address(), "kv", P1, from(P2, 8));
-    assertThat(heard()).isEqualTo(Term.of(8));
-    assertThat(here.counters().late() - late).isGreaterThanOrEqualTo(4);
+    sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 8));
+    assertThat(nextDeliveredTerm()).isEqualTo(Term.of(8));
+    assertThat(receiver.counters().late() - late).isGreaterThanOrEqualTo(4);
     var reply =
-        second
+        sender
             .ask(
-                here.address(),
+                receiver.address(),
                 "kv",
                 P1,
                 new ClientMessage.Propose<>(new Add(1), nodes.system("p2").ignoreRef()),
@@ -200,38 +200,39 @@ class InboundMessageHandlerTest {
 
   @Test
   @DisplayName("the requester gets the reply of a service, or its error")
-  void service() throws Exception {
-    here.serve("echo", InboundMessageHandlerTest::echo);
-    assertThat(call(second, "echo", 1).getValue()).isEqualTo(P1);
-    assertThat(call(second, "echo", 2).getError())
+  void returnsReplyOfService() throws Exception {
+    receiver.serve("test-service", InboundMessageHandlerTest::testService);
+    assertThat(call(sender, "test-service", 1).getValue()).isEqualTo(P1);
+    assertThat(call(sender, "test-service", 2).getError())
         .isInstanceOf(RaftException.Overloaded.class)
         .hasMessage("The service is full.");
   }
 
   @Test
   @DisplayName(
-      "a request that a service does not know, or to an unknown service, fails with NotLeader")
+      "a request fails with NotLeader if the service is unknown or does not know the request")
   void unknownService() throws Exception {
-    here.serve("echo", InboundMessageHandlerTest::echo);
-    var before = here.counters().unknownReceivers();
-    assertThat(call(second, "echo", 3).getError()).isInstanceOf(RaftException.NotLeader.class);
-    assertThat(call(second, "nothing", 1).getError()).isInstanceOf(RaftException.NotLeader.class);
-    assertThat(here.counters().unknownReceivers() - before).isEqualTo(2);
+    receiver.serve("test-service", InboundMessageHandlerTest::testService);
+    var before = receiver.counters().unknownReceivers();
+    assertThat(call(sender, "test-service", 3).getError()).isInstanceOf(RaftException.NotLeader.class);
+    assertThat(call(sender, "unknown-service", 1).getError()).isInstanceOf(RaftException.NotLeader.class);
+    assertThat(receiver.counters().unknownReceivers() - before).isEqualTo(2);
   }
 
   @Test
   @DisplayName("a service gets no request from an unlisted node")
   void serviceForUnlistedNode() throws Exception {
-    here.serve("echo", InboundMessageHandlerTest::echo);
-    var unknownSenders = here.counters().unknownSenders();
+    receiver.serve("test-service", InboundMessageHandlerTest::testService);
+    var unknownSenders = receiver.counters().unknownSenders();
     assertThat(
-            RaftNode.get(others.system("p2"))
-                .call(here.address(), "echo", new byte[] {1}, Duration.ofSeconds(1)))
+            RaftNode.get(unlistedNodes.system("p2"))
+                .call(receiver.address(), "test-service", new byte[] {1}, Duration.ofSeconds(1)))
         .failsWithin(Duration.ofSeconds(10));
-    awaitUntil(() -> here.counters().unknownSenders() > unknownSenders);
+    awaitUntil(() -> receiver.counters().unknownSenders() > unknownSenders);
   }
 
-  private static Optional<CompletionStage<StatusReply<PeerId>>> echo(
+  /** Succeeds for the request 1, fails for the request 2, and does not know any other request. */
+  private static Optional<CompletionStage<StatusReply<PeerId>>> testService(
       byte[] content, Duration timeout) {
     return switch (content[0]) {
       case 1 -> Optional.of(CompletableFuture.completedStage(StatusReply.success(P1)));
@@ -245,45 +246,45 @@ class InboundMessageHandlerTest {
 
   private StatusReply<?> call(RaftNode from, String service, int content) throws Exception {
     return (StatusReply<?>)
-        from.call(here.address(), service, new byte[] {(byte) content}, Duration.ofSeconds(10))
+        from.call(receiver.address(), service, new byte[] {(byte) content}, Duration.ofSeconds(10))
             .get(10, TimeUnit.SECONDS);
   }
 
   @Test
   @DisplayName("each message in a coalesced message is validated individually")
-  void coalesced() throws Exception {
-    try (var two = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
-      var reader = RaftNode.get(two.system("p1"));
-      var from = two.address("p2").toString();
+  void validatesEachCoalescedMessage() throws Exception {
+    try (var freshNodes = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
+      var freshReceiver = RaftNode.get(freshNodes.system("p1"));
+      var from = freshNodes.address("p2").toString();
       var terms = new LinkedBlockingQueue<Term>();
-      reader.useLocator("kv", PeerLocator.of(two.addresses()));
-      reader.serve(localPeers(terms));
+      freshReceiver.useLocator("kv", PeerLocator.of(freshNodes.addresses()));
+      freshReceiver.serve(localPeers(terms));
 
       var unlisted = nodes.address("p2").toString();
-      var fromUnlisted = new PeerDelivery(unlisted, "kv", P2, P1, from(P2, 10));
+      var fromUnlisted = new PeerDelivery(unlisted, "kv", P2, P1, envelopeFrom(P2, 10));
       tell(
-          two.system("p2"),
-          reader,
+          freshNodes.system("p2"),
+          freshReceiver,
           new CoalescedMessages(unlisted, List.of(fromUnlisted, fromUnlisted)));
       tell(
-          two.system("p2"),
-          reader,
+          freshNodes.system("p2"),
+          freshReceiver,
           new CoalescedMessages(
               from,
               List.of(
-                  new PeerDelivery(from, "foreign", P2, P1, from(P2, 11)),
-                  new PeerDelivery(from, "kv", P2, PeerId.of("p9"), from(P2, 12)),
+                  new PeerDelivery(from, "foreign", P2, P1, envelopeFrom(P2, 11)),
+                  new PeerDelivery(from, "kv", P2, PeerId.of("p9"), envelopeFrom(P2, 12)),
                   // No node is listed for p3.
-                  new PeerDelivery(from, "kv", P3, P1, from(P3, 13)),
-                  // This peer runs on another node.
-                  new PeerDelivery(from, "kv", P1, P1, from(P1, 14)),
-                  // The sender of the delivery differs from that of its message.
-                  new PeerDelivery(from, "kv", P2, P1, from(P3, 15)),
-                  new PeerDelivery(from, "kv", P2, P1, from(P2, 16)))));
+                  new PeerDelivery(from, "kv", P3, P1, envelopeFrom(P3, 13)),
+                  // p1 does not run on the sending node.
+                  new PeerDelivery(from, "kv", P1, P1, envelopeFrom(P1, 14)),
+                  // The delivery names p2 as its sender, but the message in it names p3.
+                  new PeerDelivery(from, "kv", P2, P1, envelopeFrom(P3, 15)),
+                  new PeerDelivery(from, "kv", P2, P1, envelopeFrom(P2, 16)))));
 
       assertThat(terms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(16));
       assertThat(terms).isEmpty();
-      assertThat(reader.counters())
+      assertThat(freshReceiver.counters())
           .returns(5L, NodeCounters::unknownSenders)
           .returns(2L, NodeCounters::unknownReceivers);
     }

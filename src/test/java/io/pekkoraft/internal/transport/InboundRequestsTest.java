@@ -29,7 +29,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** The requester is in the same actor system, so its address has no host and port. */
+/** Tests how a node serves requests of other nodes. In these tests the requester is in the same actor system, so its address has no host and port. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InboundRequestsTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -44,13 +44,13 @@ class InboundRequestsTest {
   private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
 
   /** The replies of the service, which the test completes. */
-  private final List<CompletableFuture<StatusReply<PeerId>>> asked = new ArrayList<>();
+  private final List<CompletableFuture<StatusReply<PeerId>>> serviceReplies = new ArrayList<>();
 
   private final ManualScheduler timers = new ManualScheduler();
   private final DropCounters dropCounters = new DropCounters();
 
   @BeforeAll
-  void endpoint() {
+  void spawnRequesterEndpoint() {
     kit.system()
         .systemActorOf(
             Behaviors.<Reply>receiveMessage(
@@ -64,7 +64,7 @@ class InboundRequestsTest {
 
   @BeforeEach
   void reset() {
-    asked.clear();
+    serviceReplies.clear();
     timers.all().clear();
   }
 
@@ -80,7 +80,7 @@ class InboundRequestsTest {
         "service",
         (content, timeout) -> {
           var reply = new CompletableFuture<StatusReply<PeerId>>();
-          asked.add(reply);
+          serviceReplies.add(reply);
           return Optional.of(reply);
         });
     return inboundRequests;
@@ -93,7 +93,7 @@ class InboundRequestsTest {
             requester.toString(), new RequestId(77, number), "service", 5_000, new byte[0]));
   }
 
-  private StatusReply<?> reply(long number) throws Exception {
+  private StatusReply<?> awaitReply(long number) throws Exception {
     var reply = replies.poll(10, TimeUnit.SECONDS);
     assertThat(reply).as("reply to request %d", number).isNotNull();
     assertThat(reply.id().number()).isEqualTo(number);
@@ -101,43 +101,43 @@ class InboundRequestsTest {
   }
 
   @Test
-  @DisplayName("requests beyond the limit are refused until an earlier one has its reply")
-  void limit() throws Exception {
+  @DisplayName("requests beyond the limit are refused until an earlier request is answered")
+  void refusesRequestsBeyondLimit() throws Exception {
     var inboundRequests = inboundRequests();
     call(inboundRequests, 1);
     call(inboundRequests, 2);
     call(inboundRequests, 3);
-    assertThat(reply(3).getError()).isInstanceOf(Overloaded.class);
-    assertThat(asked).hasSize(MAX_REQUESTS);
+    assertThat(awaitReply(3).getError()).isInstanceOf(Overloaded.class);
+    assertThat(serviceReplies).hasSize(MAX_REQUESTS);
 
-    asked.get(0).complete(StatusReply.success(P1));
-    assertThat(reply(1).getValue()).isEqualTo(P1);
+    serviceReplies.get(0).complete(StatusReply.success(P1));
+    assertThat(awaitReply(1).getValue()).isEqualTo(P1);
     assertThat(timers.all().get(0).isCancelled()).isTrue();
 
     call(inboundRequests, 4);
-    assertThat(asked).hasSize(MAX_REQUESTS + 1);
+    assertThat(serviceReplies).hasSize(MAX_REQUESTS + 1);
   }
 
   @Test
   @DisplayName("replies that could not be sent are kept for a retry only up to a total size")
-  void unsentReplies() {
+  void limitsSizeOfUnsentReplies() {
     var inboundRequests = inboundRequests();
-    var half = new byte[InboundRequests.MAX_UNSENT_BYTES / 2];
+    var halfOfLimit = new byte[InboundRequests.MAX_UNSENT_BYTES / 2];
     for (var number = 1; number <= 10; number++) {
       inboundRequests.notSent(
-          requester, new Reply(requester.toString(), new RequestId(77, number), half));
+          requester, new Reply(requester.toString(), new RequestId(77, number), halfOfLimit));
     }
     assertThat(timers.all()).hasSize(2);
 
     timers.all().get(0).task().run();
     inboundRequests.notSent(
-        requester, new Reply(requester.toString(), new RequestId(77, 11), half));
+        requester, new Reply(requester.toString(), new RequestId(77, 11), halfOfLimit));
     assertThat(timers.all()).hasSize(3);
   }
 
   @Test
   @DisplayName("duplicates are recognized only for the nodes that sent the latest requests")
-  void manyNodes() throws Exception {
+  void remembersOnlyRecentNodes() throws Exception {
     var inboundRequests = inboundRequests();
     call(inboundRequests, 1);
     call(inboundRequests, 2);
@@ -148,12 +148,12 @@ class InboundRequestsTest {
           new ServiceRequest(node.toString(), new RequestId(port, 1), "service", 5, new byte[0]));
     }
     call(inboundRequests, 1);
-    assertThat(reply(1).getError()).isInstanceOf(Overloaded.class);
+    assertThat(awaitReply(1).getError()).isInstanceOf(Overloaded.class);
   }
 
   @Test
-  @DisplayName("a request to a service that never replies ends with the requester's timeout")
-  void neverReplies() throws Exception {
+  @DisplayName("a request to a service that never replies ends when the requester's timeout expires")
+  void timesOutIfServiceNeverReplies() throws Exception {
     var inboundRequests = inboundRequests();
     call(inboundRequests, 1);
     assertThat(inboundRequests.isPending()).isTrue();
@@ -163,11 +163,11 @@ class InboundRequestsTest {
     assertThat(inboundRequests.isPending()).isFalse();
 
     // A later reply of the service is not sent.
-    asked.get(0).complete(StatusReply.success(P1));
+    serviceReplies.get(0).complete(StatusReply.success(P1));
     assertThat(inboundRequests.isPending()).isFalse();
     call(inboundRequests, 2);
-    asked.get(1).complete(StatusReply.success(P1));
-    assertThat(reply(2).getValue()).isEqualTo(P1);
+    serviceReplies.get(1).complete(StatusReply.success(P1));
+    assertThat(awaitReply(2).getValue()).isEqualTo(P1);
     assertThat(replies).isEmpty();
   }
 }

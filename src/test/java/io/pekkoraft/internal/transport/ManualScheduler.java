@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.Cancellable;
 
-/** A scheduler whose timers are triggered by the test. */
+/** A scheduler whose timers never fire by themselves: the test runs their tasks. */
 final class ManualScheduler implements Scheduler {
   private final List<Timer> all = new ArrayList<>();
 

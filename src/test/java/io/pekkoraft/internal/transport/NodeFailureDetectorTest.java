@@ -28,15 +28,15 @@ class NodeFailureDetectorTest {
 
   private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
   private final List<NodeEvent> events = new ArrayList<>();
-  private long now = 1_000_000_000;
+  private long nowNanos = 1_000_000_000;
 
   @AfterAll
   void shutdown() {
     kit.shutdownTestKit();
   }
 
-  private void advanceTime(long millis) {
-    now += Duration.ofMillis(millis).toNanos();
+  private void advanceMillis(long millis) {
+    nowNanos += Duration.ofMillis(millis).toNanos();
   }
 
   private NodeFailureDetector nodeFailureDetector() {
@@ -44,12 +44,12 @@ class NodeFailureDetectorTest {
     // Pings are sent every 100 ms, and a node counts as unreachable after 400 ms of silence.
     var settings = NodeSettings.of(ConfigFactory.load());
     return new NodeFailureDetector(
-        new ArteryTransport(system, SELF, 1), new PeerAddresses(), settings, () -> now);
+        new ArteryTransport(system, SELF, 1), new PeerAddresses(), settings, () -> nowNanos);
   }
 
   @Test
-  @DisplayName("a thousand peers are announced in turn, new ones first")
-  void announcements() {
+  @DisplayName("many peers are announced in batches of 20, and a new peer is announced first")
+  void announcesPeersInTurn() {
     var nodeFailureDetector = nodeFailureDetector();
     for (var i = 0; i < 1000; i++) {
       nodeFailureDetector.announce("kv-" + i, P9);
@@ -69,7 +69,7 @@ class NodeFailureDetectorTest {
 
   @Test
   @DisplayName("a peer is announced repeatedly until its group is stopped")
-  void announcedAgain() {
+  void repeatsAnnouncement() {
     var nodeFailureDetector = nodeFailureDetector();
     nodeFailureDetector.announce("kv", P9);
     nodeFailureDetector.announce("kv", P9);
@@ -81,20 +81,20 @@ class NodeFailureDetectorTest {
 
   @Test
   @DisplayName("after a pause of this node, the other nodes do not count as unreachable")
-  void paused() {
+  void ownPauseMakesNoNodeUnreachable() {
     var nodeFailureDetector = nodeFailureDetector();
     nodeFailureDetector.subscribe(events::add);
     nodeFailureDetector.tick();
-    nodeFailureDetector.answered(NODE, new Pong(NODE.toString(), 7, now));
+    nodeFailureDetector.answered(NODE, new Pong(NODE.toString(), 7, nowNanos));
 
-    advanceTime(600);
+    advanceMillis(600);
     assertThat(nodeFailureDetector.uidOf(NODE)).contains(7L);
     nodeFailureDetector.tick();
     assertThat(events).containsExactly(new NodeEvent.Reachable(NODE, 7));
 
     // Without a pause, 400 ms of silence make the node unreachable.
     for (var i = 0; i < 4; i++) {
-      advanceTime(100);
+      advanceMillis(100);
       nodeFailureDetector.tick();
     }
     assertThat(events).endsWith(new NodeEvent.Unreachable(NODE));

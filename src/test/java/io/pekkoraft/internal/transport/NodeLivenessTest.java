@@ -7,9 +7,13 @@ import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** All times are nanoseconds of a clock that the test controls. */
 class NodeLivenessTest {
   private static final Address NODE = new Address("pekko", "nodes", "127.0.0.1", 7401);
-  private final NodeLiveness liveness = new NodeLiveness(400, 2000);
+  private static final long UNREACHABLE_AFTER = 400;
+  private static final long MAX_UNREACHABLE_AFTER = 2000;
+
+  private final NodeLiveness liveness = new NodeLiveness(UNREACHABLE_AFTER, MAX_UNREACHABLE_AFTER);
 
   private static Pong pong(long uid, long sentAt) {
     return new Pong(NODE.toString(), uid, sentAt);
@@ -17,9 +21,8 @@ class NodeLivenessTest {
 
   @Test
   @DisplayName(
-      "a node is reachable from its first pong until the configured time after the answered ping"
-          + " was sent")
-  void reachable() {
+      "a pong makes a node reachable until UNREACHABLE_AFTER has passed since the ping was sent")
+  void pongMakesNodeReachable() {
     assertThat(liveness.uidOf(NODE, 0)).isEmpty();
     assertThat(liveness.answered(NODE, pong(7, 100), 150))
         .containsExactly(new NodeEvent.Reachable(NODE, 7));
@@ -32,8 +35,8 @@ class NodeLivenessTest {
   }
 
   @Test
-  @DisplayName("a restarted node is first reported as unreachable")
-  void restarted() {
+  @DisplayName("a restarted node is reported as unreachable, and then as reachable with its new uid")
+  void reportsRestart() {
     liveness.answered(NODE, pong(7, 100), 150);
     assertThat(liveness.answered(NODE, pong(8, 200), 250))
         .containsExactly(new NodeEvent.Unreachable(NODE), new NodeEvent.Reachable(NODE, 8));
@@ -42,7 +45,7 @@ class NodeLivenessTest {
 
   @Test
   @DisplayName("a node whose process has ended is unreachable, unless it answers again")
-  void ended() {
+  void endedProcessIsUnreachable() {
     assertThat(liveness.ended(NODE)).isEmpty();
     liveness.answered(NODE, pong(7, 100), 150);
     assertThat(liveness.hasEnded(NODE, 7)).isFalse();
@@ -56,7 +59,7 @@ class NodeLivenessTest {
 
   @Test
   @DisplayName("a node that announces its shutdown is unreachable until it has been restarted")
-  void shutdown() {
+  void leavingNodeIsUnreachable() {
     liveness.answered(NODE, pong(7, 100), 150);
     assertThat(liveness.leaving(NODE, 6)).isEmpty();
     assertThat(liveness.leaving(NODE, 7)).containsExactly(new NodeEvent.Leaving(NODE));
@@ -68,7 +71,7 @@ class NodeLivenessTest {
 
   @Test
   @DisplayName("a pong that is late, or was overtaken by a later one, does not count")
-  void late() {
+  void ignoresLatePong() {
     assertThat(liveness.answered(NODE, pong(7, 100), 2100)).isEmpty();
     liveness.answered(NODE, pong(8, 2200), 2250);
     assertThat(liveness.answered(NODE, pong(7, 2150), 2260)).isEmpty();
@@ -76,8 +79,8 @@ class NodeLivenessTest {
   }
 
   @Test
-  @DisplayName("with long response times, a node may be silent for twice the longest one")
-  void busyMachine() {
+  @DisplayName("while responses are slow, a node may be silent for twice the longest response time")
+  void slowResponsesExtendAllowedSilence() {
     liveness.answered(NODE, pong(7, 100), 450);
     assertThat(liveness.tick(799)).isEmpty();
     assertThat(liveness.tick(800)).containsExactly(new NodeEvent.Unreachable(NODE));
@@ -85,14 +88,14 @@ class NodeLivenessTest {
 
   @Test
   @DisplayName("the long response time of a paused node does not extend the allowed silence")
-  void pausedNode() {
+  void pauseDoesNotExtendAllowedSilence() {
     liveness.answered(NODE, pong(7, 1000), 2900);
     assertThat(liveness.uidOf(NODE, 2900)).isEmpty();
   }
 
   @Test
-  @DisplayName("a node counts as pinging until it has sent no ping for the longest allowed silence")
-  void pings() {
+  @DisplayName("a ping from a node is remembered for MAX_UNREACHABLE_AFTER")
+  void remembersRecentPing() {
     assertThat(liveness.hasPinged(NODE)).isFalse();
     liveness.pinged(NODE, 100);
     liveness.tick(2099);

@@ -53,7 +53,7 @@ class NodeMessageSerializerTest {
   private static final byte[] CONTENT = {1, 2, 0, -1};
 
   /** The CBOR encoding of null. */
-  private static final int NULL = 0xf6;
+  private static final int CBOR_NULL = 0xf6;
 
   private final ActorTestKit kit = ActorTestKit.create();
   private final Serialization serialization = SerializationExtension.get(kit.system());
@@ -65,12 +65,12 @@ class NodeMessageSerializerTest {
 
   static List<NodeMessage> messages() {
     return List.of(
-        new PeerDelivery(FROM, "kv", P1, P2, in(new TimeoutNow(P1, Term.of(300)))),
+        new PeerDelivery(FROM, "kv", P1, P2, envelope(new TimeoutNow(P1, Term.of(300)))),
         new CoalescedMessages(
             FROM,
             List.of(
-                new PeerDelivery(FROM, "kv", P1, P2, in(heartbeat(P1, 300))),
-                new PeerDelivery(FROM, "other", P2, P1, in(acknowledgement(P2, 300))))),
+                new PeerDelivery(FROM, "kv", P1, P2, envelope(heartbeat(P1, 300))),
+                new PeerDelivery(FROM, "other", P2, P1, envelope(acknowledgement(P2, 300))))),
         new ClientRequest(FROM, REQUEST, "kv", P2, 5_000, CONTENT),
         new ServiceRequest(FROM, REQUEST, "shows", 5_000, CONTENT),
         new Reply(FROM, REQUEST, CONTENT),
@@ -80,7 +80,7 @@ class NodeMessageSerializerTest {
         new PeerAnnouncement(FROM, "kv", P1));
   }
 
-  private static Envelope in(PeerMessage message) {
+  private static Envelope envelope(PeerMessage message) {
     return new Envelope(GroupId.of(300), message);
   }
 
@@ -101,15 +101,15 @@ class NodeMessageSerializerTest {
   }
 
   @Test
-  @DisplayName("a coalesced message is not larger than its calculated maximum")
-  void largest() throws IOException {
+  @DisplayName("a serialized delivery is not larger than HeartbeatCoalescer estimates")
+  void sizeEstimateIsUpperBound() throws IOException {
     var id = PeerId.of("p".repeat(64));
-    var none = serializer().toBinary(new CoalescedMessages(FROM, List.of())).length;
+    var emptyBytes = serializer().toBinary(new CoalescedMessages(FROM, List.of())).length;
     for (var message :
         List.of(heartbeat(id, Long.MAX_VALUE), acknowledgement(id, Long.MAX_VALUE))) {
-      var delivery = new PeerDelivery(FROM, "g".repeat(128), id, id, in(message));
+      var delivery = new PeerDelivery(FROM, "g".repeat(128), id, id, envelope(message));
       var bytes =
-          serializer().toBinary(new CoalescedMessages(FROM, List.of(delivery))).length - none;
+          serializer().toBinary(new CoalescedMessages(FROM, List.of(delivery))).length - emptyBytes;
       assertThat(bytes).isLessThanOrEqualTo(HeartbeatCoalescer.bytes(delivery));
     }
   }
@@ -120,8 +120,8 @@ class NodeMessageSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  @DisplayName("the serialized format does not change and can be read")
-  void golden(NodeMessage message) throws IOException {
+  @DisplayName("a message is serialized to the bytes of its golden file, and is read back from them")
+  void matchesGoldenFile(NodeMessage message) throws IOException {
     var manifest = serializer().manifest(message);
     var bytes = serializer().toBinary(message);
     var expected = GoldenFile.of("node/" + manifest, bytes);
@@ -132,19 +132,19 @@ class NodeMessageSerializerTest {
 
   @Test
   @DisplayName("a message whose CBOR content is null is rejected, alone or coalesced")
-  void empty() throws IOException {
+  void rejectsNullContent() throws IOException {
     var alone = new ByteArrayOutputStream();
     var out = new DataOutputStream(alone);
     out.writeUTF(FROM);
-    writeNames(out);
-    out.write(NULL);
+    writeDeliveryHeader(out);
+    out.write(CBOR_NULL);
     var coalesced = new ByteArrayOutputStream();
     out = new DataOutputStream(coalesced);
     out.writeUTF(FROM);
     out.writeInt(1);
-    writeNames(out);
+    writeDeliveryHeader(out);
     out.writeInt(1);
-    out.write(NULL);
+    out.write(CBOR_NULL);
     for (var bytes :
         Map.of("peer-delivery/1", alone, "coalesced-messages/1", coalesced).entrySet()) {
       assertThatThrownBy(
@@ -155,7 +155,7 @@ class NodeMessageSerializerTest {
     }
   }
 
-  private static void writeNames(DataOutputStream out) throws IOException {
+  private static void writeDeliveryHeader(DataOutputStream out) throws IOException {
     out.writeUTF("kv");
     out.writeUTF("p1");
     out.writeUTF("p2");
@@ -165,21 +165,21 @@ class NodeMessageSerializerTest {
 
   @Test
   @DisplayName("the examples include every message type")
-  void all() {
+  void examplesCoverAllTypes() {
     assertThat(messages().stream().<Class<?>>map(Object::getClass).toList())
-        .containsExactlyInAnyOrderElementsOf(concrete(NodeMessage.class).toList());
+        .containsExactlyInAnyOrderElementsOf(concreteSubtypes(NodeMessage.class).toList());
   }
 
-  private static Stream<Class<?>> concrete(Class<?> type) {
+  private static Stream<Class<?>> concreteSubtypes(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(NodeMessageSerializerTest::concrete)
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(NodeMessageSerializerTest::concreteSubtypes)
         : Stream.of(type);
   }
 
   @ParameterizedTest
   @MethodSource("messages")
   @DisplayName("a message that is truncated before its content is rejected")
-  void cutOff(NodeMessage message) throws IOException {
+  void rejectsTruncatedMessage(NodeMessage message) throws IOException {
     var manifest = serializer().manifest(message);
     var bytes = serializer().toBinary(message);
     var hasContent = message instanceof NodeMessage.NodeRequest || message instanceof Reply;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class NodeSettingsTest {
-  private static NodeSettings with(String settings) {
+  private static NodeSettings settingsWith(String settings) {
     return NodeSettings.of(
         ConfigFactory.parseString(settings)
             .withFallback(ConfigFactory.defaultReference())
@@ -18,20 +18,20 @@ class NodeSettingsTest {
   }
 
   @Test
-  @DisplayName("heartbeat-wait is positive, or off")
-  void heartbeatWait() {
-    assertThat(with("pekko-raft.node.heartbeat-wait = off").heartbeatWait()).isEmpty();
-    assertThatThrownBy(() -> with("pekko-raft.node.heartbeat-wait = 0s"))
+  @DisplayName("heartbeat-wait must be positive or off")
+  void heartbeatWaitIsPositiveOrOff() {
+    assertThat(settingsWith("pekko-raft.node.heartbeat-wait = off").heartbeatWait()).isEmpty();
+    assertThatThrownBy(() -> settingsWith("pekko-raft.node.heartbeat-wait = 0s"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.node.heartbeat-wait");
   }
 
   @Test
-  @DisplayName("a group whose heartbeats would be delayed too much is rejected")
-  void tooLong() {
-    assertThatCode(() -> with("").requireValidHeartbeatWait(Duration.ofMillis(50)))
+  @DisplayName("heartbeat-wait must be at most half of a group's heartbeat interval")
+  void rejectsTooLongHeartbeatWait() {
+    assertThatCode(() -> settingsWith("").requireValidHeartbeatWait(Duration.ofMillis(50)))
         .doesNotThrowAnyException();
-    var settings = with("pekko-raft.node.heartbeat-wait = 20ms");
+    var settings = settingsWith("pekko-raft.node.heartbeat-wait = 20ms");
     assertThatCode(() -> settings.requireValidHeartbeatWait(Duration.ofMillis(40)))
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> settings.requireValidHeartbeatWait(Duration.ofMillis(39)))
@@ -39,7 +39,7 @@ class NodeSettingsTest {
         .hasMessageContaining("half of pekko-raft.heartbeat-interval");
     assertThatCode(
             () ->
-                with("pekko-raft.node.heartbeat-wait = off")
+                settingsWith("pekko-raft.node.heartbeat-wait = off")
                     .requireValidHeartbeatWait(Duration.ofMillis(1)))
         .doesNotThrowAnyException();
   }

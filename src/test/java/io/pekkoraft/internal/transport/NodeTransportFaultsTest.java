@@ -44,23 +44,24 @@ import org.junit.jupiter.api.Test;
 class NodeTransportFaultsTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
+  // The term of a message selects how the receiver's handler fails.
   private static final Term THROWS_EXCEPTION = Term.of(1);
   private static final Term THROWS_ASSERTION_ERROR = Term.of(2);
   private static final Term THROWS_LINKAGE_ERROR = Term.of(3);
 
   private final ConnectedNodes nodes =
       new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.accept-newcomers = on", "p1", "p2");
-  private final RaftNode here = RaftNode.get(nodes.system("p1"));
-  private final RaftNode there = RaftNode.get(nodes.system("p2"));
-  private final String from = there.address().toString();
-  private final BlockingQueue<Term> heard = new LinkedBlockingQueue<>();
+  private final RaftNode receiver = RaftNode.get(nodes.system("p1"));
+  private final RaftNode sender = RaftNode.get(nodes.system("p2"));
+  private final String senderAddress = sender.address().toString();
+  private final BlockingQueue<Term> deliveredTerms = new LinkedBlockingQueue<>();
   private final BlockingQueue<Duration> timeouts = new LinkedBlockingQueue<>();
 
   @BeforeEach
-  void serve() {
-    here.useLocator("kv", PeerLocator.of(nodes.addresses()));
-    there.useLocator("kv", PeerLocator.of(nodes.addresses()));
-    here.serve(
+  void setUp() {
+    receiver.useLocator("kv", PeerLocator.of(nodes.addresses()));
+    sender.useLocator("kv", PeerLocator.of(nodes.addresses()));
+    receiver.serve(
         new LocalPeers() {
           @Override
           public boolean tell(String group, PeerId to, Envelope envelope) {
@@ -72,7 +73,7 @@ class NodeTransportFaultsTest {
             } else if (message.term().equals(THROWS_LINKAGE_ERROR)) {
               throw new NoClassDefFoundError("test failure");
             }
-            return heard.add(message.term());
+            return deliveredTerms.add(message.term());
           }
 
           @Override
@@ -88,26 +89,26 @@ class NodeTransportFaultsTest {
   }
 
   @AfterEach
-  void end() {
+  void shutdown() {
     nodes.close();
   }
 
   private void tell(Object message) {
     ((ExtendedActorSystem) nodes.system("p2").classicSystem())
         .provider()
-        .resolveActorRef(here.address() + "/system/" + ArteryTransport.ENDPOINT)
+        .resolveActorRef(receiver.address() + "/system/" + ArteryTransport.ENDPOINT)
         .tell(message, noSender());
   }
 
   private PeerDelivery delivery(Term term) {
     return new PeerDelivery(
-        from, "kv", P2, P1, new Envelope(GroupId.of(1), new TimeoutNow(P2, term)));
+        senderAddress, "kv", P2, P1, new Envelope(GroupId.of(1), new TimeoutNow(P2, term)));
   }
 
   private void assertDelivered(long term) throws InterruptedException {
     tell(delivery(Term.of(term)));
-    assertThat(heard.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(term));
-    assertThat(heard).isEmpty();
+    assertThat(deliveredTerms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(term));
+    assertThat(deliveredTerms).isEmpty();
   }
 
   @Test
@@ -119,11 +120,11 @@ class NodeTransportFaultsTest {
     assertDelivered(4);
     tell(
         new CoalescedMessages(
-            from,
+            senderAddress,
             List.of(delivery(THROWS_EXCEPTION), delivery(Term.of(5)), delivery(THROWS_EXCEPTION))));
-    assertThat(heard.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(5));
+    assertThat(deliveredTerms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(5));
     assertDelivered(6);
-    assertThat(here.counters()).returns(4L, NodeCounters::failed);
+    assertThat(receiver.counters()).returns(4L, NodeCounters::failed);
     tell(delivery(THROWS_ASSERTION_ERROR));
     assertDelivered(7);
   }
@@ -131,21 +132,21 @@ class NodeTransportFaultsTest {
   @Test
   @DisplayName("unknown messages and announcements with invalid addresses are counted")
   void unknownMessages() throws Exception {
-    tell("good morning");
+    tell("not a node message");
     tell(new PeerAnnouncement("no address", "kv", PeerId.of("p9")));
     // An address without host would mean the receiver itself.
     tell(new PeerAnnouncement("pekko://nodes", "kv", PeerId.of("p9")));
     assertDelivered(4);
-    assertThat(here.counters())
+    assertThat(receiver.counters())
         .returns(1L, NodeCounters::malformed)
         .returns(2L, NodeCounters::failed);
-    assertThat(here.peersOf("kv")).isEmpty();
+    assertThat(receiver.peersOf("kv")).isEmpty();
   }
 
   @Test
-  @DisplayName("the receiver of a request gets a timeout within the valid range")
+  @DisplayName("the receiver clamps the timeout of a request to the range from 1 ms to 1 day")
   void invalidTimeout() throws Exception {
-    here.serve(
+    receiver.serve(
         "timeout",
         (content, timeout) -> {
           timeouts.add(timeout);
@@ -156,62 +157,62 @@ class NodeTransportFaultsTest {
         format.write(new ClientMessage.Propose<>(new Add(1), nodes.system("p2").ignoreRef()));
     var number = 0;
     for (var forged : List.of(Long.MAX_VALUE, Long.MIN_VALUE, 0L)) {
-      tell(new ClientRequest(from, new RequestId(77, ++number), "kv", P1, forged, content));
-      tell(new ServiceRequest(from, new RequestId(77, ++number), "timeout", forged, content));
+      tell(new ClientRequest(senderAddress, new RequestId(77, ++number), "kv", P1, forged, content));
+      tell(new ServiceRequest(senderAddress, new RequestId(77, ++number), "timeout", forged, content));
     }
     assertDelivered(4);
-    var least = Duration.ofMillis(1);
-    var most = Duration.ofDays(1);
-    assertThat(timeouts).containsExactly(most, most, least, least, least, least);
+    var minTimeout = Duration.ofMillis(1);
+    var maxTimeout = Duration.ofDays(1);
+    assertThat(timeouts).containsExactly(maxTimeout, maxTimeout, minTimeout, minTimeout, minTimeout, minTimeout);
   }
 
   @Test
-  @DisplayName("if a service throws, the requester gets an unknown outcome")
+  @DisplayName("if a service throws, the requester gets OutcomeUnknown")
   void failingService() throws Exception {
-    here.serve(
+    receiver.serve(
         "throws",
         (content, timeout) -> {
           throw new IllegalStateException("test failure");
         });
-    here.serve(
+    receiver.serve(
         "fails later",
         (content, timeout) ->
             Optional.of(CompletableFuture.failedFuture(new IllegalStateException("test failure"))));
     for (var service : List.of("throws", "fails later")) {
-      var reply = there.call(here.address(), service, new byte[0], Duration.ofSeconds(10));
+      var reply = sender.call(receiver.address(), service, new byte[0], Duration.ofSeconds(10));
       assertThat(((StatusReply<?>) reply.get(10, TimeUnit.SECONDS)).getError())
           .isInstanceOf(OutcomeUnknown.class)
           .hasMessageContaining("test failure");
     }
-    assertThat(here.counters()).returns(1L, NodeCounters::failed);
+    assertThat(receiver.counters()).returns(1L, NodeCounters::failed);
     assertDelivered(4);
   }
 
   @Test
   @DisplayName("a listener or PeerLocator that throws does not stop the failure detector")
   void failingListenerAndLocator() throws Exception {
-    try (var two = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
-      var reader = RaftNode.get(two.system("p1"));
+    try (var freshNodes = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
+      var observer = RaftNode.get(freshNodes.system("p1"));
       var events = new LinkedBlockingQueue<NodeEvent>();
-      reader.subscribe(
+      observer.subscribe(
           event -> {
             throw new IllegalStateException("test failure");
           });
-      reader.subscribe(events::add);
-      var where = PeerLocator.of(two.addresses());
+      observer.subscribe(events::add);
+      var locator = PeerLocator.of(freshNodes.addresses());
       var failures = new AtomicInteger();
-      reader.useLocator("kv", where);
-      reader.useLocator("faulty", throwing(failures));
-      RaftNode.get(two.system("p2")).useLocator("kv", where);
+      observer.useLocator("kv", locator);
+      observer.useLocator("faulty", locatorThatThrows(failures));
+      RaftNode.get(freshNodes.system("p2")).useLocator("kv", locator);
 
       assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(NodeEvent.Reachable.class);
-      two.stop("p2");
+      freshNodes.stop("p2");
       assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(NodeEvent.Leaving.class);
       assertThat(failures.get()).isPositive();
     }
   }
 
-  private static PeerLocator throwing(AtomicInteger failures) {
+  private static PeerLocator locatorThatThrows(AtomicInteger failures) {
     return new PeerLocator() {
       private boolean wasCalled;
 

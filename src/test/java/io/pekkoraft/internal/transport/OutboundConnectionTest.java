@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
 class OutboundConnectionTest {
   private final AtomicLong clock = new AtomicLong();
   private final List<String> warnings = new ArrayList<>();
-  private final List<OutboundConnection> connecting = new ArrayList<>();
+  private final List<OutboundConnection> connectAttempts = new ArrayList<>();
   private final OutboundConnection connection =
-      new OutboundConnection(connecting::add, warnings::add, 1, clock::get);
+      new OutboundConnection(connectAttempts::add, warnings::add, 1, clock::get);
 
-  /** Whether a failure after this time causes a warning. */
-  private boolean warnsAfter(int seconds) {
+  /** Advances the clock, fails a connection attempt, and returns whether that caused a warning. */
+  private boolean warnsAfterSeconds(int seconds) {
     clock.addAndGet(Duration.ofSeconds(seconds).toNanos());
     warnings.clear();
     connection.failed("refused");
@@ -27,35 +27,34 @@ class OutboundConnectionTest {
   }
 
   @Test
-  @DisplayName("a node that can't be reached causes a warning once a minute, but not at once")
-  void warnings() {
-    assertThat(warnsAfter(0)).isFalse();
-    assertThat(warnsAfter(59)).isFalse();
-    assertThat(warnsAfter(1)).isTrue();
-    assertThat(warnsAfter(59)).isFalse();
-    assertThat(warnsAfter(1)).isTrue();
+  @DisplayName("an unreachable node causes a warning after one minute, and then once a minute")
+  void warnsOnceAMinute() {
+    assertThat(warnsAfterSeconds(0)).isFalse();
+    assertThat(warnsAfterSeconds(59)).isFalse();
+    assertThat(warnsAfterSeconds(1)).isTrue();
+    assertThat(warnsAfterSeconds(59)).isFalse();
+    assertThat(warnsAfterSeconds(1)).isTrue();
   }
 
   @Test
   @DisplayName(
-      "a lost connection that is in use is replaced at once, unless the node had closed it soon"
-          + " after it was established")
-  void reconnects() {
+      "a lost connection that is in use is replaced at once, unless it was closed soon after it was established")
+  void reconnectsIfInUse() {
     var first = new EmbeddedChannel();
     connection.connected(first);
     connection.send(Unpooled.EMPTY_BUFFER);
     first.close();
-    assertThat(connecting).isEmpty();
+    assertThat(connectAttempts).isEmpty();
     var second = new EmbeddedChannel();
     connection.connected(second);
     clock.addAndGet(Duration.ofSeconds(2).toNanos());
     second.close();
-    assertThat(connecting).isEmpty();
+    assertThat(connectAttempts).isEmpty();
     var third = new EmbeddedChannel();
     connection.connected(third);
     clock.addAndGet(Duration.ofSeconds(2).toNanos());
     connection.send(Unpooled.EMPTY_BUFFER);
     third.close();
-    assertThat(connecting).containsExactly(connection);
+    assertThat(connectAttempts).containsExactly(connection);
   }
 }

@@ -36,7 +36,7 @@ class OutboundRequestsTest {
   private static final Address SELF = new Address("pekko", "kv", "10.0.0.1", 7400);
   private static final Address NODE = new Address("pekko", "kv", "10.0.0.2", 7400);
   private static final long UID = 77;
-  private static final RequestId FORGED = new RequestId(1, 1);
+  private static final RequestId ANY_REQUEST_ID = new RequestId(1, 1);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
@@ -47,7 +47,7 @@ class OutboundRequestsTest {
   private final List<Exception> malformed = new ArrayList<>();
 
   @BeforeEach
-  void nothingIsMalformed() {
+  void reset() {
     malformed.clear();
   }
 
@@ -69,7 +69,7 @@ class OutboundRequestsTest {
         TIMEOUT);
   }
 
-  private CompletableFuture<Object> status(OutboundRequests outboundRequests) {
+  private CompletableFuture<Object> askStatus(OutboundRequests outboundRequests) {
     return outboundRequests.ask(
         NODE,
         "kv",
@@ -83,11 +83,13 @@ class OutboundRequestsTest {
         NODE, new Reply(NODE.toString(), new RequestId(UID, number), content), malformed::add);
   }
 
+  /** The error in the {@code StatusReply} with which the future has completed normally. */
   private static Throwable errorOf(CompletableFuture<Object> reply) throws Exception {
     assertThat(reply).isDone();
     return ((StatusReply<?>) reply.get()).getError();
   }
 
+  /** The exception with which the future has failed. */
   private static Throwable failureOf(CompletableFuture<Object> reply) {
     assertThat(reply).isDone();
     try {
@@ -101,7 +103,7 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("a request that times out at once is removed")
-  void lateAtOnce() {
+  void immediateTimeoutRemovesRequest() {
     var timers = new ManualScheduler();
     var outboundRequests =
         outboundRequests(
@@ -116,7 +118,7 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("a request that is answered before its timer is set leaves no timer")
-  void answeredAtOnce() throws Exception {
+  void immediateReplyCancelsTimer() throws Exception {
     var timers = new ManualScheduler();
     var requests = new OutboundRequests[1];
     requests[0] =
@@ -133,22 +135,22 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("every outcome removes the timer and the request, and later replies are ignored")
-  void ends() throws Exception {
+  void everyOutcomeRemovesRequest() throws Exception {
     var timers = new ManualScheduler();
     var outboundRequests = outboundRequests(timers);
-    var late = propose(outboundRequests);
+    var timedOut = propose(outboundRequests);
     var answered = propose(outboundRequests);
-    var gone = propose(outboundRequests);
-    var givenUp = propose(outboundRequests);
+    var toLostNode = propose(outboundRequests);
+    var cancelled = propose(outboundRequests);
     assertThat(timers.all()).allMatch(timer -> timer.delay().equals(TIMEOUT));
 
     timers.all().get(0).task().run();
-    assertThat(failureOf(late)).isInstanceOf(TimeoutException.class);
+    assertThat(failureOf(timedOut)).isInstanceOf(TimeoutException.class);
     assertThat(replyTo(outboundRequests, 2, new byte[0])).isTrue();
     assertThat(errorOf(answered)).isInstanceOf(NotLeader.class);
-    givenUp.cancel(false);
+    cancelled.cancel(false);
     outboundRequests.failRequestsTo(NODE, outboundRequests.latest());
-    assertThat(errorOf(gone)).isInstanceOf(OutcomeUnknown.class);
+    assertThat(errorOf(toLostNode)).isInstanceOf(OutcomeUnknown.class);
 
     assertThat(outboundRequests.size()).isZero();
     assertThat(timers.all()).hasSize(4).allMatch(ManualScheduler.Timer::isCancelled);
@@ -160,14 +162,13 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName(
-      "a burst beyond the send queue of a node is refused at once, and other nodes are not"
-          + " affected")
-  void burst() throws Exception {
+      "requests that exceed the send queue for a node are refused at once, and requests to other nodes are not affected")
+  void refusesBurstBeyondSendQueue() throws Exception {
     var outboundRequests =
         new OutboundRequests(new ManualScheduler(), nodeTransport, format, 100_000);
-    var most = nodeTransport.sendQueueLimits().ordinary();
+    var queueLimit = nodeTransport.sendQueueLimits().ordinary();
     var sent = new ArrayList<CompletableFuture<Object>>();
-    for (var i = 0; i < most; i++) {
+    for (var i = 0; i < queueLimit; i++) {
       sent.add(propose(outboundRequests));
     }
     assertThat(sent).noneMatch(CompletableFuture::isDone);
@@ -184,7 +185,7 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("a request that Artery's full send queue has dropped fails with Overloaded")
-  void notSent() throws Exception {
+  void droppedRequestIsOverloaded() throws Exception {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var dropped = propose(outboundRequests);
     outboundRequests.notSent(
@@ -197,13 +198,13 @@ class OutboundRequestsTest {
   @Test
   @DisplayName(
       "an unreadable reply causes OutcomeUnknown, or ResultLost if the reply contains a result")
-  void unreadable() throws Exception {
+  void unreadableReplyFailsRequest() throws Exception {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var contents =
         List.of(
-            named("versioned-configuration", 1),
-            named("from a newer version", 1),
-            named("session-id", 0xf6));
+            replyBytes("versioned-configuration", 1),
+            replyBytes("from a newer version", 1),
+            replyBytes("session-id", 0xf6));
     for (var content : contents) {
       var reply = propose(outboundRequests);
       assertThat(replyTo(outboundRequests, outboundRequests.latest(), content)).isTrue();
@@ -211,12 +212,13 @@ class OutboundRequestsTest {
     }
     assertThat(malformed).hasSize(contents.size());
     var result = propose(outboundRequests);
-    assertThat(replyTo(outboundRequests, outboundRequests.latest(), named("result", 1))).isTrue();
+    assertThat(replyTo(outboundRequests, outboundRequests.latest(), replyBytes("result", 1))).isTrue();
     assertThat(errorOf(result)).isInstanceOf(ResultLost.class);
     assertThat(malformed).hasSize(contents.size() + 1);
   }
 
-  private static byte[] named(String name, int content) {
+  /** A serialized reply: the length of the type's name, that name, and one byte of content. */
+  private static byte[] replyBytes(String name, int content) {
     var bytes = new byte[name.length() + 2];
     bytes[0] = (byte) name.length();
     System.arraycopy(name.getBytes(StandardCharsets.US_ASCII), 0, bytes, 1, name.length());
@@ -226,9 +228,9 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("an error reply also fails a request whose reply type is not StatusReply")
-  void refusedStatus() {
+  void errorReplyFailsStatusRequest() {
     var outboundRequests = outboundRequests(new ManualScheduler());
-    var refused = status(outboundRequests);
+    var refused = askStatus(outboundRequests);
     var full = format.writeReply(StatusReply.error(new Overloaded("full")));
     assertThat(replyTo(outboundRequests, 1, full)).isTrue();
     assertThat(failureOf(refused)).isInstanceOf(TimeoutException.class).hasMessage("full");
@@ -237,17 +239,17 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("a reply of another type than the requested one fails the request")
-  void otherType() {
+  void replyOfWrongTypeFailsRequest() {
     var outboundRequests = outboundRequests(new ManualScheduler());
-    var status = status(outboundRequests);
+    var status = askStatus(outboundRequests);
     assertThat(replyTo(outboundRequests, 1, format.writeReply(StatusReply.success("y")))).isTrue();
     assertThat(failureOf(status)).isInstanceOf(TimeoutException.class);
     assertThat(malformed).hasSize(1);
   }
 
   @Test
-  @DisplayName("a timeout is at most one day, and at least a millisecond")
-  void timeoutRange() {
+  @DisplayName("a timeout is clamped to the range from 1 ms to 1 day")
+  void clampsTimeout() {
     var timers = new ManualScheduler();
     var outboundRequests = outboundRequests(timers);
     for (var timeout : List.of(Duration.ofDays(400), Duration.ZERO, Duration.ofSeconds(-5))) {
@@ -255,10 +257,10 @@ class OutboundRequestsTest {
     }
     assertThat(timers.all().stream().map(timer -> timer.delay()))
         .containsExactly(Duration.ofDays(1), Duration.ofMillis(1), Duration.ofMillis(1));
-    var forged = new NodeMessage.ServiceRequest("", FORGED, "any", Long.MAX_VALUE, new byte[0]);
+    var forged = new NodeMessage.ServiceRequest("", ANY_REQUEST_ID, "any", Long.MAX_VALUE, new byte[0]);
     assertThat(forged.timeout()).isEqualTo(Duration.ofDays(1));
     assertThat(
-            new NodeMessage.ServiceRequest("", FORGED, "any", Long.MIN_VALUE, new byte[0])
+            new NodeMessage.ServiceRequest("", ANY_REQUEST_ID, "any", Long.MIN_VALUE, new byte[0])
                 .timeout())
         .isEqualTo(Duration.ofMillis(1));
   }

@@ -11,83 +11,83 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class PeerAddressesTest {
-  private static final Address WITH_PEERS = new Address("pekko", "shop", "10.0.0.1", 7400);
-  private static final Address CLIENT = new Address("pekko", "shop", "10.0.0.2", 7400);
+  private static final Address PEER_NODE = new Address("pekko", "shop", "10.0.0.1", 7400);
+  private static final Address CLIENT_NODE = new Address("pekko", "shop", "10.0.0.2", 7400);
 
   private final PeerAddresses peerAddresses = new PeerAddresses();
-  private Set<Address> members = Set.of(WITH_PEERS, CLIENT);
+  private Set<Address> clusterMembers = Set.of(PEER_NODE, CLIENT_NODE);
 
-  private final class Members implements PeerLocator {
+  private final class ClusterLocator implements PeerLocator {
     @Override
     public Optional<Address> of(String group, PeerId peer) {
-      return Optional.of(WITH_PEERS);
+      return Optional.of(PEER_NODE);
     }
 
     @Override
     public Set<Address> nodes() {
-      return Set.of(WITH_PEERS);
+      return Set.of(PEER_NODE);
     }
 
     @Override
     public Set<Address> clients() {
-      return members;
+      return clusterMembers;
     }
   }
 
   @Test
-  @DisplayName("a node without peers is known from its first message until it is no longer listed")
-  void client() {
-    peerAddresses.useLocator("Show-0", new Members());
-    assertThat(peerAddresses.nodes()).containsExactly(WITH_PEERS);
+  @DisplayName("a node without peers is known from its first message until the locator no longer lists it")
+  void knowsClientNodeWhileListed() {
+    peerAddresses.useLocator("Show-0", new ClusterLocator());
+    assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
     assertThat(peerAddresses.node("pekko://shop@10.0.0.3:7400")).isEmpty();
-    assertThat(peerAddresses.node(CLIENT.toString())).contains(CLIENT);
-    assertThat(peerAddresses.nodes()).containsExactlyInAnyOrder(WITH_PEERS, CLIENT);
+    assertThat(peerAddresses.node(CLIENT_NODE.toString())).contains(CLIENT_NODE);
+    assertThat(peerAddresses.nodes()).containsExactlyInAnyOrder(PEER_NODE, CLIENT_NODE);
 
-    members = Set.of(WITH_PEERS);
+    clusterMembers = Set.of(PEER_NODE);
     peerAddresses.refresh();
-    assertThat(peerAddresses.nodes()).containsExactly(WITH_PEERS);
-    assertThat(peerAddresses.node(CLIENT.toString())).isEmpty();
+    assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
+    assertThat(peerAddresses.node(CLIENT_NODE.toString())).isEmpty();
   }
 
   @Test
   @DisplayName(
       "an announced peer is added once, if its group is known and the group's locator has no node"
           + " for it")
-  void announcedPeer() {
+  void addsAnnouncedPeerOnce() {
     var p1 = PeerId.of("p1");
     var p9 = PeerId.of("p9");
-    assertThat(peerAddresses.announced("kv", p9, CLIENT, node -> true)).isFalse();
-    peerAddresses.useLocator("kv", PeerLocator.of(Map.of(p1, WITH_PEERS)));
-    assertThat(peerAddresses.announced("kv", p1, CLIENT, node -> false)).isFalse();
-    assertThat(peerAddresses.announced("kv", p9, CLIENT, node -> true)).isTrue();
-    assertThat(peerAddresses.announced("kv", p9, CLIENT, node -> false)).isFalse();
-    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT);
-    assertThat(peerAddresses.node(CLIENT.toString())).contains(CLIENT);
+    assertThat(peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true)).isFalse();
+    peerAddresses.useLocator("kv", PeerLocator.of(Map.of(p1, PEER_NODE)));
+    assertThat(peerAddresses.announced("kv", p1, CLIENT_NODE, node -> false)).isFalse();
+    assertThat(peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true)).isTrue();
+    assertThat(peerAddresses.announced("kv", p9, CLIENT_NODE, node -> false)).isFalse();
+    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
+    assertThat(peerAddresses.node(CLIENT_NODE.toString())).contains(CLIENT_NODE);
   }
 
   @Test
-  @DisplayName("an announced peer can move to another node when its previous one is unreachable")
-  void movedPeer() {
+  @DisplayName("an announced peer can move to another node only when its previous node is unreachable")
+  void announcedPeerCanMove() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
-    peerAddresses.announced("kv", p9, CLIENT, node -> true);
-    assertThat(peerAddresses.announced("kv", p9, WITH_PEERS, CLIENT::equals)).isFalse();
-    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT);
-    assertThat(peerAddresses.announced("kv", p9, WITH_PEERS, WITH_PEERS::equals)).isTrue();
-    assertThat(peerAddresses.of("kv", p9)).contains(WITH_PEERS);
-    assertThat(peerAddresses.nodes()).containsExactly(WITH_PEERS);
+    peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true);
+    assertThat(peerAddresses.announced("kv", p9, PEER_NODE, CLIENT_NODE::equals)).isFalse();
+    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
+    assertThat(peerAddresses.announced("kv", p9, PEER_NODE, PEER_NODE::equals)).isTrue();
+    assertThat(peerAddresses.of("kv", p9)).contains(PEER_NODE);
+    assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
   }
 
   @Test
   @DisplayName("a peer that is no longer announced is forgotten, and so is its node")
-  void silentPeer() {
+  void forgetsSilentPeer() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
-    peerAddresses.announced("kv", p9, CLIENT, node -> true);
+    peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true);
     peerAddresses.forgetSilentPeers();
-    peerAddresses.announced("kv", p9, CLIENT, node -> true);
+    peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true);
     peerAddresses.forgetSilentPeers();
-    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT);
+    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
 
     peerAddresses.forgetSilentPeers();
     peerAddresses.refresh();

@@ -29,13 +29,13 @@ class PeerEventLoopTest {
     assertThat(group.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
   }
 
-  /** Runs a task of the loop that blocks, and returns its result. */
-  private <T> T blocked(Callable<T> call) throws Exception {
-    return loop.submit(() -> BlockContext.current().<T>blockOn(() -> result(call), null))
+  /** Runs {@code call} on the loop as a task that declares itself blocking; returns its result. */
+  private <T> T runBlocking(Callable<T> call) throws Exception {
+    return loop.submit(() -> BlockContext.current().<T>blockOn(() -> callUnchecked(call), null))
         .get(60, TimeUnit.SECONDS);
   }
 
-  private static <T> T result(Callable<T> call) {
+  private static <T> T callUnchecked(Callable<T> call) {
     try {
       return call.call();
     } catch (Exception e) {
@@ -47,22 +47,22 @@ class PeerEventLoopTest {
   @DisplayName(
       "while a task blocks, another thread runs the next tasks; afterwards the original thread"
           + " takes over again")
-  void tasks() throws Exception {
-    var first = loop.submit(Thread::currentThread).get();
+  void runsTasksWhileOneBlocks() throws Exception {
+    var originalThread = loop.submit(Thread::currentThread).get();
     for (var i = 0; i < 3; i++) {
-      var during = blocked(() -> loop.submit(() -> loop.inEventLoop() ? thread() : null).get());
-      assertThat(during).isNotNull().isNotSameAs(first);
-      assertThat(loop.submit(() -> loop.inEventLoop() ? thread() : null).get()).isSameAs(first);
+      var threadWhileBlocked = runBlocking(() -> loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get());
+      assertThat(threadWhileBlocked).isNotNull().isNotSameAs(originalThread);
+      assertThat(loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get()).isSameAs(originalThread);
     }
   }
 
-  private static Thread thread() {
+  private static Thread currentThread() {
     return Thread.currentThread();
   }
 
   @Test
   @DisplayName("while a task blocks, connections are accepted and read")
-  void connections() throws Exception {
+  void servesConnectionsWhileTaskBlocks() throws Exception {
     var received = new CountDownLatch(1);
     var server =
         new ServerBootstrap()
@@ -81,7 +81,7 @@ class PeerEventLoopTest {
             .channel();
 
     var isReceived =
-        blocked(
+        runBlocking(
             () -> {
               var client =
                   new Bootstrap()
@@ -101,23 +101,23 @@ class PeerEventLoopTest {
 
   @Test
   @DisplayName("no two threads run tasks at the same time")
-  void exclusive() throws Exception {
+  void tasksNeverOverlap() throws Exception {
     var tasks = 20_000;
-    var done = new int[1]; // Not atomic on purpose.
+    var done = new int[1]; // Not atomic, so that overlapping tasks would lose increments.
     for (var i = 1; i <= tasks; i++) {
       loop.execute(() -> done[0]++);
       if (i % 2000 == 0) {
-        blocked(() -> loop.submit(() -> done[0]).get());
+        runBlocking(() -> loop.submit(() -> done[0]).get());
       }
     }
     assertThat(loop.submit(() -> done[0]).get()).isEqualTo(tasks);
   }
 
   @Test
-  @DisplayName("a loop that is stopped while a task blocks ends after this task")
-  void stopped() throws Exception {
+  @DisplayName("a loop that is stopped while a task blocks terminates only after that task has finished")
+  void stopWaitsForBlockedTask() throws Exception {
     var stopping =
-        blocked(
+        runBlocking(
             () -> {
               var ended = group.shutdownGracefully(0, 60, TimeUnit.SECONDS);
               loop.submit(() -> {}).get();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ProcessEndDetectorTest {
   private static final Address NODE = new Address("pekko", "nodes", "127.0.0.1", 7401);
-  private static final String NAME = NODE.toString();
+  private static final String NODE_NAME = NODE.toString();
 
   private final List<Address> ended = new ArrayList<>();
   private final ProcessEndDetector detector = new ProcessEndDetector(ended::add);
@@ -19,23 +19,23 @@ class ProcessEndDetectorTest {
   @DisplayName(
       "a process has ended when its node refuses connections and has closed all connections that it"
           + " opened")
-  void bothSigns() {
-    detector.opened(NAME);
-    detector.opened(NAME);
+  void endedIfRefusingAndAllConnectionsClosed() {
+    detector.opened(NODE_NAME);
+    detector.opened(NODE_NAME);
     detector.refused(NODE);
-    detector.closed(NAME);
+    detector.closed(NODE_NAME);
     assertThat(ended).isEmpty();
-    detector.closed(NAME);
+    detector.closed(NODE_NAME);
     assertThat(ended).containsExactly(NODE);
   }
 
   @Test
   @DisplayName("a node that closes its connections but accepts new ones is running")
-  void acceptsAgain() {
-    detector.opened(NAME);
+  void runningIfAcceptingConnections() {
+    detector.opened(NODE_NAME);
     detector.refused(NODE);
     detector.connected(NODE);
-    detector.closed(NAME);
+    detector.closed(NODE_NAME);
     assertThat(ended).isEmpty();
     detector.refused(NODE);
     assertThat(ended).containsExactly(NODE);

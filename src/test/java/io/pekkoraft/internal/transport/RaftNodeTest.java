@@ -51,40 +51,40 @@ class RaftNodeTest {
 
   @Test
   @DisplayName("heartbeats and failure detection work while the application blocks its threads")
-  void busyApplication() throws Exception {
-    var over = new CountDownLatch(1);
+  void worksWhileApplicationBlocks() throws Exception {
+    var release = new CountDownLatch(1);
     try (var nodes = new ConnectedNodes(OVER_ARTERY + ONE_THREAD_AND_ABRUPT_STOP, "p1", "p2")) {
-      var here = RaftNode.get(nodes.system("p1"));
-      var there = RaftNode.get(nodes.system("p2"));
+      var node1 = RaftNode.get(nodes.system("p1"));
+      var node2 = RaftNode.get(nodes.system("p2"));
       var events = new LinkedBlockingQueue<NodeEvent>();
       var terms = new LinkedBlockingQueue<Term>();
-      here.subscribe(events::add);
-      there.serve(receiving(terms));
-      for (var node : List.of(here, there)) {
+      node1.subscribe(events::add);
+      node2.serve(peersThatRecordTerms(terms));
+      for (var node : List.of(node1, node2)) {
         node.useLocator("kv", PeerLocator.of(nodes.addresses()));
       }
       // The nodes connect first, because Pekko resolves host names on the application's threads.
-      here.send(there.address(), "kv", P2, inTerm(6));
+      node1.send(node2.address(), "kv", P2, envelopeInTerm(6));
       assertThat(terms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(6));
       assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(NodeEvent.Reachable.class);
 
       try {
-        keepBusy(nodes.system("p1"), over);
+        blockDefaultDispatcher(nodes.system("p1"), release);
 
-        here.sendCoalesced(there.address(), "kv", P2, inTerm(7));
+        node1.sendCoalesced(node2.address(), "kv", P2, envelopeInTerm(7));
         assertThat(terms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(7));
         nodes.stop("p2");
         assertThat(events.poll(10, TimeUnit.SECONDS))
-            .isEqualTo(new NodeEvent.Unreachable(there.address()));
+            .isEqualTo(new NodeEvent.Unreachable(node2.address()));
       } finally {
-        over.countDown();
+        release.countDown();
       }
     }
   }
 
   @ParameterizedTest
   @DisplayName(
-      "a node refuses to start without a required call or configuration of the application")
+      "a node with an unsuitable configuration refuses to start, and the error says what to change")
   @CsvSource(
       delimiter = '|',
       value = {
@@ -94,7 +94,7 @@ class RaftNodeTest {
         "pekko.remote.artery.advanced.compression.actor-refs.max = 256 | Set it to off",
         "pekko.actor.provider = local | include \"pekko-raft-node\""
       })
-  void refusesToStart(String settings, String missing) throws Exception {
+  void refusesToStart(String settings, String expectedAdvice) throws Exception {
     var system =
         ActorSystem.create(
             Behaviors.empty(),
@@ -109,7 +109,7 @@ class RaftNodeTest {
     try {
       assertThatThrownBy(() -> RaftNode.get(system))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining(missing);
+          .hasMessageContaining(expectedAdvice);
     } finally {
       system.terminate();
       await(system.getWhenTerminated());
@@ -120,21 +120,21 @@ class RaftNodeTest {
   @DisplayName("a node without peers gets all replies, even if they exceed the send buffer")
   void largeReplies() throws Exception {
     try (var nodes = new ConnectedNodes("pekko-raft.node.accept-newcomers = on", "p1")) {
-      var here = RaftNode.get(nodes.system("p1"));
+      var node1 = RaftNode.get(nodes.system("p1"));
       var peers = PeerLocator.of(nodes.addresses());
-      here.useLocator("kv", peers);
-      var asked = new LinkedBlockingQueue<CompletableFuture<Object>>();
-      here.serve(answeredBy(asked));
+      node1.useLocator("kv", peers);
+      var pendingReplies = new LinkedBlockingQueue<CompletableFuture<Object>>();
+      node1.serve(peersThatQueueReplies(pendingReplies));
       var system = nodes.start(PeerId.of("client"), FreePorts.next());
       var client = RaftNode.get(system);
       client.useLocator("kv", peers);
-      awaitUntil(() -> client.uidOf(here.address()).isPresent());
+      awaitUntil(() -> client.uidOf(node1.address()).isPresent());
 
       var replies = new ArrayList<CompletableFuture<Object>>();
       for (var i = 0; i < 10; i++) {
         replies.add(
             client.ask(
-                here.address(),
+                node1.address(),
                 "kv",
                 P1,
                 new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),
@@ -142,7 +142,7 @@ class RaftNodeTest {
       }
       var large = StatusReply.success("x".repeat(4 << 20));
       for (var ignored : replies) {
-        asked.take().complete(large);
+        pendingReplies.take().complete(large);
       }
       for (var reply : replies) {
         assertThat(await(reply)).isEqualTo(large);
@@ -151,15 +151,15 @@ class RaftNodeTest {
   }
 
   @Test
-  @DisplayName("a request to a disconnected node had no effect, and another node may serve it")
-  void disconnected() throws Exception {
+  @DisplayName("a request to a disconnected node fails with NotLeader, so it can be retried elsewhere")
+  void requestToDisconnectedNodeFails() throws Exception {
     try (var nodes = new ConnectedNodes("", "p1")) {
       var system = nodes.system("p1");
-      var down = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
+      var unreachable = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
       var reply =
           RaftNode.get(system)
               .ask(
-                  down,
+                  unreachable,
                   "kv",
                   P2,
                   new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),
@@ -168,28 +168,28 @@ class RaftNodeTest {
     }
   }
 
-  private static void keepBusy(ActorSystem<?> system, CountDownLatch over)
+  private static void blockDefaultDispatcher(ActorSystem<?> system, CountDownLatch release)
       throws InterruptedException {
-    var busy = new CountDownLatch(1);
+    var isBlocked = new CountDownLatch(1);
     system
         .executionContext()
         .execute(
             () -> {
-              busy.countDown();
+              isBlocked.countDown();
               try {
-                over.await();
+                release.await();
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
             });
-    assertThat(busy.await(10, TimeUnit.SECONDS)).as("the thread is busy within 10 s").isTrue();
+    assertThat(isBlocked.await(10, TimeUnit.SECONDS)).as("the thread is blocked within 10 s").isTrue();
   }
 
-  private static Envelope inTerm(long term) {
+  private static Envelope envelopeInTerm(long term) {
     return new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
   }
 
-  private static LocalPeers answeredBy(LinkedBlockingQueue<CompletableFuture<Object>> asked) {
+  private static LocalPeers peersThatQueueReplies(LinkedBlockingQueue<CompletableFuture<Object>> pendingReplies) {
     return new LocalPeers() {
       @Override
       public boolean tell(String group, PeerId to, Envelope envelope) {
@@ -203,13 +203,13 @@ class RaftNodeTest {
           Function<ActorRef<Object>, ClientMessage> message,
           Duration timeout) {
         var reply = new CompletableFuture<Object>();
-        asked.add(reply);
+        pendingReplies.add(reply);
         return Optional.of(reply);
       }
     };
   }
 
-  private static LocalPeers receiving(LinkedBlockingQueue<Term> terms) {
+  private static LocalPeers peersThatRecordTerms(LinkedBlockingQueue<Term> terms) {
     return new LocalPeers() {
       @Override
       public boolean tell(String group, PeerId to, Envelope envelope) {

@@ -18,7 +18,7 @@ class RequestDeduplicatorTest {
 
   @Test
   @DisplayName("each request counts as new exactly once, in any order of arrival")
-  void once() {
+  void eachRequestIsNewOnce() {
     assertThat(recordIfNew(1, 1)).isTrue();
     assertThat(recordIfNew(1, 3)).isTrue();
     assertThat(recordIfNew(1, 2)).isTrue();
@@ -28,8 +28,8 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("the numbers of a restarted node start again")
-  void restarted() {
+  @DisplayName("a restarted node has a new uid and may use the same request numbers again")
+  void newUidHasOwnNumbers() {
     assertThat(recordIfNew(1, 1)).isTrue();
     assertThat(recordIfNew(2, 1)).isTrue();
     assertThat(recordIfNew(2, 1)).isFalse();
@@ -38,7 +38,7 @@ class RequestDeduplicatorTest {
   @Test
   @DisplayName(
       "a late duplicate from before a restart is not new and has no effect on later requests")
-  void earlierStart() {
+  void recognizesDuplicateFromBeforeRestart() {
     assertThat(recordIfNew(1, 1)).isTrue();
     assertThat(recordIfNew(2, 1)).isTrue();
     assertThat(recordIfNew(1, 1)).isFalse();
@@ -50,26 +50,26 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("a late first request of the old process does not block the restarted one")
+  @DisplayName("if a request of the old process arrives late, requests of the restarted process still count as new")
   void oldProcessArrivesSecond() {
-    var old = 1;
-    var restarted = 2;
-    assertThat(recordIfNew(restarted, 1)).isTrue();
-    assertThat(recordIfNew(old, 7)).isTrue();
-    assertThat(recordIfNew(restarted, 2)).isTrue();
-    assertThat(recordIfNew(restarted, 1)).isFalse();
-    assertThat(recordIfNew(old, 7)).isFalse();
+    var oldUid = 1;
+    var restartedUid = 2;
+    assertThat(recordIfNew(restartedUid, 1)).isTrue();
+    assertThat(recordIfNew(oldUid, 7)).isTrue();
+    assertThat(recordIfNew(restartedUid, 2)).isTrue();
+    assertThat(recordIfNew(restartedUid, 1)).isFalse();
+    assertThat(recordIfNew(oldUid, 7)).isFalse();
   }
 
   @Test
-  @DisplayName("only the last restarts are remembered")
-  void boundedStarts() {
-    for (var start = 1; start <= 1000; start++) {
-      assertThat(recordIfNew(start, 1)).isTrue();
-      for (var earlier = Math.max(1, start - 1 - RequestDeduplicator.MAX_FORMER);
-          earlier < start - 1;
-          earlier++) {
-        assertThat(recordIfNew(earlier, 2)).isFalse();
+  @DisplayName("only a limited number of a node's earlier uids is remembered")
+  void remembersOnlyRecentUids() {
+    for (var uid = 1; uid <= 1000; uid++) {
+      assertThat(recordIfNew(uid, 1)).isTrue();
+      for (var earlierUid = Math.max(1, uid - 1 - RequestDeduplicator.MAX_FORMER);
+          earlierUid < uid - 1;
+          earlierUid++) {
+        assertThat(recordIfNew(earlierUid, 2)).isFalse();
       }
     }
     assertThat(recordIfNew(1, 2)).isTrue();
@@ -78,7 +78,7 @@ class RequestDeduplicatorTest {
   @Test
   @DisplayName(
       "request numbers below the window count as duplicates, and numbers far above it do not")
-  void window() {
+  void numbersBelowWindowAreDuplicates() {
     assertThat(recordIfNew(1, 5)).isTrue();
     assertThat(recordIfNew(1, 5L + RequestDeduplicator.WINDOW)).isTrue();
     assertThat(recordIfNew(1, 5)).isFalse();
@@ -90,7 +90,7 @@ class RequestDeduplicatorTest {
   @Test
   @DisplayName(
       "within the window, each request number counts as new exactly once, in any order of arrival")
-  void anyOrder() {
+  void eachNumberIsNewOnceInRandomOrder() {
     var random = new Random(42);
     var seen = new HashSet<Long>();
     for (var i = 1; i < 300_000; i++) {

@@ -33,17 +33,17 @@ class SocketsTest {
             .toArray(URL[]::new);
     try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
       var type = loader.loadClass(Sockets.class.getName());
-      var best = type.getDeclaredMethod("best");
-      var limit =
+      var bestMethod = type.getDeclaredMethod("best");
+      var limitMethod =
           type.getDeclaredMethod(
               "limitUnacknowledged", loader.loadClass(Bootstrap.class.getName()), int.class);
-      var client = type.getDeclaredMethod("client");
-      Stream.of(best, limit, client).forEach(method -> method.setAccessible(true));
-      var sockets = best.invoke(null);
-      assertThat(client.invoke(sockets)).hasToString(NioSocketChannel.class.toString());
+      var clientMethod = type.getDeclaredMethod("client");
+      Stream.of(bestMethod, limitMethod, clientMethod).forEach(method -> method.setAccessible(true));
+      var sockets = bestMethod.invoke(null);
+      assertThat(clientMethod.invoke(sockets)).hasToString(NioSocketChannel.class.toString());
       var bootstrap =
           loader.loadClass(Bootstrap.class.getName()).getDeclaredConstructor().newInstance();
-      assertThatCode(() -> limit.invoke(sockets, bootstrap, 1)).doesNotThrowAnyException();
+      assertThatCode(() -> limitMethod.invoke(sockets, bootstrap, 1)).doesNotThrowAnyException();
     }
   }
 }

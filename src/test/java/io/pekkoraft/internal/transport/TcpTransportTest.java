@@ -69,7 +69,7 @@ class TcpTransportTest {
     nodes.forEach(Node::close);
   }
 
-  /** A node that records the calls of its transport. */
+  /** A node with a transport. It records everything that the transport reports to its listener. */
   private final class Node implements NodeTransport.Listener {
     private final ActorTestKit kit;
     private final Address address;
@@ -106,8 +106,8 @@ class TcpTransportTest {
     }
 
     @Override
-    public void malformed(String from, Throwable why) {
-      malformed.add(why);
+    public void malformed(String from, Throwable cause) {
+      malformed.add(cause);
     }
 
     @Override
@@ -140,7 +140,7 @@ class TcpTransportTest {
       frame.release();
     }
 
-    private void requireClosed(Socket socket, String reason) throws Exception {
+    private void assertClosed(Socket socket, String reason) throws Exception {
       assertThat(socket.getInputStream().read()).isEqualTo(-1);
       assertThat(malformed.poll(10, TimeUnit.SECONDS))
           .isInstanceOf(ProtocolException.class)
@@ -155,7 +155,7 @@ class TcpTransportTest {
 
   @Test
   @DisplayName("nodes reach each other, and messages arrive unchanged and in order")
-  void messages() throws Exception {
+  void deliversInOrder() throws Exception {
     n1.connect(n2);
     n2.connect(n1);
     var entries =
@@ -178,6 +178,7 @@ class TcpTransportTest {
     all.forEach(message -> n1.transport.send(n2.address, message, 0));
     for (var message : all) {
       Object arrived = n2.received.take();
+      // Skip the remaining pings of connect(), whose uids are positive.
       while (arrived instanceof Ping ping && ping.uid() > 0) {
         arrived = n2.received.take();
       }
@@ -188,9 +189,8 @@ class TcpTransportTest {
 
   @Test
   @DisplayName(
-      "a node that has ended is reported, and reached again when it has been restarted; messages"
-          + " to it are refused until then")
-  void restart() throws Exception {
+      "the end of a node's process is reported, and messages to the node are refused until it has restarted")
+  void reconnectsAfterRestart() throws Exception {
     n1.connect(n2);
     n2.close();
     while (n1.notSent.isEmpty()) {
@@ -200,28 +200,28 @@ class TcpTransportTest {
       n1.transport.send(n2.address, n1.ping(1), 0);
     }
     assertThat(n1.ended.take()).isEqualTo(n2.address);
-    var again = new Node((Integer) n2.address.port().get(), "");
-    assertThat(n1.connect(again)).isInstanceOf(Ping.class);
+    var restarted = new Node((Integer) n2.address.port().get(), "");
+    assertThat(n1.connect(restarted)).isInstanceOf(Ping.class);
     n1.transport.reconnect(n2.address);
-    again.received.clear();
-    assertThat(n1.connect(again)).isInstanceOf(Ping.class);
+    restarted.received.clear();
+    assertThat(n1.connect(restarted)).isInstanceOf(Ping.class);
   }
 
   @Test
   @DisplayName("messages to a node that does not read are refused when the send buffer is full")
-  void sendBuffer() throws Exception {
+  void refusesWhenSendBufferIsFull() throws Exception {
     var port = FreePorts.next();
-    var stuck = new Address("pekko", "nodes", "127.0.0.1", port);
+    var nonReadingNode = new Address("pekko", "nodes", "127.0.0.1", port);
     var payload = new byte[100_000];
     var large = new NodeMessage.Reply(n1.address.toString(), new RequestId(1, 1), payload);
-    try (var server = new ServerSocket(SETTINGS.port(stuck), 1, InetAddress.getLoopbackAddress())) {
-      n1.transport.send(stuck, large, payload.length);
+    try (var server = new ServerSocket(SETTINGS.port(nonReadingNode), 1, InetAddress.getLoopbackAddress())) {
+      n1.transport.send(nonReadingNode, large, payload.length);
       try (var connection = server.accept()) {
         connection.getInputStream().read(); // Reads the first byte of n1's Hello frame.
         n1.notSent.clear();
         var sent = 0;
         while (n1.notSent.isEmpty()) {
-          n1.transport.send(stuck, large, payload.length);
+          n1.transport.send(nonReadingNode, large, payload.length);
           sent++;
         }
         assertThat(sent).isBetween(1, 1000);
@@ -232,24 +232,24 @@ class TcpTransportTest {
   @Test
   @DisplayName(
       "an invalid frame closes its connection, and the node remains reachable for other nodes")
-  void invalidConnections() throws Exception {
+  void invalidFrameClosesConnection() throws Exception {
     n1.connect(n2);
     var hello = new Hello("pekko://nodes@127.0.0.1:1", n2.address.toString()).toBytes();
     try (var socket = n2.socket()) {
       n2.write(socket, 1, hello);
-      n2.requireClosed(socket, "not a hello");
+      n2.assertClosed(socket, "not a hello");
     }
     try (var socket = n2.socket()) {
       n2.write(socket, Hello.TYPE, new Hello("x", n1.address.toString()).toBytes());
-      n2.requireClosed(socket, "tries to reach " + n1.address);
+      n2.assertClosed(socket, "tries to reach " + n1.address);
     }
     try (var socket = n2.socket()) {
       n2.write(socket, Hello.TYPE, new Hello("x", "a\nb").toBytes());
-      n2.requireClosed(socket, "tries to reach a\\nb");
+      n2.assertClosed(socket, "tries to reach a\\nb");
     }
     try (var socket = n2.socket()) {
       n2.write(socket, Hello.TYPE, new Hello("a\nb", n2.address.toString()).toBytes());
-      n2.requireClosed(socket, "control characters");
+      n2.assertClosed(socket, "control characters");
     }
     var ping = FrameFormat.write(1, new byte[20]);
     try (var socket = n2.socket()) {
@@ -257,7 +257,7 @@ class TcpTransportTest {
       var damaged = ByteBufUtil.getBytes(ping);
       damaged[15] ^= 1;
       socket.getOutputStream().write(damaged);
-      n2.requireClosed(socket, "checksum");
+      n2.assertClosed(socket, "checksum");
     }
     ping.release();
     try (var socket = n2.socket()) {
@@ -265,7 +265,7 @@ class TcpTransportTest {
       var forged = new FrameFormat(serializer()).write(n1.ping(77));
       socket.getOutputStream().write(ByteBufUtil.getBytes(forged));
       forged.release();
-      n2.requireClosed(socket, "in the name of " + n1.address);
+      n2.assertClosed(socket, "in the name of " + n1.address);
     }
     n2.received.clear();
     n1.connect(n2);
@@ -277,7 +277,7 @@ class TcpTransportTest {
 
   @Test
   @DisplayName("a message that can't be read is reported, and the next one arrives")
-  void unknownMessage() throws Exception {
+  void skipsUnreadableMessage() throws Exception {
     try (var socket = n2.socket()) {
       n2.write(
           socket, Hello.TYPE, new Hello(n1.address.toString(), n2.address.toString()).toBytes());
@@ -295,8 +295,8 @@ class TcpTransportTest {
 
   @Test
   @DisplayName("with TLS, only nodes of the same cluster can connect")
-  void tls(@TempDir Path directory) throws Exception {
-    var ours =
+  void tlsAdmitsOnlyClusterNodes(@TempDir Path directory) throws Exception {
+    var certificates =
         Certificates.in(
             directory.resolve("ours"),
             "--node",
@@ -305,21 +305,21 @@ class TcpTransportTest {
             "b=127.0.0.1",
             "--client",
             "eve");
-    var a = new Node(FreePorts.next(), ours.settings("a"));
-    var b = new Node(FreePorts.next(), ours.settings("b"));
+    var a = new Node(FreePorts.next(), certificates.settings("a"));
+    var b = new Node(FreePorts.next(), certificates.settings("b"));
     a.connect(b);
     b.connect(a);
-    var client = new Node(FreePorts.next(), ours.settings("eve"));
-    for (var stranger : List.of(n1, client)) {
+    var client = new Node(FreePorts.next(), certificates.settings("eve"));
+    for (var outsider : List.of(n1, client)) {
       b.malformed.clear();
       do {
-        stranger.transport.send(b.address, stranger.ping(99), 0);
+        outsider.transport.send(b.address, outsider.ping(99), 0);
       } while (b.malformed.poll(20, TimeUnit.MILLISECONDS) == null);
     }
     assertThat(b.received).doesNotContain(n1.ping(99), client.ping(99));
 
     b.malformed.clear();
-    var context = ours.of("eve").context();
+    var context = certificates.of("eve").context();
     try (var socket =
         context.getSocketFactory().createSocket("127.0.0.1", SETTINGS.port(b.address))) {
       var hello = FrameFormat.write(Hello.TYPE, new Hello("x", b.address.toString()).toBytes());
@@ -334,7 +334,7 @@ class TcpTransportTest {
   }
 
   @Test
-  @DisplayName("a port in use is reported with the setting that chooses it")
+  @DisplayName("the error for a port in use names the setting port-offset")
   void portInUse() {
     assertThatThrownBy(() -> new Node((Integer) n1.address.port().get(), ""))
         .isInstanceOf(IllegalStateException.class)

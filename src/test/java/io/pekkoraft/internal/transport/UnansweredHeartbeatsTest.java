@@ -20,7 +20,7 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The leader is p1 and the follower p2. Their logs are equal up to index 9. */
+/** Tests which replies may be delayed for coalescing: {@code removeIfAnsweredBy} returns true for them. The leader is p1 and the follower is p2. Their logs are equal up to index 9. */
 class UnansweredHeartbeatsTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
@@ -52,7 +52,7 @@ class UnansweredHeartbeatsTest {
 
   @Test
   @DisplayName("only the first reply to a coalesced heartbeat may wait to be coalesced")
-  void once() {
+  void onlyFirstReplyIsDelayed() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LAST.index()))).isTrue();
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LAST.index()))).isFalse();
@@ -60,14 +60,14 @@ class UnansweredHeartbeatsTest {
 
   @Test
   @DisplayName(
-      "other replies are not delayed for coalescing, because reads and commands depend on them")
-  void somethingElse() {
+      "a reply that does not match the heartbeat is not delayed, because reads and commands may depend on it")
+  void otherRepliesAreNotDelayed() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 6, LAST.index())))
-        .as("a round of reads")
+        .as("a later heartbeat round")
         .isFalse();
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LogIndex.of(10))))
-        .as("an entry")
+        .as("a higher match index")
         .isFalse();
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, Term.of(4), 5, LAST.index())))
         .as("a later term")
@@ -78,11 +78,11 @@ class UnansweredHeartbeatsTest {
     assertThat(unanswered.removeIfAnsweredBy(reply("other", P1, TERM, 5, LAST.index())))
         .as("another group")
         .isFalse();
-    var refusal =
+    var rejection =
         new AppendRejected(
             P2, TERM, LAST.index(), LogPosition.of(1, 4), 5, Incarnation.of(P2.hashCode()));
-    assertThat(unanswered.removeIfAnsweredBy(delivery("kv", P2, P1, refusal)))
-        .as("a refusal")
+    assertThat(unanswered.removeIfAnsweredBy(delivery("kv", P2, P1, rejection)))
+        .as("a rejection")
         .isFalse();
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LAST.index())))
         .as("the reply to the heartbeat")
@@ -91,14 +91,14 @@ class UnansweredHeartbeatsTest {
 
   @Test
   @DisplayName("entries are acknowledged at once, even if they were coalesced")
-  void entries() {
+  void acknowledgementOfEntriesIsNotDelayed() {
     unanswered.add(heartbeat("kv", 5, EntryBatch.of(LogEntry.noOp(TERM))));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LogIndex.of(10)))).isFalse();
   }
 
   @Test
-  @DisplayName("only the last heartbeat to a follower counts")
-  void last() {
+  @DisplayName("only the reply to the latest heartbeat to a follower may be delayed")
+  void onlyLatestHeartbeatCounts() {
     unanswered.add(heartbeat("kv", 5));
     unanswered.add(heartbeat("kv", 6));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LAST.index()))).isFalse();
@@ -107,9 +107,9 @@ class UnansweredHeartbeatsTest {
 
   @Test
   @DisplayName(
-      "only the latest heartbeats are remembered, and replies to older ones are not delayed for"
+      "beyond the capacity, the oldest heartbeats are forgotten, and replies to them are not delayed for"
           + " coalescing")
-  void bounded() {
+  void forgetsOldestHeartbeats() {
     for (var i = 0; i <= UnansweredHeartbeats.CAPACITY; i++) {
       unanswered.add(heartbeat("group-" + i, 5));
     }
