@@ -36,7 +36,7 @@ public enum RaftMeter {
   COMMAND_LATENCY(
       "command.latency",
       Kind.TIMER,
-      "Time from when a leader starts to replicate a batch of entries until it has applied the batch."),
+      "Time from writing a batch of entries until the leader has applied it."),
   APPLIED("applied", Kind.COUNTER, "Entries of its own term that a leader has applied."),
   APPENDED("appended", Kind.COUNTER, "Entries that were appended to the log of a peer."),
   APPENDED_SIZE(
