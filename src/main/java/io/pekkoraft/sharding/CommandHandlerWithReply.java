@@ -4,10 +4,10 @@ package io.pekkoraft.sharding;
 @FunctionalInterface
 public interface CommandHandlerWithReply<Command, Event, State> {
   /**
-   * If this method throws an exception, nothing is persisted and the command fails with {@link
+   * Returns the effect of a command: the events to persist and the reply. If this method throws an exception, nothing is persisted and the command fails with {@link
    * io.pekkoraft.RaftException.CommandFailed}.
    *
-   * @param state the state after all events before this command, whether they are committed or not
+   * @param state the state after the events of all earlier commands, including uncommitted events
    */
   ReplyEffect<Event, State> apply(State state, Command command);
 }

@@ -5,11 +5,10 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Builds a command handler from handlers for states and types of commands, like the class of the
- * same name in Pekko Persistence. If several handlers match, the first that was added is used.
+ * Builds an entity's command handler from individual handlers, each for certain states and commands, like the class of the same name in Pekko Persistence. If several handlers match, the first that was added is used.
  */
 public final class CommandHandlerWithReplyBuilder<Command, Event, State> {
-  private final List<CommandHandlerWithReplyBuilderByState<Command, Event, ?, State>> states =
+  private final List<CommandHandlerWithReplyBuilderByState<Command, Event, ?, State>> builders =
       new ArrayList<>();
 
   CommandHandlerWithReplyBuilder() {}
@@ -38,18 +37,20 @@ public final class CommandHandlerWithReplyBuilder<Command, Event, State> {
   }
 
   private <S extends State> CommandHandlerWithReplyBuilderByState<Command, Event, S, State> add(
-      CommandHandlerWithReplyBuilderByState<Command, Event, S, State> state) {
-    states.add(state);
-    return state;
+      CommandHandlerWithReplyBuilderByState<Command, Event, S, State> builder) {
+    builders.add(builder);
+    return builder;
   }
 
   /**
+   * Builds a command handler from all added handlers.
+   *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler matches
    *     the state and the command
    */
   public CommandHandlerWithReply<Command, Event, State> build() {
-    return states.stream()
-            .map(state -> state.cases)
+    return builders.stream()
+            .map(builder -> builder.cases)
             .reduce(new HandlerCases<>(state -> true), HandlerCases::orElse)
             .build()
         ::apply;

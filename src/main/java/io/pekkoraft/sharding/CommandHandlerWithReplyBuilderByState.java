@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Builds the command handlers for the selected states.
+ * Collects the command handlers for the states that were selected with a method of {@link CommandHandlerWithReplyBuilder}, such as {@code forStateType}.
  *
  * @param <S> the type of these states
  */
@@ -46,7 +46,7 @@ public final class CommandHandlerWithReplyBuilderByState<Command, Event, S exten
     return onCommand(type, (state, command) -> handler.apply(command));
   }
 
-  /** Handles all commands of a type and its subtypes in the same way. */
+  /** Handles commands of a type and its subtypes, without using the state or the command. */
   public <C extends Command>
       CommandHandlerWithReplyBuilderByState<Command, Event, S, State> onCommand(
           Class<C> type, Supplier<ReplyEffect<Event, State>> handler) {
@@ -65,7 +65,7 @@ public final class CommandHandlerWithReplyBuilderByState<Command, Event, S exten
     return onAnyCommand((state, command) -> handler.apply(command));
   }
 
-  /** Handles all other commands in the same way, and builds the handler. */
+  /** Handles all other commands without using the state or the command, and builds the handler. */
   public CommandHandlerWithReply<Command, Event, State> onAnyCommand(
       Supplier<ReplyEffect<Event, State>> handler) {
     return onAnyCommand((state, command) -> handler.get());

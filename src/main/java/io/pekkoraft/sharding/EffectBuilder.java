@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Events to persist, to be completed with a reply or with {@link #thenNoReply()}. */
+/** An effect that has its events but no reply yet. Complete it with {@link #thenReply} or {@link #thenNoReply()}. */
 public final class EffectBuilder<Event, State> {
   private final List<Event> events;
 
@@ -22,6 +22,7 @@ public final class EffectBuilder<Event, State> {
     return new ReplyEffect<>(events, state -> replyTo.tell(reply.apply(state)));
   }
 
+  /** Completes the effect without a reply. */
   public ReplyEffect<Event, State> thenNoReply() {
     return new ReplyEffect<>(events, state -> {});
   }

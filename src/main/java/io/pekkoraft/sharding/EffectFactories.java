@@ -12,7 +12,7 @@ public final class EffectFactories<Event, State> {
     return new EffectBuilder<>(List.of(event));
   }
 
-  /** Persists events, all of them or none. */
+  /** Persists several events atomically. */
   public EffectBuilder<Event, State> persist(List<? extends Event> events) {
     return new EffectBuilder<>(List.copyOf(events));
   }
@@ -22,7 +22,7 @@ public final class EffectFactories<Event, State> {
     return new EffectBuilder<>(List.of());
   }
 
-  /** Persists nothing, and replies after a quorum has confirmed that the state is the latest. */
+  /** Persists nothing, and replies after a quorum has confirmed that the handler's state is current (a linearizable read). */
   public <Reply> ReplyEffect<Event, State> reply(ActorRef<Reply> replyTo, Reply reply) {
     return none().thenReply(replyTo, state -> reply);
   }

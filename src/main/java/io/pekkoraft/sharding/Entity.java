@@ -7,8 +7,7 @@ import java.util.function.Function;
 /**
  * Defines a type of entities, for {@link RaftSharding#init}.
  *
- * @param create creates the handlers of an entity. Called again whenever an entity's handlers are
- *     no longer cached, so it must be cheap
+ * @param create creates the {@link RaftEntity} for an entity id. The function must be cheap, because it is called again whenever the entity's handlers are no longer cached
  */
 public record Entity<Command>(
     EntityTypeKey<Command> typeKey,

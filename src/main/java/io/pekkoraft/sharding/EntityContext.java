@@ -1,4 +1,4 @@
 package io.pekkoraft.sharding;
 
-/** The type and the id of an entity that is being created. */
+/** The type and the id of an entity, passed to the factory function of {@link Entity#of}. */
 public record EntityContext<Command>(EntityTypeKey<Command> typeKey, String entityId) {}

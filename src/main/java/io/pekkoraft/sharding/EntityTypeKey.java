@@ -6,9 +6,9 @@ import java.util.Objects;
 /**
  * The name of a type of entities, and the class of their commands.
  *
+ * @param commands the common supertype of the entities' commands
  * @param name 1 to 64 ASCII letters, digits, {@code .}, {@code -} or {@code _}; neither {@code .}
- *     nor {@code ..}. The type's groups and their journals are named after it, so it must not
- *     change
+ *     nor {@code ..}. The type's groups and their journals are named after it, so the name must never change
  */
 public record EntityTypeKey<Command>(Class<Command> commands, String name) {
   private static final NameRule RULE = new NameRule("The name of an entity type", 64);
@@ -19,6 +19,11 @@ public record EntityTypeKey<Command>(Class<Command> commands, String name) {
     RULE.require(name);
   }
 
+  /**
+   * Creates the key of an entity type.
+   *
+   * @throws IllegalArgumentException if the name is invalid
+   */
   public static <Command> EntityTypeKey<Command> create(Class<Command> commands, String name) {
     return new EntityTypeKey<>(commands, name);
   }

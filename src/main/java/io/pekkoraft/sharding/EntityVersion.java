@@ -3,13 +3,9 @@ package io.pekkoraft.sharding;
 /**
  * Identifies a state of an entity by the writes that led to it.
  *
- * <p>The number of writes alone is not enough. A writer, which is the entity's instance on the
- * leader's node, handles commands with a state that includes uncommitted events. If these events
- * are lost and another writer's events take their place, both histories can have the same number of
- * writes, and the events of a command that was handled in one history would be appended to the
- * other.
+ * <p>A write is applied only if the entity still has the version that the write is based on. The number of writes alone cannot ensure this. The writer (the entity's instance on the leader's node) handles commands with a state that includes uncommitted events. After a leader change, another writer's events can replace those events, so that two different histories have the same number of writes. The writer epoch tells these histories apart.
  *
- * @param number the number of writes; an operator's replacement of the entity counts, too
+ * @param number the number of writes; an operator's replacement of the entity counts as a write
  * @param writerEpoch identifies the last writer
  */
 public record EntityVersion(long number, WriterEpoch writerEpoch) {

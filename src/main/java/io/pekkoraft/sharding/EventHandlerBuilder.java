@@ -5,11 +5,10 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Builds an event handler from handlers for states and types of events, like the class of the same
- * name in Pekko Persistence. If several handlers match, the first that was added is used.
+ * Builds an entity's event handler from individual handlers, each for certain states and events, like the class of the same name in Pekko Persistence. If several handlers match, the first that was added is used.
  */
 public final class EventHandlerBuilder<State, Event> {
-  private final List<EventHandlerBuilderByState<?, State, Event>> states = new ArrayList<>();
+  private final List<EventHandlerBuilderByState<?, State, Event>> builders = new ArrayList<>();
 
   EventHandlerBuilder() {}
 
@@ -35,18 +34,20 @@ public final class EventHandlerBuilder<State, Event> {
   }
 
   private <S extends State> EventHandlerBuilderByState<S, State, Event> add(
-      EventHandlerBuilderByState<S, State, Event> state) {
-    states.add(state);
-    return state;
+      EventHandlerBuilderByState<S, State, Event> builder) {
+    builders.add(builder);
+    return builder;
   }
 
   /**
+   * Builds an event handler from all added handlers.
+   *
    * @return a handler that throws an {@link IllegalArgumentException} if no added handler matches
    *     the state and the event
    */
   public EventHandler<State, Event> build() {
-    return states.stream()
-            .map(state -> state.cases)
+    return builders.stream()
+            .map(builder -> builder.cases)
             .reduce(new HandlerCases<>(state -> true), HandlerCases::orElse)
             .build()
         ::apply;

@@ -6,20 +6,21 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * The handlers of a builder for states that meet a condition. The first handler that matches the
- * state and the message is used.
+ * An ordered list of handlers, shared by the builders of command handlers and event handlers. Each handler has one condition on the state and one on the message (a command or an event). The first handler whose conditions both hold is used.
  */
 final class HandlerCases<State, Message, Result> {
-  private final Predicate<State> state;
+  /** The condition on the state for handlers that {@link #add} appends. */
+  private final Predicate<State> stateCondition;
+
   private final List<Case<State, Message, Result>> cases = new ArrayList<>();
 
   private record Case<State, Message, Result>(
-      Predicate<State> state,
-      Predicate<? super Message> message,
+      Predicate<State> stateCondition,
+      Predicate<? super Message> messageCondition,
       BiFunction<State, Message, Result> handler) {}
 
-  HandlerCases(Predicate<State> state) {
-    this.state = state;
+  HandlerCases(Predicate<State> stateCondition) {
+    this.stateCondition = stateCondition;
   }
 
   <S extends State> HandlerCases(Class<S> type, Predicate<S> condition) {
@@ -28,13 +29,13 @@ final class HandlerCases<State, Message, Result> {
 
   @SuppressWarnings("unchecked") // The conditions check the types of a handler's arguments.
   void add(
-      Predicate<? super Message> message,
+      Predicate<? super Message> messageCondition,
       BiFunction<? extends State, ? extends Message, Result> handler) {
-    cases.add(new Case<>(state, message, (BiFunction<State, Message, Result>) handler));
+    cases.add(new Case<>(stateCondition, messageCondition, (BiFunction<State, Message, Result>) handler));
   }
 
   HandlerCases<State, Message, Result> orElse(HandlerCases<State, Message, Result> other) {
-    var both = new HandlerCases<State, Message, Result>(other.state);
+    var both = new HandlerCases<State, Message, Result>(other.stateCondition);
     both.cases.addAll(cases);
     both.cases.addAll(other.cases);
     return both;
@@ -44,7 +45,7 @@ final class HandlerCases<State, Message, Result> {
     var built = List.copyOf(cases);
     return (state, message) -> {
       for (var each : built) {
-        if (each.state().test(state) && each.message().test(message)) {
+        if (each.stateCondition().test(state) && each.messageCondition().test(message)) {
           return each.handler().apply(state, message);
         }
       }

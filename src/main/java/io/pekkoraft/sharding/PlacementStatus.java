@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the replicas of all entities are.
+ * A report of which nodes hold the replicas of the entity groups, and which replicas are moving.
  *
- * @param version increases with each change
+ * @param version increases with each change of the placement
  * @param paused whether moving replicas and leaders is paused
  * @param stores the stores of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
- * @param balanced whether nothing has to be moved
+ * @param balanced whether no further moves are needed
  */
 public record PlacementStatus(
     long version, boolean paused, List<Store> stores, List<Move> moves, boolean balanced) {
@@ -29,7 +29,7 @@ public record PlacementStatus(
     DRAINED,
     /** The store's node does not answer. */
     AWAY,
-    /** The store's node has been away for {@code pekko-raft.sharding.lost-after}. */
+    /** The store's node has not answered for {@code pekko-raft.sharding.lost-after}. */
     LOST
   }
 
@@ -37,7 +37,7 @@ public record PlacementStatus(
    * The data directory of a node.
    *
    * @param node the name of the node
-   * @param peer the id of the peers on this store, in all groups
+   * @param peer the peer id that this store's replicas have in their groups
    * @param zone the failure domain, if one is configured
    * @param replicas the number of replicas on the store
    * @param leaders the number of these replicas that lead their groups
@@ -51,7 +51,7 @@ public record PlacementStatus(
    * @param group the name of its group
    * @param from the name of the node that the replica leaves
    * @param to the name of the node that receives it
-   * @param progress the share of the group's log that the new peer has applied, from 0 to 1
+   * @param progress the fraction of the group's log that the new replica has applied, from 0 to 1
    */
   public record Move(String group, String from, String to, double progress) {}
 }

@@ -1,6 +1,5 @@
 /**
- * Value types and base classes of replicated entities: {@code RaftEntity} contains the command and
- * event handlers, {@code ShardingSettings} the settings.
+ * Value types and base classes of event-sourced entities that Raft groups replicate. An application extends {@code RaftEntity} with its command and event handlers. The API is modeled on Pekko Cluster Sharding and Pekko Persistence.
  *
  * <p>The entry points are in {@code io.pekkoraft.sharding.javadsl}.
  *

@@ -17,14 +17,16 @@ import org.apache.pekko.pattern.StatusReply;
  * has the empty state.
  *
  * <p>A command takes effect at most once. If it fails with {@link RaftException.OutcomeUnknown} or
- * with a timeout, it may or may not have taken effect. Send it again only if it is idempotent.
+ * with a timeout, it may or may not have taken effect. Retry such a command only if it is idempotent.
  *
- * <p>Not for implementation by applications. Tests use {@code io.pekkoraft.testkit.TestEntityRef}.
+ * <p>Applications must not implement this interface. Tests use {@code io.pekkoraft.testkit.TestEntityRef}.
  */
 @DoNotInherit
 public interface EntityRef<Command> extends RecipientRef<Command> {
+  /** The type of the entity. */
   EntityTypeKey<Command> typeKey();
 
+  /** The id of the entity, unique within its type. */
   String entityId();
 
   /**
@@ -45,11 +47,10 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
   /**
    * Sends a command and waits for its reply.
    *
-   * @param message creates the command, which replies to the given actor
+   * @param message creates the command from the actor reference to which the entity must reply
    * @param timeout how long to wait for the reply
    * @return the reply. The future fails with a {@link RaftException}, whose type tells whether the
-   *     command took effect, or with a {@link TimeoutException} if the command was started and its
-   *     outcome is unknown
+   *     command took effect, or with a {@link TimeoutException} if processing of the command has begun and its outcome is unknown
    */
   <Reply> CompletionStage<Reply> ask(Function<ActorRef<Reply>, Command> message, Duration timeout);
 

@@ -7,10 +7,9 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * Shows and controls on which nodes the replicas of all entity types are. {@link
- * RaftSharding#placement} returns it. It can be used on every node. Thread-safe.
+ * Shows and controls the placement: which nodes hold the replicas of the entity groups. Obtain an instance from {@link RaftSharding#placement} on any node. Thread-safe.
  *
- * <p>Replicas move to new nodes and away from lost ones automatically. A change fails with a {@link
+ * <p>Replicas move to new nodes and away from lost ones automatically. The future of {@link #drain}, {@link #undrain}, {@link #pause} or {@link #resume} fails with a {@link
  * io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails
  * with an {@link IllegalStateException} until an entity type has started on enough nodes ({@code
  * pekko-raft.sharding.replicas}).
@@ -25,7 +24,7 @@ public final class PlacementAdmin {
   /**
    * The replicas and leaders on each node, and the replicas that are being moved.
    *
-   * @throws IllegalStateException while this node knows no placement
+   * @throws IllegalStateException if this node has not received the placement yet
    */
   public CompletionStage<PlacementStatus> status() {
     return operations.status();
@@ -33,7 +32,7 @@ public final class PlacementAdmin {
 
   /**
    * Moves all replicas of a node to other nodes, so that the node can be stopped for good. {@link
-   * #status} shows when it is {@link PlacementStatus.State#DRAINED}. Until it is stopped, the node
+   * #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is stopped, the node
    * can still send commands to entities.
    *
    * @param node the name of the node, {@code pekko-raft.sharding.node-name}

@@ -71,19 +71,19 @@ public class RaftSharding implements Extension {
   private static final int MAX_ID_LENGTH = 1000;
 
   private final ActorSystem<?> system;
-  private final Map<String, Type> types = new ConcurrentHashMap<>();
+  private final Map<String, StartedType> types = new ConcurrentHashMap<>();
   private Optional<ClusterPlacement> clusterPlacement = Optional.empty();
 
-  private record Type(
+  private record StartedType(
       EntityTypeKey<?> key,
       ActorRef<EntityRegion.Message> region,
       List<RaftGroup> groups,
-      Duration timeout,
+      Duration tellTimeout,
       CompletionStage<Done> ready,
       EntityRepair repair,
       Optional<TypePlacement> placement) {
-    Type withPlacement(TypePlacement decided) {
-      return new Type(key, region, groups, timeout, ready, repair, Optional.of(decided));
+    StartedType withPlacement(TypePlacement typePlacement) {
+      return new StartedType(key, region, groups, tellTimeout, ready, repair, Optional.of(typePlacement));
     }
   }
 
@@ -100,7 +100,7 @@ public class RaftSharding implements Extension {
   }
 
   /**
-   * The entities of an actor system.
+   * Returns this extension for an actor system.
    *
    * @throws IllegalStateException if a dependency that entities need is missing
    */
@@ -120,9 +120,7 @@ public class RaftSharding implements Extension {
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
    * Without a cluster, all peers run in this actor system.
    *
-   * @return completes when the entities are available; commands that are sent earlier wait. It
-   *     fails with an {@link IllegalStateException}, for example a {@link
-   *     GroupCountMismatchException}; all commands then fail as well
+   * @return completes when the entities are available; commands that are sent earlier wait. If the type cannot start, the future fails with an {@link IllegalStateException}, for example a {@link GroupCountMismatchException}, and all commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas
@@ -130,7 +128,7 @@ public class RaftSharding implements Extension {
   public <Command> CompletionStage<Done> init(
       Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
     var key = entity.typeKey();
-    var type = types.computeIfAbsent(key.name(), name -> startOrReport(entity, settings, raft));
+    var type = types.computeIfAbsent(key.name(), name -> startWithReadinessCheck(entity, settings, raft));
     requireSameCommands(key, type);
     return type.ready();
   }
@@ -139,20 +137,20 @@ public class RaftSharding implements Extension {
    * Starts the type. If this fails, the node is reported as not ready, even if the application
    * ignores the exception.
    */
-  private <Command> Type startOrReport(
+  private <Command> StartedType startWithReadinessCheck(
       Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
     var name = entity.typeKey().name();
     try {
       var type = start(entity, settings, raft);
-      requireForHealth(name, () -> problems(type));
+      registerReadinessCheck(name, () -> problems(type));
       return type;
     } catch (RuntimeException e) {
-      requireForHealth(name, () -> List.of(ReadinessProblem.local(String.valueOf(e.getMessage()))));
+      registerReadinessCheck(name, () -> List.of(ReadinessProblem.local(String.valueOf(e.getMessage()))));
       throw e;
     }
   }
 
-  private void requireForHealth(String type, Supplier<List<ReadinessProblem>> problems) {
+  private void registerReadinessCheck(String type, Supplier<List<ReadinessProblem>> problems) {
     Health.get(system)
         .require(
             "entities of type " + type,
@@ -166,7 +164,7 @@ public class RaftSharding implements Extension {
                     .toList());
   }
 
-  private static List<ReadinessProblem> problems(Type type) {
+  private static List<ReadinessProblem> problems(StartedType type) {
     if (type.placement().isPresent()) {
       return type.placement().get().problems();
     }
@@ -184,7 +182,7 @@ public class RaftSharding implements Extension {
   }
 
   /**
-   * Shows and controls on which nodes the replicas are.
+   * Returns the API that shows and controls which nodes hold the replicas.
    *
    * @throws IllegalStateException if no entity type was started on a Pekko Cluster in this actor
    *     system
@@ -201,8 +199,9 @@ public class RaftSharding implements Extension {
   }
 
   /**
-   * The entities that are set aside because their state or events cannot be loaded, each with the
-   * reason. Their commands are refused.
+   * Lists the entities that are set aside: their state or events cannot be loaded, so their commands are refused.
+   *
+   * @return a map from entity id to the reason why the entity cannot be loaded
    */
   public CompletionStage<SortedMap<String, String>> setAside(EntityTypeKey<?> typeKey) {
     return typeOf(typeKey).repair().setAside();
@@ -223,27 +222,27 @@ public class RaftSharding implements Extension {
    * Replaces the state and the events of an entity, for example to remove an event that cannot be
    * applied.
    *
-   * @param next the new content, with the version that was exported
+   * @param replacement the new content, with the version that was exported
    * @return completes when the entity is replaced; fails with an {@link IllegalStateException} if
    *     the entity has changed since the export
    * @throws IllegalArgumentException if the new content cannot be loaded
    */
-  public CompletionStage<Done> replaceEntity(EntityTypeKey<?> typeKey, SerializedEntity next) {
-    return typeOf(typeKey).repair().replace(next);
+  public CompletionStage<Done> replaceEntity(EntityTypeKey<?> typeKey, SerializedEntity replacement) {
+    return typeOf(typeKey).repair().replace(replacement);
   }
 
   /**
    * Deletes an entity. Its next command starts with the empty state.
    *
-   * @param last the exported content
+   * @param exported the content that {@link #serializedEntity} returned
    * @return completes when the entity is deleted; fails with an {@link IllegalStateException} if
    *     the entity has changed since the export
    */
-  public CompletionStage<Done> deleteEntity(EntityTypeKey<?> typeKey, SerializedEntity last) {
-    return typeOf(typeKey).repair().delete(last);
+  public CompletionStage<Done> deleteEntity(EntityTypeKey<?> typeKey, SerializedEntity exported) {
+    return typeOf(typeKey).repair().delete(exported);
   }
 
-  private Type typeOf(EntityTypeKey<?> typeKey) {
+  private StartedType typeOf(EntityTypeKey<?> typeKey) {
     var type = types.get(typeKey.name());
     if (type == null) {
       throw new IllegalStateException(
@@ -254,7 +253,7 @@ public class RaftSharding implements Extension {
     return type;
   }
 
-  private static void requireSameCommands(EntityTypeKey<?> key, Type type) {
+  private static void requireSameCommands(EntityTypeKey<?> key, StartedType type) {
     if (!type.key().equals(key)) {
       throw new IllegalArgumentException(
           "The entity type "
@@ -296,7 +295,7 @@ public class RaftSharding implements Extension {
     }
     var type = typeOf(typeKey);
     requireSameCommands(typeKey, type);
-    return new RegionEntityRef<>(system, type.region(), typeKey, entityId, type.timeout(), false);
+    return new RegionEntityRef<>(system, type.region(), typeKey, entityId, type.tellTimeout(), false);
   }
 
   /**
@@ -327,7 +326,7 @@ public class RaftSharding implements Extension {
     return typeKey.name() + "-" + number;
   }
 
-  private <Command> Type start(
+  private <Command> StartedType start(
       Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
     var handlers = EntityHandlers.of(entity);
     return ClusterPlacement.isClusterNode(system)
@@ -335,7 +334,7 @@ public class RaftSharding implements Extension {
         : startInThisSystem(entity.typeKey(), handlers, settings, raft);
   }
 
-  private Type startInThisSystem(
+  private StartedType startInThisSystem(
       EntityTypeKey<?> key,
       Function<String, ? extends EntityHandlers<?, ?, ?>> handlers,
       ShardingSettings settings,
@@ -355,7 +354,7 @@ public class RaftSharding implements Extension {
         first -> GroupCountCheck.run(system, key.name(), first, settings.groups()));
   }
 
-  private Type startOnCluster(
+  private StartedType startOnCluster(
       EntityTypeKey<?> key,
       Function<String, ? extends EntityHandlers<?, ?, ?>> handlers,
       ShardingSettings settings,
@@ -389,7 +388,7 @@ public class RaftSharding implements Extension {
    * @param group returns the group with this number
    * @param readiness completes when commands may be forwarded; called with the first group
    */
-  private Type startGroups(
+  private StartedType startGroups(
       EntityTypeKey<?> key,
       Function<String, ? extends EntityHandlers<?, ?, ?>> handlers,
       ShardingSettings settings,
@@ -420,7 +419,7 @@ public class RaftSharding implements Extension {
     var ready = startRegion(key, region, readiness.apply(groups.get(0)));
     var repair =
         new EntityRepair(groups, handlers, new PayloadCodec(SerializationExtension.get(system)));
-    return new Type(key, region, groups, raft.client().timeout(), ready, repair, Optional.empty());
+    return new StartedType(key, region, groups, raft.client().timeout(), ready, repair, Optional.empty());
   }
 
   private CompletionStage<Done> startRegion(

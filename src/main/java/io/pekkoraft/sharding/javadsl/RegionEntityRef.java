@@ -22,9 +22,10 @@ import scala.concurrent.Promise;
 import scala.concurrent.Promise$;
 
 /**
- * Sends commands to this node's region of the entity type.
+ * An {@link EntityRef} that sends commands through this node's {@link EntityRegion} for the entity type.
  *
- * @param tellTimeout how long a command that {@link #tell} sends may wait before it is started
+ * @param tellTimeout how long a command sent with {@link #tell} may wait before its processing begins
+ * @param hasDirectCallbacks whether {@link #ask} completes its future on the thread that delivers the reply
  */
 record RegionEntityRef<Command>(
     ActorSystem<?> system,
@@ -50,17 +51,17 @@ record RegionEntityRef<Command>(
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
     // The entity replies directly, possibly from another node, so replyTo is a PromiseActorRef,
-    // which can be sent to other nodes. Pekko's ask pattern is not used, because its timer for each
-    // request would cost more.
+    // which can be sent to other nodes. Pekko's ask pattern is not used, because it schedules a
+    // timer for each request, which is more expensive.
     Promise<Object> reply = Promise$.MODULE$.apply();
     var replyRef =
         new PromiseActorRef(provider(), reply, "", ((InternalRecipientRef<?>) region).refPrefix());
     ActorRef<Reply> replyTo = ActorRefAdapter.apply(replyRef);
-    // The reference accepts any message; a Failure makes the promise fail.
+    // The upcast is safe: a PromiseActorRef accepts any message, and a Failure fails its promise.
     var listener = DeliveryListener.of(replyTo.unsafeUpcast());
     var delivery = CommandDelivery.of(entityId, message.apply(replyTo), listener, timeout);
     var result = new CompletableFuture<Reply>();
-    var end =
+    var complete =
         Ask.in(system)
             .<Reply>expect(
                 timeout,
@@ -70,7 +71,7 @@ record RegionEntityRef<Command>(
                   if (failure == null) {
                     result.complete(received);
                   } else {
-                    result.completeExceptionally(explained(failure, delivery, timeout));
+                    result.completeExceptionally(refineTimeout(failure, delivery, timeout));
                   }
                 });
     reply
@@ -79,7 +80,7 @@ record RegionEntityRef<Command>(
             outcome -> {
               @SuppressWarnings("unchecked") // Only the reply is sent to the reference.
               var received = (Reply) outcome.getOrElse(() -> null);
-              end.accept(received, outcome.isSuccess() ? null : outcome.failed().get());
+              complete.accept(received, outcome.isSuccess() ? null : outcome.failed().get());
               return null;
             },
             parasitic$.MODULE$);
@@ -88,11 +89,9 @@ record RegionEntityRef<Command>(
   }
 
   /**
-   * Replaces a timeout by a more precise error. A command that was not started is cancelled, and
-   * the error tells why it waited. A command that was started cannot be cancelled, so its outcome
-   * is unknown.
+   * Replaces a timeout with a more precise error. If processing of the command has not begun, the command is cancelled, and the error tells why it had to wait. Otherwise the command cannot be cancelled, and the error says that its outcome is unknown.
    */
-  private static Throwable explained(
+  private static Throwable refineTimeout(
       Throwable failure, CommandDelivery delivery, Duration timeout) {
     return failure instanceof TimeoutException
         ? delivery
@@ -109,7 +108,7 @@ record RegionEntityRef<Command>(
         : failure;
   }
 
-  /** Needed by Pekko's ask pattern, like {@link #isTerminated}. */
+  /** Pekko's ask pattern needs this method and {@link #isTerminated}. */
   @Override
   public ActorRefProvider provider() {
     return ((InternalRecipientRef<?>) region).provider();
