@@ -18,13 +18,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Stories of idle groups. The heartbeat interval of a quiescent leader is long, so that no story
+ * Stories (simulated test scenarios) of quiescent groups. The heartbeat interval of a quiescent leader is long, so that no story
  * succeeds only because of a heartbeat.
  */
 final class QuiescenceStories {
   private static final String QUIESCENCE =
       "quiescence { after = 200 ms, heartbeat-interval = 30 s }\n";
-  private static final PeerId NEWCOMER = PeerId.of("p4");
+  private static final PeerId NEW_PEER = PeerId.of("p4");
 
   private QuiescenceStories() {}
 
@@ -45,11 +45,11 @@ final class QuiescenceStories {
         .allMatch(id -> cluster.status(id).map(RaftStatus::quiescent).orElse(false));
   }
 
-  private static void awaitOtherLeader(Cluster cluster, PeerId than) {
+  private static void awaitOtherLeader(Cluster cluster, PeerId formerLeader) {
     cluster.await(
         "another leader within 2 s",
         Duration.ofSeconds(2),
-        () -> cluster.lastLeader().filter(it -> !it.equals(than)).isPresent());
+        () -> cluster.lastLeader().filter(it -> !it.equals(formerLeader)).isPresent());
   }
 
   /** A quiescent group sends no messages for 15 s, and then applies a command without delay. */
@@ -72,7 +72,7 @@ final class QuiescenceStories {
                     pass(cluster, 5);
                     require(
                         cluster.applied(leader).size() == 2,
-                        "a quiescent leader applies a new command within 6 ms");
+                        "a quiescent leader must apply a new command within 6 ms");
                     pass(cluster, 2_000);
                   });
               awaitQuiescent(cluster);
@@ -94,7 +94,7 @@ final class QuiescenceStories {
   }
 
   /**
-   * The leader restarts before a failure detector can notice it. A newer term begins within 2 s.
+   * The leader restarts before a failure detector notices the outage. A leader is elected in a newer term within 2 s.
    */
   static void restartedLeader(long seed) {
     simulation(3, seed)
@@ -135,7 +135,7 @@ final class QuiescenceStories {
             });
   }
 
-  /** A command to a follower must not cause an election. */
+  /** A command that is sent to a quiescent follower must not cause an election. */
   static void commandToFollower(long seed) {
     simulation(3, seed)
         .settings(QUIESCENCE)
@@ -196,7 +196,7 @@ final class QuiescenceStories {
             });
   }
 
-  /** A replaced leader must not answer reads from its old state. */
+  /** A quiescent leader is isolated, paused or both, and another peer is elected. The former leader must not answer reads from its stale state. */
   static void replacedLeader(long seed) {
     var put = new Registers.Put("k", "new");
     PaperStories.registers(seed)
@@ -233,28 +233,28 @@ final class QuiescenceStories {
         .run(
             cluster -> {
               cluster.awaitLeader();
-              cluster.join(NEWCOMER);
-              cluster.admin().changeMembership(Set.of(), Set.of(), Set.of(NEWCOMER));
+              cluster.join(NEW_PEER);
+              cluster.admin().changeMembership(Set.of(), Set.of(), Set.of(NEW_PEER));
               var leader = awaitQuiescentLeader(cluster);
               requireSameLeader(
                   cluster,
                   leader,
                   () -> {
-                    cluster.network().cut(NEWCOMER, leader);
-                    propose(cluster, NEWCOMER, 1);
+                    cluster.network().cut(NEW_PEER, leader);
+                    propose(cluster, NEW_PEER, 1);
                     pass(cluster, 100);
                     cluster.heal();
                     pass(cluster, 500);
                     cluster.await(
                         "a learner that received a command finds its leader within 2 s",
                         Duration.ofSeconds(2),
-                        () -> cluster.status(NEWCOMER).flatMap(RaftStatus::leader).isPresent());
+                        () -> cluster.status(NEW_PEER).flatMap(RaftStatus::leader).isPresent());
                   });
               awaitQuiescent(cluster);
             });
   }
 
-  /** The pre-votes of a peer that does not know of its removal must wake no other peer. */
+  /** The pre-votes of a peer that does not know of its removal must not wake the quiescent group. */
   static void removedPeer(long seed) {
     simulation(4, seed)
         .settings(QUIESCENCE)
@@ -274,7 +274,7 @@ final class QuiescenceStories {
                   () -> {
                     for (var i = 0; i < 100; i++) {
                       pass(cluster, 30);
-                      require(areQuiescent(cluster), "a removed peer wakes no other one");
+                      require(areQuiescent(cluster), "a removed peer must not wake the group");
                     }
                   });
             });
@@ -298,19 +298,19 @@ final class QuiescenceStories {
               pass(cluster, 1_000);
               require(
                   change.get().filter(reply -> reply.isSuccess()).isPresent(),
-                  "a change is not refused because the followers of a quiescent leader sent"
-                      + " nothing");
+                  "a quiescent leader must accept a configuration change, although its followers"
+                      + " have been silent");
             });
   }
 
-  /** The leader must contact a follower that has lost its disk. */
+  /** A quiescent leader must contact a follower that has lost its disk, so that the follower learns of its incarnation mismatch. */
   static void lostDisk(long seed) {
     simulation(3, seed)
         .settings(QUIESCENCE)
         .run(
             cluster -> {
               cluster.awaitLeader();
-              var follower = NEWCOMER;
+              var follower = NEW_PEER;
               cluster.join(follower);
               cluster.admin().changeMembership(Set.of(follower), Set.of(), Set.of());
               var leader = awaitQuiescentLeader(cluster);
@@ -322,7 +322,7 @@ final class QuiescenceStories {
                     pass(cluster, 1_000);
                     cluster.start(follower);
                     cluster.await(
-                        "a peer that has lost its disk is notified within 2 s",
+                        "a peer that has lost its disk reports an incarnation mismatch within 2 s",
                         Duration.ofSeconds(2),
                         () ->
                             cluster
@@ -352,7 +352,7 @@ final class QuiescenceStories {
             });
   }
 
-  /** A leader that has just woken must wait for slow replies. */
+  /** A leader that has just left quiescence must not step down because its followers reply slowly. */
   static void slowReplies(long seed) {
     simulation(3, seed)
         .settings(QUIESCENCE)
@@ -389,10 +389,10 @@ final class QuiescenceStories {
                 pass(cluster, 10 * i); // The follower misses the entry, and up to two heartbeats.
                 cluster.heal(follower);
                 pass(cluster, 1_500);
-                var all = i + 1;
+                var commands = i + 1;
                 require(
-                    cluster.peers().stream().allMatch(id -> cluster.applied(id).size() == all),
-                    "a group does not become quiescent while a peer lacks an entry");
+                    cluster.peers().stream().allMatch(id -> cluster.applied(id).size() == commands),
+                    "a group must not become quiescent while a peer lacks an entry");
               }
             });
   }

@@ -22,7 +22,7 @@ class QuiescenceTest {
 
   @ParameterizedTest
   @MethodSource("stories")
-  @DisplayName("no story of quiescent groups violates a rule")
+  @DisplayName("each quiescence story passes with every seed")
   void passes(Story story) {
     for (var seed = 1; seed <= SEEDS; seed++) {
       assertThat(story.apply(seed)).as("%s, seed %s", story, seed).isNull();

@@ -5,14 +5,14 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mistakes about reads and leases. */
+/** Mutants that break the rules of reads and leases (thesis §6.4). */
 final class ReadMutants {
   private ReadMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "a read is answered from the leader's state without a confirmation",
+            "a leader answers a read before a quorum has confirmed its leadership",
             "thesis §6.4",
             Story.ISOLATED_READ,
             edit(
@@ -21,7 +21,7 @@ final class ReadMutants {
                     + " {",
                 "if (true) {")),
         mutant(
-                "a read is answered before the leader knows the commit index",
+                "a leader answers a read before an entry of its own term is committed",
                 "thesis §6.4",
                 Story.READS,
                 edit(
@@ -30,7 +30,7 @@ final class ReadMutants {
                     "state.log().committed()"))
             .withFirstSeed(16),
         mutant(
-            "a read does not wait for a heartbeat round of its own",
+            "a reply to an earlier heartbeat round confirms a later read",
             "thesis §6.4",
             Story.LATE_REPLIES,
             edit(
@@ -50,7 +50,7 @@ final class ReadMutants {
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
-                "a follower answers from its own state",
+                "a follower answers a read without asking the leader for the read index",
                 "thesis §6.4",
                 Story.READS,
                 edit(
@@ -67,7 +67,7 @@ final class ReadMutants {
                 "confirmedRoundStart = began.getValue();",
                 "confirmedRoundStart = began.getValue() + 50_000_000L;")),
         mutant(
-                "a peer with a leader votes for another peer",
+                "a follower grants a vote while its leader may still hold a lease",
                 "thesis §6.4.1",
                 Story.RENEWED_LEASE,
                 edit(

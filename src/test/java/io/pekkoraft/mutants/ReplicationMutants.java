@@ -6,6 +6,7 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
+/** Mutants that break the rules of log replication, commitment and flow control (§5.3, §5.4). */
 final class ReplicationMutants {
   private ReplicationMutants() {}
 
@@ -16,7 +17,7 @@ final class ReplicationMutants {
   private static List<Mutant> log() {
     return List.of(
         mutant(
-            "a log contains a position if it is long enough, whatever the term",
+            "the log consistency check compares only the index, not the term",
             "§5.3",
             Story.LONG_LOG,
             edit(
@@ -34,7 +35,7 @@ final class ReplicationMutants {
                     "if (false) {"))
             .withFirstSeed(7),
         mutant(
-                "entries after those of a message are truncated",
+                "AppendEntries truncates later entries although they do not conflict",
                 "§5.3",
                 Story.CHAOS,
                 edit(
@@ -54,7 +55,7 @@ final class ReplicationMutants {
                 ".whenDurable(request.from(), acceptance(",
                 ".now(request.from(), acceptance(")),
         mutant(
-            "a follower acknowledges its whole log",
+            "a follower acknowledges its whole log, beyond the last entry of the request",
             "§5.3",
             Story.STALE_TAIL,
             Mutants.PROBE_FROM_MATCH,
@@ -67,7 +68,7 @@ final class ReplicationMutants {
   private static List<Mutant> commit() {
     return List.of(
         mutant(
-            "a follower commits its whole log",
+            "a follower commits entries beyond the last entry of the request",
             "§5.3",
             Story.STALE_TAIL,
             Mutants.PROBE_FROM_MATCH,
@@ -101,7 +102,7 @@ final class ReplicationMutants {
                 "? peer.store().durableIndex()",
                 "? state.log().lastIndex()")),
         mutant(
-                "an acknowledgement of an older term counts",
+                "a leader counts an acknowledgement from an older term",
                 "§5.3",
                 Story.LATE_ACKNOWLEDGEMENT,
                 edit(
@@ -111,7 +112,7 @@ final class ReplicationMutants {
                         + " only(Leader.class, Leader::onAppendAccepted)"))
             .withFirstSeed(4),
         mutant(
-            "sent entries count, not acknowledged ones",
+            "the match index advances to the last sent entry, not the last acknowledged one",
             "§5.3",
             Story.CHAOS,
             edit(
@@ -144,7 +145,7 @@ final class ReplicationMutants {
                 "} else if (asked.contains(follower)) { send(",
                 "} else if (asked.contains(follower) && progress.maySend()) { send(")),
         mutant(
-            "replies to messages from before the current probe count",
+            "a leader acts on replies to messages that it sent before its current probe",
             "§5.3",
             Story.REORDERED_MESSAGES,
             edit("internal/replication/Progress.java", "answeredRound < probeRound ||", ""),
@@ -166,7 +167,7 @@ final class ReplicationMutants {
                 "return inFlight.size() < maxMessages && bytes < maxBytes;",
                 "return true;")),
         mutant(
-            "an acknowledgement does not free the window",
+            "an acknowledgement does not free the in-flight window",
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(

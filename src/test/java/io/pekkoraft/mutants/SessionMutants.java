@@ -6,10 +6,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Mistakes about sessions and the requests of clients. */
+/** Mutants that break the rules of client sessions and retries (§8, thesis §6.3). */
 final class SessionMutants {
-  private static final String ONE_EFFECT = "thesis §6.3";
-  private static final String SESSION_READS = "thesis §6.4";
+  private static final String AT_MOST_ONCE_RULE = "thesis §6.3";
+  private static final String SESSION_READS_RULE = "thesis §6.4";
 
   private SessionMutants() {}
 
@@ -20,8 +20,8 @@ final class SessionMutants {
   private static List<Mutant> peers() {
     return List.of(
         mutant(
-            "a reply is not cached",
-            ONE_EFFECT,
+            "a session does not cache the reply to a command",
+            AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
                 "internal/session/SessionTable.java",
@@ -29,7 +29,7 @@ final class SessionMutants {
                 "")),
         mutant(
             "a duplicate is not recognized by its serial number",
-            ONE_EFFECT,
+            AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
                 "internal/session/SessionTable.java",
@@ -37,15 +37,15 @@ final class SessionMutants {
                 "if (reply != null && number.sequence() < 0) {")),
         mutant(
             "a command below the lowest unanswered serial number is applied",
-            ONE_EFFECT,
+            AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
                 "internal/session/SessionTable.java",
                 "if (number.sequence() < replies.lowest()) {",
                 "if (number.sequence() < 0) {")),
         mutant(
-                "an expired session is started again",
-                ONE_EFFECT,
+                "a command of an expired session creates the session again",
+                AT_MOST_ONCE_RULE,
                 Story.SESSIONS,
                 edit(
                     "internal/session/SessionTable.java",
@@ -56,7 +56,7 @@ final class SessionMutants {
             .withFirstSeed(4),
         mutant(
             "sessions expire by each peer's own clock",
-            ONE_EFFECT,
+            AT_MOST_ONCE_RULE,
             Story.SESSIONS,
             edit(
                 "internal/role/Peer.java",
@@ -79,7 +79,7 @@ final class SessionMutants {
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
                 "the sessions in a snapshot are not restored",
-                ONE_EFFECT,
+                AT_MOST_ONCE_RULE,
                 Story.SESSIONS,
                 edit(
                     "internal/apply/Applier.java",
@@ -92,7 +92,7 @@ final class SessionMutants {
     return List.of(
         mutant(
                 "each attempt to send a command has its own serial number",
-                ONE_EFFECT,
+                AT_MOST_ONCE_RULE,
                 Story.SESSIONS,
                 edit(
                     "internal/client/ClientCommands.java",
@@ -101,7 +101,7 @@ final class SessionMutants {
             .withFirstSeed(3),
         mutant(
                 "a command that may have taken effect is sent again in a new session",
-                ONE_EFFECT,
+                AT_MOST_ONCE_RULE,
                 Story.SESSIONS,
                 edit("internal/client/ClientCommands.java", "if (hadNoEffect) {", "if (true) {"))
             .withFirstSeed(39),
@@ -116,8 +116,8 @@ final class SessionMutants {
                     "requests.noEffectError(refusal)"))
             .withFirstSeed(11),
         mutant(
-            "an attempt without a reply counts as one without effect",
-            ONE_EFFECT,
+            "a client assumes that an unanswered attempt had no effect",
+            AT_MOST_ONCE_RULE,
             Story.EVICTED_SESSION,
             edit(
                 "internal/client/PendingRequest.java",
@@ -145,12 +145,12 @@ final class SessionMutants {
             .withFirstSeed(8),
         mutant(
             "a read ignores the client's own writes",
-            SESSION_READS,
+            SESSION_READS_RULE,
             Story.READS_OWN_WRITES,
             edit("internal/client/ClientCommands.java", "reads.recordSeen(reply.index());", "")),
         mutant(
             "a read ignores the client's earlier reads",
-            SESSION_READS,
+            SESSION_READS_RULE,
             Story.MONOTONIC_READS,
             edit(
                 "internal/client/ClientReads.java",

@@ -6,7 +6,7 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Mistakes about snapshots and log compaction (§7). */
+/** Mutants that break the rules of snapshots and log compaction (§7). */
 final class SnapshotMutants {
   private SnapshotMutants() {}
 
@@ -25,7 +25,7 @@ final class SnapshotMutants {
                 "return count - oldest + 1;",
                 "return count - oldest;")),
         mutant(
-                "a new snapshot is deleted before the peer knows of it",
+                "the cleanup of old snapshots deletes a new one that the peer does not use yet",
                 "§7",
                 Story.SNAPSHOTS,
                 edit("internal/storage/SnapshotWriter.java", "kept.addAll(newSnapshots);", ""))
@@ -45,7 +45,7 @@ final class SnapshotMutants {
   private static List<Mutant> content() {
     return List.of(
         mutant(
-                "a snapshot has a later index than its state",
+                "a snapshot is labeled with the last log index, not the last applied index",
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
@@ -78,7 +78,7 @@ final class SnapshotMutants {
                     "peer.outbox().now(to, reply(ack.get()))"))
             .withFirstSeed(3),
         mutant(
-            "a conflicting tail stays after a snapshot was installed",
+            "a follower keeps conflicting entries after it installs a snapshot",
             "Figure 13, 6",
             Story.CONFLICTING_TAIL,
             edit(
@@ -94,8 +94,7 @@ final class SnapshotMutants {
                 "new LogTruncated(position.index().next())",
                 "new LogTruncated(log.firstIndex())")),
         mutant(
-                "a heartbeat round is answered while the disk has entries that the snapshot"
-                    + " replaces",
+                "a follower replies to its leader before the installation of a snapshot is durable",
                 "thesis §10.2.1",
                 Story.SNAPSHOTS,
                 edit(
@@ -127,7 +126,7 @@ final class SnapshotMutants {
                     "if (false) {"))
             .withFirstSeed(3),
         mutant(
-            "the log does not keep the entries after a snapshot that is being sent",
+            "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
             Story.SNAPSHOT_UNDER_LOAD,
             edit(
@@ -135,13 +134,13 @@ final class SnapshotMutants {
                 "return replicator.logNeededAfter();",
                 "return List.of();")),
         mutant(
-            "a full log does not cause a snapshot",
+            "a log at its size limit does not trigger a snapshot",
             "§7",
             Story.LOST_FOLLOWER,
             edit("SnapshotPolicy.java", "(mustFreeMemory ? 1 : minEntries)", "minEntries"),
             edit("SnapshotPolicy.java", "return mustFreeMemory || applied", "return applied")),
         mutant(
-            "time that the leader's disk takes counts as silence of the follower",
+            "a leader's resend timeout runs while it still reads the chunks from its disk",
             "§7",
             Story.SLOW_DISKS,
             edit(

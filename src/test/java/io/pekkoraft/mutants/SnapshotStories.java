@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
 
+/** Stories (simulated test scenarios) of snapshots and log compaction (§7). */
 final class SnapshotStories {
   private static final String FREQUENT_SNAPSHOTS =
       "snapshots { min-entries = 5, max-entries = 5, keep-entries = 0, resend-after-heartbeats = 3"
@@ -23,7 +24,7 @@ final class SnapshotStories {
 
   private SnapshotStories() {}
 
-  /** Random faults with short logs, so that a peer that was away may need a snapshot. */
+  /** Random faults with short logs, so that a peer that was down or isolated may need a snapshot. */
   static void snapshots(long seed) {
     var random = new SplittableRandom(seed);
     var minEntries = 1 + random.nextInt(8);
@@ -44,8 +45,7 @@ final class SnapshotStories {
   }
 
   /**
-   * A leader is isolated with a long tail, while the others discard the entries that conflict with
-   * it. A snapshot must replace that tail.
+   * An isolated leader appends many entries that it cannot commit. The other peers commit different entries at those indexes and compact their logs. A snapshot must then replace the former leader's conflicting entries.
    */
   static void conflictingTail(long seed) {
     simulation(3, seed)
@@ -66,7 +66,7 @@ final class SnapshotStories {
             });
   }
 
-  /** A follower comes back to a group under load, and must receive entries after a snapshot. */
+  /** An isolated follower reconnects to a group under load. It must install a snapshot and then receive the entries that follow the snapshot. */
   static void snapshotUnderLoad(long seed) {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
@@ -84,13 +84,13 @@ final class SnapshotStories {
               var applied = cluster.applied(follower).size();
               require(
                   applied > 200,
-                  "a follower that installs a snapshot also receives the entries after it, but it"
-                      + " has applied only %d",
+                  "a follower must receive the entries after its snapshot, but it has applied"
+                      + " only %d commands",
                   applied);
             });
   }
 
-  /** A follower never comes back and the log is limited: the others continue. */
+  /** A follower stays down while the log reaches its size limit. The other peers must compact their logs and continue to accept commands. */
   static void lostFollower(long seed) {
     simulation(3, seed)
         .settings("snapshots { min-entries = 50, max-entries = 50, keep-entries = 20 }")
@@ -108,13 +108,12 @@ final class SnapshotStories {
               require(
                   requests.subList(90, 100).stream()
                       .anyMatch(request -> request.outcome() == Request.Outcome.DONE),
-                  "a full log is shortened, so that commands are accepted again");
+                  "a full log must be compacted, so that commands are accepted again");
             });
   }
 
   /**
-   * Disks take longer than the leader waits for a reply. A follower must install its snapshot all
-   * the same.
+   * Disk operations may take longer than the leader waits before it resends snapshot chunks. A follower must still install the snapshot.
    */
   static void slowDisks(long seed) {
     simulation(3, seed)

@@ -18,6 +18,7 @@ import io.pekkoraft.testkit.Request;
 import java.time.Duration;
 import java.util.Optional;
 
+/** Stories (simulated test scenarios) of leaders that step down or transfer leadership, and of reads that must not return stale state. */
 final class SteppingDownStories {
   private static final String LEASES = "reads.lease = on\n";
   private static final Registers.Get GET = new Registers.Get("k");
@@ -38,23 +39,23 @@ final class SteppingDownStories {
             });
   }
 
-  /** The target of a transfer is isolated, so the leader stays (thesis §3.10). */
+  /** The target of a transfer is isolated, so the leader keeps its leadership (thesis §3.10). */
   static void failedTransfer(long seed) {
     simulation(3, seed)
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
               var leader = cluster.awaitLeader();
-              var away = others(cluster, leader).get(0);
-              cluster.isolate(away);
+              var target = others(cluster, leader).get(0);
+              cluster.isolate(target);
               propose(cluster, leader, 1);
               requireSameLeader(
                   cluster,
                   leader,
                   () -> {
-                    cluster.admin().transfer(leader, Optional.of(away));
+                    cluster.admin().transfer(leader, Optional.of(target));
                     pass(cluster, 300);
-                    cluster.heal(away);
+                    cluster.heal(target);
                     pass(cluster, 300);
                   });
               cluster.replicate(new Mark("after"), 3);
@@ -83,8 +84,7 @@ final class SteppingDownStories {
   }
 
   /**
-   * A former leader receives late replies to messages that it sent while it still led. They do not
-   * confirm its leadership now (thesis §6.4).
+   * A former leader receives late replies to messages that it sent while it still led. These replies must not confirm its leadership for a new read (thesis §6.4).
    */
   static void lateReplies(long seed) {
     registers(seed)
@@ -147,8 +147,7 @@ final class SteppingDownStories {
   }
 
   /**
-   * A follower that misses its leader grants a pre-vote to another peer. Then it receives messages
-   * of the leader again, which renews the leader's lease. The follower must not vote for the other
+   * A follower that no longer hears from its leader grants a pre-vote to another peer. Then the link is restored, and the follower's replies renew the leader's lease. The follower must not vote for the other
    * peer during that lease (thesis §6.4.1).
    */
   static void renewedLease(long seed) {
@@ -175,8 +174,7 @@ final class SteppingDownStories {
   }
 
   /**
-   * A leader has transferred leadership and does not receive the confirmation. It must not answer
-   * reads by its lease any more (thesis §6.4.1).
+   * A leader starts a leadership transfer and receives no messages, so it does not learn that the target was elected. It must no longer answer reads from its lease (thesis §6.4.1).
    */
   static void leaseDuringTransfer(long seed) {
     registers(seed)
@@ -192,7 +190,7 @@ final class SteppingDownStories {
             });
   }
 
-  /** Writes to each newer leader and reads from {@code old} for a while. */
+  /** For at least 300 ms, reads from {@code old} and writes to any other peer that is a leader. */
   private static void readWhileAnotherLeads(
       Cluster cluster, PeerId old, ReadConsistency consistency) {
     for (var i = 0; i < 150; i++) {

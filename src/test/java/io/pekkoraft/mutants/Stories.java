@@ -18,7 +18,7 @@ import io.pekkoraft.testkit.Registers;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Stories with random faults, and stories with few faults or none. */
+/** Basic stories (simulated test scenarios) of elections, replication and reads. */
 final class Stories {
   private Stories() {}
 
@@ -80,7 +80,7 @@ final class Stories {
                 requireSameLeader(cluster, cluster.awaitLeader(), () -> pass(cluster, 10_000)));
   }
 
-  /** A follower that no longer receives its leader's messages does not replace the leader. */
+  /** A follower that no longer receives its leader's messages must not cause an election. */
   static void oneWayLink(long seed) {
     simulation(3, seed)
         .run(
@@ -98,7 +98,7 @@ final class Stories {
             });
   }
 
-  /** A follower that was isolated for a while does not replace the leader (thesis §9.6). */
+  /** A follower that was isolated for a while must not cause an election when it reconnects (thesis §9.6). */
   static void isolatedFollower(long seed) {
     simulation(3, seed)
         .run(
@@ -138,7 +138,7 @@ final class Stories {
                     var applied = cluster.applied(follower).size();
                     require(
                         applied == 11,
-                        "a follower that was away for 60 ms applies 11 commands within 1 s, but it"
+                        "a follower isolated for 60 ms must apply 11 commands within 1 s, but it"
                             + " has applied %d",
                         applied);
                   });
@@ -146,8 +146,7 @@ final class Stories {
   }
 
   /**
-   * After a follower has answered a probe, the leader replicates to it again without waiting for
-   * replies.
+   * After a follower has answered a probe, the leader must change that follower's progress from {@code PROBE} back to {@code REPLICATE}.
    */
   static void replicatingAgain(long seed) {
     simulation(3, seed)
@@ -163,7 +162,7 @@ final class Stories {
               require(
                   cluster.status(leader).orElseThrow().followers().get(follower).state()
                       == State.REPLICATE,
-                  "a follower that answers is not probed forever");
+                  "the leader must stop probing a follower that has answered");
             });
   }
 
@@ -180,10 +179,10 @@ final class Stories {
               cluster.network().delayReplies(Duration.ofMillis(100), Duration.ofMillis(100));
               var before = cluster.network().messages();
               propose(cluster, leader, 200);
-              for (var tenth = 0; tenth < 10; tenth++) {
+              for (var i = 0; i < 10; i++) {
                 pass(cluster, 100);
                 var sent = cluster.network().messages() - before;
-                require(sent < 4_000, "rejections do not multiply messages: %d were sent", sent);
+                require(sent < 4_000, "expected fewer than 4000 messages, but %d were sent", sent);
               }
             });
   }

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Common operations of the stories. */
+/** Operations that the stories (simulated test scenarios) share. */
 final class StoryDsl {
   /**
    * Settings with low limits. A size limit of one byte allows only one entry per message, and one
@@ -28,15 +28,14 @@ final class StoryDsl {
   }
 
   /**
-   * The settings of heartbeats and election timeouts in milliseconds. Timeouts do not adapt to busy
-   * machines, because stories depend on the exact values.
+   * Settings for the heartbeat interval and the range of the election timeout. The extension of the timeout on busy machines is turned off, because stories depend on the exact values.
    */
-  static String elections(int heartbeatInterval, int minTimeout, int maxTimeout) {
+  static String elections(int heartbeatMillis, int minTimeoutMillis, int maxTimeoutMillis) {
     return "heartbeat-interval = %d ms, election-timeout { min = %d ms, max = %d ms, max-extension-factor = 1 }"
-        .formatted(heartbeatInterval, minTimeout, maxTimeout);
+        .formatted(heartbeatMillis, minTimeoutMillis, maxTimeoutMillis);
   }
 
-  /** Waits until one of these peers leads in a term newer than {@code after}. */
+  /** Waits until a peer in {@code among} leads in a term newer than {@code after}, and returns that peer. */
   static PeerId watchForLeader(Cluster cluster, List<PeerId> among, Term after) {
     var leaders = new ArrayList<PeerId>();
     watch(
@@ -55,7 +54,7 @@ final class StoryDsl {
   }
 
   /**
-   * Waits for {@code condition}, at intervals shorter than the usual latency of a message.
+   * Waits up to 5 s of virtual time for {@code condition}. Checks it every 20 µs, which is shorter than the usual latency of a message.
    *
    * @param description describes the condition, for the error message
    */
@@ -75,6 +74,7 @@ final class StoryDsl {
     }
   }
 
+  /** Advances virtual time. */
   static void pass(Cluster cluster, long millis) {
     cluster.runFor(Duration.ofMillis(millis));
   }
@@ -88,7 +88,9 @@ final class StoryDsl {
   }
 
   /**
-   * @param rule a format string for {@code values}
+   * Fails the story with an {@link AssertionError} unless {@code holds} is true.
+   *
+   * @param rule the error message, as a format string for {@code values}
    */
   static void require(boolean holds, String rule, Object... values) {
     if (!holds) {
@@ -103,11 +105,11 @@ final class StoryDsl {
     var newLeader = cluster.leader();
     require(
         newLeader.filter(leader::equals).isPresent(),
-        "the leader stays the same, but changed from %s to %s",
+        "the leader must stay the same, but changed from %s to %s",
         leader,
         newLeader.map(PeerId::toString).orElse("none"));
     var newTerm = term(cluster, leader);
     require(
-        newTerm.equals(term), "the term stays the same, but changed from %s to %s", term, newTerm);
+        newTerm.equals(term), "the term must stay the same, but changed from %s to %s", term, newTerm);
   }
 }

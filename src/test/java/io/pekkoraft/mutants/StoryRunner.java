@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 
-/** Runs stories with the classes of one mutant. */
+/** Runs stories against the mutated classes of one {@link Mutant}. */
 final class StoryRunner {
   private final MutantLoader loader;
   private final Map<String, LongFunction<String>> stories = new TreeMap<>();
@@ -22,16 +22,16 @@ final class StoryRunner {
     }
   }
 
-  /** Runs the story with this seed and returns the message of the oracle that failed, or null. */
+  /** Runs the story with this seed. Returns the message of the violated rule, or null if the story passes. */
   String run(Story story, long seed) {
     var thread = Thread.currentThread();
-    var before = thread.getContextClassLoader();
-    // Pekko loads the classes that are named in settings with this loader.
+    var previousLoader = thread.getContextClassLoader();
+    // Pekko uses the context class loader for the classes that its configuration names.
     thread.setContextClassLoader(loader);
     try {
       return stories.get(story.name()).apply(seed);
     } finally {
-      thread.setContextClassLoader(before);
+      thread.setContextClassLoader(previousLoader);
     }
   }
 }

@@ -17,15 +17,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The settings, files, metrics and events in the documents for operators exist. */
+/** Checks that the pages in docs/operations match the settings, files, metrics and events of the code. */
 class DocumentsTest {
   private static final Path PAGES = Path.of("docs/operations");
   private static final Path MONITORING = PAGES.resolve("monitoring.md");
-  private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
+  private static final Pattern CODE_SPAN = Pattern.compile("`([^`\n]+)`");
   private static final Pattern SETTING =
       Pattern.compile("^(pekko(?:-raft)?\\.[a-z0-9.-]*[a-z0-9])(?: *=.*)?$");
   private static final Pattern METER = Pattern.compile("^pekko\\.raft\\.[a-z.]+$");
-  private static final Pattern METRIC = Pattern.compile("\\bpekko_raft_[a-z_]+");
+  private static final Pattern PROMETHEUS_METRIC = Pattern.compile("\\bpekko_raft_[a-z_]+");
   private static final Pattern FILE =
       Pattern.compile("\\b(?:tools|ops|docs)/[A-Za-z0-9_./-]*[A-Za-z0-9]");
 
@@ -39,16 +39,16 @@ class DocumentsTest {
     return pattern.matcher(text).results().map(MatchResult::group);
   }
 
-  private static Stream<String> code(Path page) throws IOException {
-    return CODE.matcher(Files.readString(page)).results().map(found -> found.group(1));
+  private static Stream<String> codeSpans(Path page) throws IOException {
+    return CODE_SPAN.matcher(Files.readString(page)).results().map(found -> found.group(1));
   }
 
   @Test
-  @DisplayName("every setting in the pages for operators exists")
+  @DisplayName("every setting that a page in docs/operations names exists")
   void settings() throws IOException {
     var config = ConfigFactory.load();
     for (var page : pages()) {
-      assertThat(code(page))
+      assertThat(codeSpans(page))
           .filteredOn(name -> !METER.matcher(name).matches())
           .flatMap(name -> SETTING.matcher(name).results().map(found -> found.group(1)).toList())
           .describedAs(page.toString())
@@ -57,7 +57,7 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("every file in the pages for operators exists")
+  @DisplayName("every file that a page in docs/operations names exists")
   void files() throws IOException {
     for (var page : pages()) {
       assertThat(matches(FILE, Files.readString(page)))
@@ -70,10 +70,10 @@ class DocumentsTest {
   @DisplayName("monitoring.md names every metric of the code and no others")
   void metrics() throws IOException {
     var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meter).toList();
-    assertThat(code(MONITORING).filter(name -> METER.matcher(name).matches()).distinct())
+    assertThat(codeSpans(MONITORING).filter(name -> METER.matcher(name).matches()).distinct())
         .containsExactlyInAnyOrderElementsOf(meters);
     var names = meters.stream().map(name -> name.replace('.', '_')).toList();
-    assertThat(matches(METRIC, Files.readString(MONITORING)))
+    assertThat(matches(PROMETHEUS_METRIC, Files.readString(MONITORING)))
         .hasSizeGreaterThan(5)
         .allSatisfy(metric -> assertThat(names).anyMatch(metric::startsWith));
   }
@@ -84,7 +84,7 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("monitoring.md and failures.md list every event that may need action")
+  @DisplayName("monitoring.md and failures.md list every event that may need an operator's action")
   void events() throws IOException {
     var events =
         Arrays.stream(RaftEvent.class.getPermittedSubclasses())
@@ -92,7 +92,7 @@ class DocumentsTest {
             .map(Class::getSimpleName)
             .collect(Collectors.toSet());
     assertThat(events).hasSizeGreaterThan(5);
-    assertThat(code(MONITORING)).containsAll(events);
-    assertThat(code(PAGES.resolve("failures.md"))).containsAll(events);
+    assertThat(codeSpans(MONITORING)).containsAll(events);
+    assertThat(codeSpans(PAGES.resolve("failures.md"))).containsAll(events);
   }
 }

@@ -26,15 +26,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** Checks that docs/operations/failures.md matches the code's messages and the alerts of monitoring.md. */
 class FailuresTest {
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final Pattern HEADER = Pattern.compile("\\|[^|]*`/health/ready`");
   private static final Pattern ALERT = Pattern.compile("alert: (\\w+)");
-  private static final String ANYTHING = "…";
+  private static final String WILDCARD = "…";
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final PeerId OTHER = PeerId.of("p2");
   private static final LogPosition POSITION = new LogPosition(Term.of(2), LogIndex.of(9));
 
+  /** One example of each kind of diagnostic. */
   private static final List<Diagnostic> DIAGNOSTICS =
       List.of(
           new Diagnostic.PartUnavailable("hamlet", "unknown event"),
@@ -65,12 +67,14 @@ class FailuresTest {
           new Diagnostic.FollowerLagging(OTHER, 9, FollowerStatus.State.PROBE),
           new Diagnostic.SendingSnapshot(OTHER, 9));
 
+  /** Obstacles that end by themselves, so that failures.md need not list them. */
   private static final Set<Class<?>> TRANSIENT =
       Set.of(
           Diagnostic.Recovering.class,
           Diagnostic.NothingCommitted.class,
           Diagnostic.TransferringLeadership.class);
 
+  /** The messages and alerts in the first column of the tables in failures.md. */
   private static List<String> messages() throws IOException {
     var page = Files.readString(Path.of("docs/operations/failures.md"));
     return Stream.of(page.split("\n\n"))
@@ -83,7 +87,7 @@ class FailuresTest {
 
   private static Pattern pattern(String message) {
     return Pattern.compile(
-        Arrays.stream(message.split(ANYTHING, -1))
+        Arrays.stream(message.split(WILDCARD, -1))
             .map(Pattern::quote)
             .collect(Collectors.joining(".*")));
   }
@@ -115,14 +119,14 @@ class FailuresTest {
   }
 
   @Test
-  @DisplayName("each message in failures.md is in the code")
+  @DisplayName("each message that failures.md quotes occurs in the main sources")
   void messagesExist() throws IOException {
     var alerts = alerts();
     var sources = sources();
     assertThat(messages())
         .filteredOn(message -> !alerts.contains(message))
         .hasSizeGreaterThan(30)
-        .flatMap(message -> List.of(message.split("[" + ANYTHING + "\\[\\]]")))
+        .flatMap(message -> List.of(message.split("[" + WILDCARD + "\\[\\]]")))
         .allSatisfy(part -> assertThat(sources).contains(part.strip()));
   }
 

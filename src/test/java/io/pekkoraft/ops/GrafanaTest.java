@@ -22,11 +22,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Checks the dashboard in ops/grafana without running Grafana. */
 class GrafanaTest {
   private static final Pattern METRIC =
       Pattern.compile("\\b(?:pekko|jvm|process|system)_[a-z0-9_]+");
-  private static final Pattern SELECTED = Pattern.compile("([a-z]+)=~?\"");
-  private static final Pattern GROUPED = Pattern.compile("\\bby \\(([a-z, ]+)\\)");
+  private static final Pattern LABEL_NAME = Pattern.compile("([a-z]+)=~?\"");
+  private static final Pattern BY_CLAUSE = Pattern.compile("\\bby \\(([a-z, ]+)\\)");
 
   @TempDir Path directory;
 
@@ -43,19 +44,19 @@ class GrafanaTest {
   private static Set<String> labels(List<Sample> samples) {
     var labels = new TreeSet<>(Set.of("job", "instance"));
     for (var sample : samples) {
-      SELECTED.matcher(sample.labels()).results().forEach(found -> labels.add(found.group(1)));
+      LABEL_NAME.matcher(sample.labels()).results().forEach(found -> labels.add(found.group(1)));
     }
     return labels;
   }
 
   @Test
-  @DisplayName("a node has every metric and label that the dashboard uses")
+  @DisplayName("a node exports every metric and label that the dashboard uses")
   void metrics() throws Exception {
     try (var node = new ScrapedNode(directory, "").runWorkload()) {
       node.publish(
           new QuorumLost(
               "kv", PeerId.of("p1"), Term.of(1), PeerId.setOf("p2"), Duration.ofSeconds(1)));
-      System.gc(); // Metrics of garbage collection exist only after the first pause.
+      System.gc(); // Metrics of garbage collection exist only after the first collection.
       var used =
           queries().stream()
               .flatMap(query -> METRIC.matcher(query).results().map(found -> found.group()))
@@ -67,11 +68,11 @@ class GrafanaTest {
                   .containsAll(used));
       var labels = labels(node.samples());
       for (var query : queries()) {
-        assertThat(SELECTED.matcher(query).results().map(found -> found.group(1)).toList())
+        assertThat(LABEL_NAME.matcher(query).results().map(found -> found.group(1)).toList())
             .describedAs(query)
             .isSubsetOf(labels);
         assertThat(
-                GROUPED
+                BY_CLAUSE
                     .matcher(query)
                     .results()
                     .flatMap(found -> List.of(found.group(1).split(", *")).stream())

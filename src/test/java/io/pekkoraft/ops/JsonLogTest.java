@@ -13,13 +13,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.BasicMDCAdapter;
 
+/** Checks the Logback configuration ops/logback-json.xml. */
 class JsonLogTest {
   @Test
   @DisplayName(
-      "a log event is one line of JSON, with the peer in its mdc and the stack trace of its error")
+      "a log event is one line of JSON, with its MDC fields and the stack trace of its exception")
   void lines() throws Exception {
     var written = new ByteArrayOutputStream();
-    var before = System.out;
+    var originalOut = System.out;
     System.setOut(new PrintStream(written, true, StandardCharsets.UTF_8));
     try {
       var mdc = new BasicMDCAdapter();
@@ -34,10 +35,10 @@ class JsonLogTest {
       mdc.put("term", "7");
       context
           .getLogger("io.pekkoraft.internal.role.PeerEventLog")
-          .warn("{} has \"quotes\"\nand lines", "kv/p1", new IllegalStateException("because"));
+          .warn("{} has \"quotes\"\nand lines", "kv/p1", new IllegalStateException("test failure"));
       context.stop(); // Writes the buffered lines.
     } finally {
-      System.setOut(before);
+      System.setOut(originalOut);
     }
     var lines = written.toString(StandardCharsets.UTF_8).strip().split("\n");
     assertThat(lines).hasSize(1);
@@ -52,6 +53,6 @@ class JsonLogTest {
         .isEqualTo(
             new ObjectMapper()
                 .valueToTree(Map.of("group", "kv", "peer", "p1", "role", "LEADER", "term", "7")));
-    assertThat(json.get("throwable").toString()).contains("because", "JsonLogTest");
+    assertThat(json.get("throwable").toString()).contains("test failure", "JsonLogTest");
   }
 }

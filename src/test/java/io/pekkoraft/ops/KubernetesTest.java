@@ -38,12 +38,12 @@ class KubernetesTest {
     objects = objects("pekko-raft.yaml");
   }
 
-  private JsonNode set() {
+  private JsonNode statefulSet() {
     return objects.get("StatefulSet/pekko-raft");
   }
 
   private JsonNode pod() {
-    return set().at("/spec/template/spec");
+    return statefulSet().at("/spec/template/spec");
   }
 
   private JsonNode container() {
@@ -76,8 +76,8 @@ class KubernetesTest {
             "Service/pekko-raft-client",
             "PodDisruptionBudget/pekko-raft",
             "StatefulSet/pekko-raft");
-    var labels = set().at("/spec/template/metadata/labels");
-    assertThat(set().at("/spec/selector/matchLabels")).isEqualTo(labels);
+    var labels = statefulSet().at("/spec/template/metadata/labels");
+    assertThat(statefulSet().at("/spec/selector/matchLabels")).isEqualTo(labels);
     assertThat(objects.get("PodDisruptionBudget/pekko-raft").at("/spec/selector/matchLabels"))
         .isEqualTo(labels);
     assertThat(objects.get("Service/pekko-raft").at("/spec/selector")).isEqualTo(labels);
@@ -87,8 +87,8 @@ class KubernetesTest {
   @Test
   @DisplayName("all pods start at once, and find each other before they are ready")
   void firstStart() {
-    assertThat(set().at("/spec/podManagementPolicy").textValue()).isEqualTo("Parallel");
-    assertThat(set().at("/spec/serviceName").textValue()).isEqualTo("pekko-raft");
+    assertThat(statefulSet().at("/spec/podManagementPolicy").textValue()).isEqualTo("Parallel");
+    assertThat(statefulSet().at("/spec/serviceName").textValue()).isEqualTo("pekko-raft");
     assertThat(
             objects.get("Service/pekko-raft").at("/spec/publishNotReadyAddresses").booleanValue())
         .isTrue();
@@ -99,7 +99,7 @@ class KubernetesTest {
   void references() {
     var volumes = names(pod().get("volumes"));
     volumes.addAll(
-        StreamSupport.stream(set().at("/spec/volumeClaimTemplates").spliterator(), false)
+        StreamSupport.stream(statefulSet().at("/spec/volumeClaimTemplates").spliterator(), false)
             .map(claim -> claim.at("/metadata/name").textValue())
             .toList());
     assertThat(names(container().get("volumeMounts"))).isEqualTo(volumes);
@@ -120,11 +120,11 @@ class KubernetesTest {
 
   @Test
   @DisplayName(
-      "no probe restarts a node within a day because one of its groups waits for an operator")
+      "the probes let a node run for at least a day while one of its groups waits for an operator")
   void waitsForAnOperator() throws IOException {
-    var sets = List.of(set(), objects("application.yaml").get("StatefulSet/shop"));
-    for (var set : sets) {
-      var container = set.at("/spec/template/spec/containers/0");
+    var statefulSets = List.of(statefulSet(), objects("application.yaml").get("StatefulSet/shop"));
+    for (var statefulSet : statefulSets) {
+      var container = statefulSet.at("/spec/template/spec/containers/0");
       var startup = container.get("startupProbe");
       assertThat(
               startup.get("periodSeconds").intValue() * startup.get("failureThreshold").intValue())
@@ -138,14 +138,14 @@ class KubernetesTest {
   @DisplayName("--cluster names every pod of the StatefulSet")
   void cluster() {
     var peers = option("--cluster").split(",");
-    assertThat(peers).hasSize(set().at("/spec/replicas").intValue());
+    assertThat(peers).hasSize(statefulSet().at("/spec/replicas").intValue());
     for (var i = 0; i < peers.length; i++) {
       assertThat(peers[i]).isEqualTo("pekko-raft-" + i + "=pekko-raft-" + i + ".pekko-raft:7401");
     }
   }
 
   @Test
-  @DisplayName("a node has the name of its pod, and its data on the volume")
+  @DisplayName("a node uses the name of its pod as its id, and stores its data on the volume")
   void identity() {
     assertThat(option("--id")).isEqualTo("$(POD_NAME)");
     assertThat(option("--data")).startsWith("/data/");
@@ -208,16 +208,16 @@ class KubernetesTest {
   @DisplayName("the objects in application.yaml refer to each other correctly")
   void applicationReferences() throws IOException {
     var all = objects("application.yaml");
-    var set = all.get("StatefulSet/shop");
-    var container = set.at("/spec/template/spec/containers/0");
+    var statefulSet = all.get("StatefulSet/shop");
+    var container = statefulSet.at("/spec/template/spec/containers/0");
     assertThat(names(all.get("Service/shop").at("/spec/ports")))
         .isEqualTo(names(container.get("ports")));
-    assertThat(set.at("/spec/podManagementPolicy").textValue()).isEqualTo("Parallel");
+    assertThat(statefulSet.at("/spec/podManagementPolicy").textValue()).isEqualTo("Parallel");
     assertThat(container.get("command").toString()).contains("/config/application.conf");
     assertThat(container.at("/lifecycle/preStop/exec/command/1").textValue())
         .isEqualTo("/config/pre-stop.sh");
     assertThat(all)
-        .containsKey("ServiceAccount/" + set.at("/spec/template/spec/serviceAccountName").asText());
+        .containsKey("ServiceAccount/" + statefulSet.at("/spec/template/spec/serviceAccountName").asText());
     assertThat(all.get("RoleBinding/shop").at("/roleRef/name").textValue()).isEqualTo("shop");
     var rule = all.get("Role/shop").at("/rules/0");
     assertThat(rule.at("/resources/0").textValue()).isEqualTo("statefulsets/scale");
@@ -226,8 +226,8 @@ class KubernetesTest {
 
   @Test
   @DisplayName(
-      "a pod of the application gets replicas when it is added, keeps them when it is restarted,"
-          + " and has none when it is removed")
+      "an application pod receives replicas after a scale-up, and is drained by a scale-down but not"
+          + " by a restart")
   void scaling(@TempDir Path directory) throws Exception {
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/curl")), "This test needs /usr/bin/curl.");
     try (var pods = new ShopPods(directory, objects("application.yaml").get("ConfigMap/shop"))) {
@@ -242,7 +242,8 @@ class KubernetesTest {
 
       pods.scale(3);
       assertThat(pods.stateOf("shop-3")).isEqualTo(PlacementStatus.State.DRAINED);
-      pods.awaitForgotten("shop-3"); // Until then, it would return as a drained node.
+      // While the placement still lists shop-3, a new pod of that name would count as drained.
+      pods.awaitRemovalFromPlacement("shop-3");
 
       pods.scale(4);
       pods.awaitReplicas("shop-3");

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+/** Checks the links in the Markdown files of the repository's root and of docs. */
 class LinksTest {
   private static final Pattern CODE = Pattern.compile("```.*?```|`[^`\n]*`", Pattern.DOTALL);
   private static final Pattern LINK =
@@ -47,7 +48,7 @@ class LinksTest {
     }
   }
 
-  /** The anchors that GitHub creates for distinct headings. */
+  /** The anchors that GitHub creates for the headings, without the numeric suffixes of repeated headings. */
   private static List<String> anchors(Path document) throws IOException {
     return HEADING
         .matcher(Files.readString(document))

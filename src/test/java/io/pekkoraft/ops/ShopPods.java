@@ -31,18 +31,17 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The pods of ops/kubernetes/application.yaml, each as an actor system with an address of its own.
- * This class simulates Kubernetes.
+ * Simulates Kubernetes for the example application "shop" in ops/kubernetes/application.yaml. Each pod is an actor system with its own loopback address. A stub of the API server tells the pods' preStop hook the size of the StatefulSet.
  */
 final class ShopPods implements AutoCloseable {
   private static final String TOKEN = "0123456789abcdef";
-  private static final String SCALE = "/apis/apps/v1/namespaces/test/statefulsets/shop/scale";
+  private static final String SCALE_PATH = "/apis/apps/v1/namespaces/test/statefulsets/shop/scale";
 
   private final Path directory;
   private final JsonNode files;
   private final int nodePort = FreePorts.next();
   private final int httpPort = FreePorts.next();
-  private final HttpServer kubernetes;
+  private final HttpServer apiServer;
   private final List<ActorSystem<Void>> pods = new ArrayList<>();
   private volatile int size;
 
@@ -53,16 +52,17 @@ final class ShopPods implements AutoCloseable {
     this.directory = directory;
     this.files = configMap.get("data");
     Files.writeString(directory.resolve("token"), TOKEN);
-    kubernetes = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    kubernetes.createContext("/", this::answer);
-    kubernetes.start();
+    apiServer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    apiServer.createContext("/", this::handleScaleRequest);
+    apiServer.start();
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void handleScaleRequest(HttpExchange exchange) throws IOException {
     var isAllowed =
-        exchange.getRequestURI().getPath().equals(SCALE)
+        exchange.getRequestURI().getPath().equals(SCALE_PATH)
             && ("Bearer " + TOKEN).equals(exchange.getRequestHeaders().getFirst("Authorization"));
-    // Kubernetes leaves out spec.replicas if it is 0. The hook must not read status.replicas.
+    // Kubernetes omits spec.replicas if it is 0. status.replicas is wrong on purpose, so that the
+    // test fails if the preStop hook reads that field instead.
     var scale =
         """
         {
@@ -83,12 +83,12 @@ final class ShopPods implements AutoCloseable {
   }
 
   /** Starts or stops pods, as Kubernetes does after {@code kubectl scale}. */
-  void scale(int next) throws Exception {
-    size = next;
-    while (pods.size() < next) {
+  void scale(int newSize) throws Exception {
+    size = newSize;
+    while (pods.size() < newSize) {
       pods.add(start(pods.size()));
     }
-    while (pods.size() > next) {
+    while (pods.size() > newSize) {
       var last = pods.size() - 1;
       runPreStop(last);
       var pod = pods.remove(last);
@@ -117,7 +117,7 @@ final class ShopPods implements AutoCloseable {
         .replace("127.0.0.1:8400", host(pod) + ":" + httpPort)
         .replace(
             "https://kubernetes.default.svc",
-            "http://127.0.0.1:" + kubernetes.getAddress().getPort())
+            "http://127.0.0.1:" + apiServer.getAddress().getPort())
         .replace("sleep 5", "");
   }
 
@@ -135,7 +135,7 @@ final class ShopPods implements AutoCloseable {
         .resolve();
   }
 
-  /** Starts a pod as docs/operations/kubernetes.md shows it for an application. */
+  /** Starts a pod with the application code that docs/operations/kubernetes.md shows. */
   private ActorSystem<Void> start(int pod) throws Exception {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", config(pod));
     var sharding = RaftSharding.get(system);
@@ -157,7 +157,7 @@ final class ShopPods implements AutoCloseable {
                 .anyMatch(store -> store.node().equals(pod) && store.replicas() > 0));
   }
 
-  void awaitForgotten(String pod) throws Exception {
+  void awaitRemovalFromPlacement(String pod) throws Exception {
     awaitUntil(() -> placement().stores().stream().noneMatch(store -> store.node().equals(pod)));
   }
 
@@ -192,7 +192,7 @@ final class ShopPods implements AutoCloseable {
 
   @Override
   public void close() {
-    kubernetes.stop(0);
+    apiServer.stop(0);
     pods.forEach(ActorSystem::terminate);
     pods.forEach(pod -> pod.getWhenTerminated().toCompletableFuture().join());
   }

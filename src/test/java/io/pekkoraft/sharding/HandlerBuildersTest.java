@@ -27,7 +27,7 @@ class HandlerBuildersTest {
       return new Open(0);
     }
 
-    private ReplyEffect<String, Cart> event(String event) {
+    private ReplyEffect<String, Cart> persist(String event) {
       return Effect().persist(event).thenNoReply();
     }
 
@@ -36,12 +36,12 @@ class HandlerBuildersTest {
       var builder = newCommandHandlerWithReplyBuilder();
       builder
           .forState(Open.class, open -> open.items() > 2)
-          .onCommand(Add.class, () -> event("full"));
+          .onCommand(Add.class, () -> persist("full"));
       builder
           .forStateType(Open.class)
-          .onCommand(Add.class, add -> event("add " + add.items()))
-          .onCommand(Pay.class, (open, pay) -> event("pay " + open.items()));
-      builder.forState(Paid.class::isInstance).onAnyCommand(command -> event("paid"));
+          .onCommand(Add.class, add -> persist("add " + add.items()))
+          .onCommand(Pay.class, (open, pay) -> persist("pay " + open.items()));
+      builder.forState(Paid.class::isInstance).onAnyCommand(command -> persist("paid"));
       return builder.build();
     }
 
@@ -72,7 +72,7 @@ class HandlerBuildersTest {
   }
 
   @Test
-  @DisplayName("event handlers depend on the state, and orElse adds those of another state")
+  @DisplayName("orElse combines the event handlers of two state types, and the state selects the handler")
   void events() {
     assertThat(cart.eventHandler().apply(new Open(2), "any")).isEqualTo(new Paid(2));
     assertThat(cart.eventHandler().apply(new Paid(2), "any")).isEqualTo(new Open(0));

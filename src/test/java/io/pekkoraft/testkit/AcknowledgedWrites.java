@@ -9,39 +9,39 @@ import java.util.TreeMap;
  * read must still see.
  */
 final class AcknowledgedWrites {
-  /** A lower bound for the rate of the clock by which a peer measures the age of its state. */
+  /** The slowest rate of a peer's clock, relative to virtual time. A peer with a slow clock underestimates the age of its state. */
   private static final double MIN_CLOCK_RATE = 0.9;
 
-  /** The highest acknowledged index at each virtual time, in nanoseconds. */
-  private final TreeMap<Long, Long> byTime = new TreeMap<>();
+  /** Maps a virtual time, in nanoseconds, to the highest log index that was acknowledged by then. */
+  private final TreeMap<Long, Long> highestIndexByTime = new TreeMap<>();
 
   /**
-   * A client receives the acknowledgement of the write at {@code index}.
+   * Records that a client has received the acknowledgement of the write at {@code index}.
    *
    * @param now in virtual nanoseconds
    */
   void add(long now, long index) {
-    byTime.merge(now, Math.max(index, latestAt(now)), Math::max);
+    highestIndexByTime.merge(now, Math.max(index, latestAt(now)), Math::max);
   }
 
   /** The highest index that was acknowledged at or before {@code time}. */
   private long latestAt(long time) {
-    var last = byTime.floorEntry(time);
+    var last = highestIndexByTime.floorEntry(time);
     return last == null ? 0 : last.getValue();
   }
 
   /** The index up to which a read that is sent at {@code now} must see all writes. */
-  long needed(ReadConsistency consistency, long now) {
+  long requiredIndex(ReadConsistency consistency, long now) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return atLeast.index().value();
     }
-    var stale = ((ReadConsistency.Stale) consistency).atMost();
-    return latestAt(now - (long) (stale.toNanos() / MIN_CLOCK_RATE));
+    var maxStaleness = ((ReadConsistency.Stale) consistency).atMost();
+    return latestAt(now - (long) (maxStaleness.toNanos() / MIN_CLOCK_RATE));
   }
 
   /** The highest index that was acknowledged. */
   long latest() {
-    return byTime.isEmpty() ? 0 : byTime.lastEntry().getValue();
+    return highestIndexByTime.isEmpty() ? 0 : highestIndexByTime.lastEntry().getValue();
   }
 
   /** Whether reads with this consistency may miss acknowledged writes. */

@@ -22,17 +22,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+/** Checks that a simulation fails with a clear message when the application's code is faulty. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class ApplicationMistakesTest {
   /** A command, query or result that no serializer accepts. */
-  private record Opaque() implements Command<Integer>, Query<Integer> {}
+  private record Unserializable() implements Command<Integer>, Query<Integer> {}
 
   /** Answers each command and query with the same result. */
-  private static final class Answering extends StateMachine<Integer> {
+  private static final class ConstantResultMachine extends StateMachine<Integer> {
     private final Object result;
 
-    private Answering(Object result) {
+    private ConstantResultMachine(Object result) {
       this.result = result;
     }
 
@@ -56,8 +57,8 @@ class ApplicationMistakesTest {
     assertThat(requests)
         .allSatisfy(
             request ->
-                assertThatThrownBy(() -> Simulation.of(() -> new Answering(result)).run(request))
-                    .hasMessageContaining("failed: " + Opaque.class.getName())
+                assertThatThrownBy(() -> Simulation.of(() -> new ConstantResultMachine(result)).run(request))
+                    .hasMessageContaining("failed: " + Unserializable.class.getName())
                     .hasMessageContaining("implements CborSerializable"));
   }
 
@@ -68,17 +69,17 @@ class ApplicationMistakesTest {
     assertNotSerializable(
         0,
         List.of(
-            cluster -> cluster.propose(cluster.awaitLeader(), new Opaque()),
-            cluster -> cluster.newClient().propose(new Opaque()),
-            cluster -> cluster.newGroupClient().propose(new Opaque()),
-            cluster -> cluster.newGroupClient().read(new Opaque())));
+            cluster -> cluster.propose(cluster.awaitLeader(), new Unserializable()),
+            cluster -> cluster.newClient().propose(new Unserializable()),
+            cluster -> cluster.newGroupClient().propose(new Unserializable()),
+            cluster -> cluster.newGroupClient().read(new Unserializable())));
   }
 
   @Test
   @DisplayName("a result that can't be serialized fails the run")
   void notSerializableResult() {
     assertNotSerializable(
-        new Opaque(),
+        new Unserializable(),
         List.of(
             cluster -> cluster.propose(cluster.awaitLeader(), new Mark("x")),
             cluster -> cluster.newClient().propose(new Mark("x")),
@@ -89,7 +90,7 @@ class ApplicationMistakesTest {
   @Test
   @DisplayName("a result may be an Optional, which Pekko's remoting serializes")
   void optionalResult() {
-    Simulation.of(() -> new Answering(Optional.of(new Mark("y"))))
+    Simulation.of(() -> new ConstantResultMachine(Optional.of(new Mark("y"))))
         .run(cluster -> cluster.newClient().propose(new Mark("x")));
   }
 
@@ -100,12 +101,12 @@ class ApplicationMistakesTest {
           new OutOfMemoryError("on purpose"),
           new NoClassDefFoundError("on purpose"));
 
-  /** Throws an error when it applies a command, or already when the peer starts. */
-  private static final class Fatal extends StateMachine<Integer> {
+  /** Throws an error when it applies a command or, with {@code atStart}, when the peer starts. */
+  private static final class ThrowingMachine extends StateMachine<Integer> {
     private final Error error;
     private final boolean atStart;
 
-    private Fatal(Error error, boolean atStart) {
+    private ThrowingMachine(Error error, boolean atStart) {
       this.error = error;
       this.atStart = atStart;
     }
@@ -133,12 +134,12 @@ class ApplicationMistakesTest {
 
   @Test
   @DisplayName(
-      "a run fails if a peer can't apply its log in the end, and the message has the cause")
+      "a run fails, naming the cause, if a peer still can't apply its log when the run ends")
   void canNotApply() {
     for (var error : ERRORS) {
       assertThatThrownBy(
               () ->
-                  Simulation.of(() -> new Fatal(error, false))
+                  Simulation.of(() -> new ThrowingMachine(error, false))
                       .run(
                           cluster -> {
                             cluster.propose(cluster.awaitLeader(), new Mark("x"));
@@ -150,12 +151,12 @@ class ApplicationMistakesTest {
   }
 
   @Test
-  @DisplayName("a run fails if a peer stops although its disk works, and the message has the cause")
+  @DisplayName("a run fails, naming the cause, if a peer stops although its disk works")
   void stopsByItself() {
     for (var error : ERRORS) {
       assertThatThrownBy(
               () ->
-                  Simulation.of(() -> new Fatal(error, true))
+                  Simulation.of(() -> new ThrowingMachine(error, true))
                       .run(cluster -> cluster.runFor(Duration.ofSeconds(1))),
               error.toString())
           .hasMessageMatching("(?s).*p\\d.1 (stopped by itself|was ended by).*on purpose.*");

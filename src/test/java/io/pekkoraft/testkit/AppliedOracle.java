@@ -12,30 +12,30 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Checks which commands the state machines apply (§5.4.3). */
+/** Checks that all state machines apply the same commands in the same order, each once (State Machine Safety, §5.4.3). */
 final class AppliedOracle {
   private final Oracles.Violations violations;
   private final LogOracle logs;
   private final Map<LogIndex, Applied> applied = new TreeMap<>();
   private final Map<PeerId, LogIndex> lastApplied = new TreeMap<>();
 
-  /** The commands that led to the state in a snapshot, by the index of the last one. */
+  /** For each snapshot, the commands that it includes, keyed by the index of the last command. */
   private final Map<LogIndex, CommandHistory> histories = new TreeMap<>();
 
   /** The index at which each command of a session took effect. */
-  private final Map<Numbered, LogIndex> numbered = new HashMap<>();
+  private final Map<SessionCommandId, LogIndex> sessionCommandIndexes = new HashMap<>();
 
-  private Effects effects = (index, term, command) -> {};
+  private Listener listener = (index, term, command) -> {};
 
   /** The command at an index, and the peer that applied it first. */
   private record Applied(PeerId peer, Command<?> command, Term term) {}
 
   /** Identifies a command of a session, also when it is retried. */
-  private record Numbered(SessionId session, long sequence) {}
+  private record SessionCommandId(SessionId session, long sequence) {}
 
   /** Receives each command when the first peer applies it, in the order of the log. */
   @FunctionalInterface
-  interface Effects {
+  interface Listener {
     void applied(LogIndex index, Term term, Command<?> command);
   }
 
@@ -44,8 +44,8 @@ final class AppliedOracle {
     this.logs = logs;
   }
 
-  void onEffect(Effects listener) {
-    effects = listener;
+  void onEffect(Listener listener) {
+    this.listener = listener;
   }
 
   void booted(PeerId peer) {
@@ -85,7 +85,7 @@ final class AppliedOracle {
         (other, last) ->
             violations.require(
                 !last.isAfter(index),
-                "no entry is skipped: %s skipped %s where %s applies %s",
+                "no entry is skipped: %s skipped %s, at which %s applies %s",
                 other,
                 index,
                 peer,
@@ -93,12 +93,12 @@ final class AppliedOracle {
     logs.entryAt(new LogPosition(term, index))
         .filter(entry -> entry.kind() == LogEntry.Kind.SESSION_COMMAND)
         .ifPresent(entry -> requireOneEffect(index, (SessionEntry.Command) SessionEntry.of(entry)));
-    effects.applied(index, term, command);
+    listener.applied(index, term, command);
   }
 
   private void requireOneEffect(LogIndex index, SessionEntry.Command command) {
     var number = command.number();
-    var before = numbered.putIfAbsent(new Numbered(number.session(), number.sequence()), index);
+    var before = sessionCommandIndexes.putIfAbsent(new SessionCommandId(number.session(), number.sequence()), index);
     violations.require(
         before == null || before.equals(index),
         "a numbered command takes effect once (thesis §6.3): %s was applied at %s and at %s",
@@ -114,28 +114,28 @@ final class AppliedOracle {
    * index must include the same commands.
    */
   void wrote(PeerId peer, CommandHistory history) {
-    var other = histories.putIfAbsent(history.last(), history);
+    var other = histories.putIfAbsent(history.lastIndex(), history);
     violations.require(
         other == null || other.commands().equals(history.commands()),
         "State Machine Safety (§5.4.3): %s has a snapshot of other commands up to %s",
         peer,
-        history.last());
+        history.lastIndex());
   }
 
-  /** The commands up to {@code last}; null if no peer has written a snapshot there. */
+  /** The commands up to index {@code last}; null if no peer has written a snapshot at that index. */
   CommandHistory historyThrough(LogIndex last) {
     return histories.get(last);
   }
 
   /**
-   * Checks a snapshot that has replaced the state of a peer: it must not be older than that state.
+   * Checks that a snapshot that a peer has restored is not older than the state that it replaces.
    */
   void restored(PeerId peer, LogPosition position) {
     logs.restored(peer, position);
     var before = lastApplied.getOrDefault(peer, LogIndex.ZERO);
     violations.require(
         position.index().isAtLeast(before),
-        "a state is never replaced by an older one: %s from %s to the snapshot at %s",
+        "a state is never replaced by an older one: %s had applied up to %s and restores the snapshot at %s",
         peer,
         before,
         position);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+/** Simulations of peers that are too busy to handle messages, or whose timeouts differ from those of the other peers. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class BusyStoriesTest {
@@ -45,8 +46,8 @@ class BusyStoriesTest {
 
   @Test
   @DisplayName(
-      "a leader does not step down if its only running follower pauses again for as long as it did"
-          + " before")
+      "a leader that has seen 400 ms delays does not step down when its only running follower is"
+          + " busy for 400 ms")
   void slowFollowerAlone() {
     simulation()
         .settings("election-timeout { min = 150 ms, max = 300 ms, max-extension-factor = 8 }")
@@ -71,7 +72,7 @@ class BusyStoriesTest {
 
   @Test
   @DisplayName(
-      "a busy peer handles and answers nothing, and afterwards handles all queued messages")
+      "a peer handles no messages while it is busy, and handles the queued ones afterwards")
   void busy() {
     simulation()
         .run(
@@ -128,7 +129,7 @@ class BusyStoriesTest {
 
   @Test
   @DisplayName(
-      "a leader's lease ends with the promises of its followers, even if its own timeout is longer")
+      "a lease expires by the followers' election timeout, even if the leader's timeout is longer")
   void leasesWithOtherTimeouts() {
     Simulation.of(Registers::new)
         .peers(3)

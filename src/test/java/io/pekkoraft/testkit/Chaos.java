@@ -19,17 +19,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Injects random faults and sends requests, all drawn from the seed. Each run first draws which
- * faults occur and how often (swarm testing), because with all kinds of faults in every run, some
- * would hide the effects of others.
+ * Injects random faults and sends requests, all drawn from the seed. Each run first chooses which kinds of faults occur, and how often (swarm testing). If every run had all kinds, some faults would hide the effects of others.
  */
 public final class Chaos {
-  private static final long MILLIS = 1_000_000;
+  private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** A client process crashes after this many requests on average. */
   private static final int REQUESTS_PER_CLIENT = 100;
 
-  /** After one request in this many, the clients pause, so that the group may become quiescent. */
+  /** The clients pause after this many requests on average, so that the group can become quiescent. */
   private static final int REQUESTS_PER_PAUSE = 30;
 
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
@@ -39,13 +37,14 @@ public final class Chaos {
   private final SplittableRandom random;
   private final MembershipChurn membershipChurn;
   private final Map<Fault, Double> probabilities = new EnumMap<>(Fault.class);
+  /** The probability that {@link #randomPeer} picks the last leader instead of choosing among all peers. */
   private final double leaderBias;
   private final Duration faultInterval;
   private final Duration requestInterval;
   private final int maxPending;
-  private final List<SimulatedClient> clients = new ArrayList<>();
+  private final List<SimulatedClient> sessionClients = new ArrayList<>();
   private final List<GroupClient> groupClients = new ArrayList<>();
-  private int proposed;
+  private int nextCommandNumber;
   private int leadersToDisturb;
 
   private enum Fault {
@@ -71,9 +70,9 @@ public final class Chaos {
   /** The requests that clients send during the run. */
   public interface Workload {
     /**
-     * Creates a command. No two commands may be equal.
+     * Creates a command that differs from all earlier commands.
      *
-     * @param number counts the commands from 0 on
+     * @param number the number of the command, starting at 0
      */
     Command<?> command(int number, RandomGenerator random);
 
@@ -110,7 +109,7 @@ public final class Chaos {
     drawNetwork();
     drawDisks();
     for (var i = 0; i < workload.sessionClients(); i++) {
-      clients.add(cluster.newClient());
+      sessionClients.add(cluster.newClient());
     }
     for (var i = 0; i < workload.groupClients(); i++) {
       groupClients.add(cluster.newGroupClient());
@@ -126,7 +125,7 @@ public final class Chaos {
   /**
    * Injects random faults for {@code duration} of virtual time.
    *
-   * @param commands creates a command from its number, which counts from 0 on; no two may be equal
+   * @param commands creates a distinct command for each number, starting at 0
    */
   public static void run(
       Cluster cluster, Duration duration, IntFunction<? extends Command<?>> commands) {
@@ -151,14 +150,14 @@ public final class Chaos {
 
   private void drawNetwork() {
     var unreliable = random.nextBoolean();
-    var slowest = random.nextInt(3) == 0 ? 5 + random.nextLong(150) : 1 + random.nextLong(5);
+    var maxLatencyMillis = random.nextInt(3) == 0 ? 5 + random.nextLong(150) : 1 + random.nextLong(5);
     var maxReplyDelay = logUniform(20, 2000).toNanos();
     cluster
         .network()
         .conditions(
             new Network.Conditions(
-                MILLIS / 20,
-                slowest * MILLIS,
+                NANOS_PER_MILLI / 20,
+                maxLatencyMillis * NANOS_PER_MILLI,
                 unreliable ? random.nextDouble() * 0.15 : 0,
                 unreliable ? random.nextDouble() * 0.2 : 0,
                 unreliable ? random.nextDouble() * 0.5 : 0,
@@ -166,10 +165,10 @@ public final class Chaos {
   }
 
   private void drawDisks() {
-    var slowest = random.nextInt(3) == 0 ? 1 + random.nextLong(60) : 1;
-    var failure = random.nextInt(4) == 0 ? 0.002 : 0;
+    var maxLatencyMillis = random.nextInt(3) == 0 ? 1 + random.nextLong(60) : 1;
+    var failureProbability = random.nextInt(4) == 0 ? 0.002 : 0;
     for (var id : peers()) {
-      cluster.disk(id).conditions(new Disk.Conditions(MILLIS / 10, slowest * MILLIS, failure));
+      cluster.disk(id).conditions(new Disk.Conditions(NANOS_PER_MILLI / 10, maxLatencyMillis * NANOS_PER_MILLI, failureProbability));
     }
   }
 
@@ -184,7 +183,7 @@ public final class Chaos {
    */
   private Duration logUniform(double fromMillis, double toMillis) {
     var millis = fromMillis * Math.pow(toMillis / fromMillis, random.nextDouble());
-    return Duration.ofNanos((long) (millis * MILLIS));
+    return Duration.ofNanos((long) (millis * NANOS_PER_MILLI));
   }
 
   private void run(Duration duration) {
@@ -199,7 +198,7 @@ public final class Chaos {
         }
       }
       membershipChurn.inject();
-      startSome();
+      restartSomeStoppedPeers();
     }
     leadersToDisturb = 0;
   }
@@ -220,8 +219,8 @@ public final class Chaos {
   }
 
   private void sendRequest() {
-    if (!clients.isEmpty() && random.nextInt(2) == 0) {
-      sendFromClient(random.nextInt(clients.size()));
+    if (!sessionClients.isEmpty() && random.nextInt(2) == 0) {
+      sendFromSessionClient(random.nextInt(sessionClients.size()));
       return;
     }
     if (!groupClients.isEmpty() && random.nextInt(2) == 0) {
@@ -236,7 +235,7 @@ public final class Chaos {
     if (query.isPresent()) {
       cluster.read(peer, query.get(), consistency());
     } else {
-      cluster.propose(peer, workload.command(proposed++, random));
+      cluster.propose(peer, workload.command(nextCommandNumber++, random));
     }
   }
 
@@ -244,19 +243,19 @@ public final class Chaos {
     if (group.pending() < maxPending) {
       workload
           .query(random)
-          .ifPresentOrElse(group::read, () -> group.propose(workload.command(proposed++, random)));
+          .ifPresentOrElse(group::read, () -> group.propose(workload.command(nextCommandNumber++, random)));
     }
   }
 
-  private void sendFromClient(int index) {
-    var client = clients.get(index);
+  private void sendFromSessionClient(int index) {
+    var client = sessionClients.get(index);
     if (random.nextInt(REQUESTS_PER_CLIENT) == 0) {
       client.crash();
-      clients.set(index, cluster.newClient());
+      sessionClients.set(index, cluster.newClient());
     } else if (client.pending() < maxPending) {
       var query = workload.query(random);
       if (query.isEmpty()) {
-        client.propose(workload.command(proposed++, random));
+        client.propose(workload.command(nextCommandNumber++, random));
       } else if (random.nextBoolean()) {
         client.read(query.get());
       } else {
@@ -282,7 +281,7 @@ public final class Chaos {
         : peers().get(random.nextInt(peers().size()));
   }
 
-  private void startSome() {
+  private void restartSomeStoppedPeers() {
     for (var id : peers()) {
       var chance = Math.min(0.5, (double) faultInterval.toNanos() / RESTART_DELAY.toNanos());
       if (!cluster.isRunning(id) && random.nextDouble() < chance) {
@@ -390,7 +389,7 @@ public final class Chaos {
 
   private void crashDuringWrite(PeerId victim) {
     cluster.later(
-        Duration.ofNanos(random.nextLong(20 * MILLIS)),
+        Duration.ofNanos(random.nextLong(20 * NANOS_PER_MILLI)),
         () -> {
           if (cluster.disk(victim).isWriting()) {
             crash(Fault.CRASH_DURING_WRITE, victim);

@@ -13,31 +13,31 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Under random faults no safety property is violated, and afterwards all peers recover and agree.
- * {@code -Dsim.seed=N} repeats one seed; {@code mvn -Psoak verify -Dsim.minutes=M} runs new seeds,
- * with {@code -Dsim.from=N} those from N on.
+ * Checks that random faults violate no safety property, and that all peers recover and agree afterwards.
+ *
+ * <p>{@code -Dsim.seed=N} repeats one seed. {@code mvn -Psoak verify -Dsim.minutes=M} runs new seeds for M minutes; add {@code -Dsim.from=N} to start at seed N.
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class ChaosTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 60);
   private static final Duration DURATION = Duration.ofSeconds(30);
-  private static final int PROGRESS_EVERY = 100;
-  private static final int[] PEERS = {5, 3, 5, 3, 4, 5, 3, 2, 5, 3, 7};
+  private static final int RUNS_PER_REPORT = 100;
+  private static final int[] GROUP_SIZES = {5, 3, 5, 3, 4, 5, 3, 2, 5, 3, 7};
 
-  /** The number of different changes of role that peers report. */
+  /** The number of distinct role transitions that a peer can report. */
   private static final int LEGAL_TRANSITIONS = 10;
 
   private final Coverage coverage = new Coverage();
 
   private double virtualSeconds;
   private long runs;
-  private final long began = System.nanoTime();
+  private final long startNanos = System.nanoTime();
 
   private void runSeed(long seed) {
     var run =
         Simulation.of(Registers::new)
-            .peers(PEERS[(int) (seed % PEERS.length)])
+            .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
             .seed(seed)
             .settings(Chaos.settings(seed))
             .checkHistory(RegisterOrder::requireLinearizable)
@@ -60,7 +60,7 @@ class ChaosTest {
   }
 
   private double wallSeconds() {
-    return (System.nanoTime() - began) / 1e9;
+    return (System.nanoTime() - startNanos) / 1e9;
   }
 
   private void report() {
@@ -78,9 +78,9 @@ class ChaosTest {
   @DisplayName(
       "under random faults, no acknowledged command is lost or applied twice, and all peers agree")
   void fixedSeeds() {
-    var only = Long.getLong("sim.seed");
-    if (only != null) {
-      runSeed(only);
+    var singleSeed = Long.getLong("sim.seed");
+    if (singleSeed != null) {
+      runSeed(singleSeed);
     } else {
       for (var seed = 1; seed <= SEEDS; seed++) {
         runSeed(seed);
@@ -89,7 +89,7 @@ class ChaosTest {
     report();
     System.out.println(coverage);
     assertThat(virtualSeconds).isGreaterThan(runs * DURATION.toSeconds());
-    if (only == null && SEEDS >= 60) {
+    if (singleSeed == null && SEEDS >= 60) {
       assertThat(coverage.of(Kind.TRANSITION)).hasSize(LEGAL_TRANSITIONS);
       assertThat(coverage.of(Kind.FAULT).keySet()).isEqualTo(Chaos.faults());
       assertThat(coverage.of(Kind.REQUEST)).containsOnlyKeys("DONE", "REFUSED", "UNKNOWN");
@@ -107,7 +107,7 @@ class ChaosTest {
   }
 
   @Test
-  @DisplayName("new seeds for -Dsim.minutes: no acknowledged command is lost or applied twice")
+  @DisplayName("in a soak run with new seeds, no acknowledged command is lost or applied twice")
   @EnabledIfSystemProperty(named = "sim.soak", matches = "true")
   void soak() {
     if (Long.getLong("sim.seed") != null) {
@@ -119,7 +119,7 @@ class ChaosTest {
     System.out.println("chaos: seeds from " + first + " on");
     for (var seed = first; wallSeconds() < seconds; seed++) {
       runSeed(seed);
-      if (runs % PROGRESS_EVERY == 0) {
+      if (runs % RUNS_PER_REPORT == 0) {
         report();
       }
     }

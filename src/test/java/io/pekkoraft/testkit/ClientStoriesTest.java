@@ -25,7 +25,7 @@ class ClientStoriesTest {
         .linearizable(Registers.OnKey.class, Registers.OnKey::key);
   }
 
-  private static void awaitEnd(Cluster cluster, Request<?> request) {
+  private static void awaitOutcome(Cluster cluster, Request<?> request) {
     cluster.await("a reply to " + request.message(), () -> request.outcome() != Outcome.PENDING);
   }
 
@@ -38,14 +38,14 @@ class ClientStoriesTest {
             SEEDS,
             cluster -> {
               var client = cluster.newClient();
-              awaitEnd(cluster, client.propose(new Put("k", "before")));
-              var asked = client.propose(new Put("k", "x"));
+              awaitOutcome(cluster, client.propose(new Put("k", "before")));
+              var write = client.propose(new Put("k", "x"));
               cluster.runFor(Duration.ofNanos(cluster.random().nextLong(2_000_000)));
               var old = cluster.lastLeader().orElseThrow();
               cluster.crash(old);
-              awaitEnd(cluster, asked);
-              assertThat(asked.outcome()).isEqualTo(Outcome.DONE);
-              assertThat(asked.result()).isEqualTo("before");
+              awaitOutcome(cluster, write);
+              assertThat(write.outcome()).isEqualTo(Outcome.DONE);
+              assertThat(write.result()).isEqualTo("before");
               cluster.start(old);
             });
   }
@@ -62,10 +62,10 @@ class ClientStoriesTest {
             SEEDS,
             cluster -> {
               var client = cluster.newClient();
-              awaitEnd(cluster, client.propose(new Put("k", "0")));
-              var longest = Duration.ofMillis(80);
+              awaitOutcome(cluster, client.propose(new Put("k", "0")));
+              var maxDelay = Duration.ofMillis(80);
               // Late replies cause requests to be sent again.
-              cluster.network().delayReplies(longest, longest);
+              cluster.network().delayReplies(maxDelay, maxDelay);
               var requests = new ArrayList<Request<String>>();
               for (var i = 1; i <= 12; i++) {
                 requests.add(client.propose(new Put("k", "" + i)));
@@ -73,7 +73,7 @@ class ClientStoriesTest {
                 cluster.restart(cluster.peers().stream().skip(i % 3).findFirst().orElseThrow());
               }
               cluster.network().makeReliable();
-              requests.forEach(request -> awaitEnd(cluster, request));
+              requests.forEach(request -> awaitOutcome(cluster, request));
             });
   }
 
@@ -87,20 +87,20 @@ class ClientStoriesTest {
             cluster -> {
               var one = cluster.newClient();
               var two = cluster.newClient();
-              awaitEnd(cluster, one.propose(new Put("one", "a")));
-              awaitEnd(cluster, two.propose(new Put("two", "b")));
+              awaitOutcome(cluster, one.propose(new Put("one", "a")));
+              awaitOutcome(cluster, two.propose(new Put("two", "b")));
               cluster.isolate(cluster.awaitLeader());
               var first = one.propose(new Put("one", "c"));
               var second = two.propose(new Put("two", "d"));
-              awaitEnd(cluster, first);
-              awaitEnd(cluster, second);
+              awaitOutcome(cluster, first);
+              awaitOutcome(cluster, second);
               assertThat(first.result()).isEqualTo("a");
               assertThat(second.result()).isEqualTo("b");
             });
   }
 
   @Test
-  @DisplayName("a command that may have been applied before its session expired ends as unknown")
+  @DisplayName("the outcome of a command is unknown if its session expires before the client gets a reply")
   void expired() {
     simulation()
         .settings("sessions.expire-after = 200 ms")
@@ -108,22 +108,22 @@ class ClientStoriesTest {
         .overSeeds(
             SEEDS,
             cluster -> {
-              var away = cluster.newClient();
+              var disconnected = cluster.newClient();
               var other = cluster.newClient();
-              awaitEnd(cluster, away.propose(new Put("k", "before")));
-              away.dropReplies();
-              var lost = away.propose(new Put("k", "x"));
+              awaitOutcome(cluster, disconnected.propose(new Put("k", "before")));
+              disconnected.dropReplies();
+              var lost = disconnected.propose(new Put("k", "x"));
               cluster.runFor(Duration.ofMillis(5));
-              away.isolate();
+              disconnected.isolate();
               for (var i = 0; i < 8; i++) {
-                awaitEnd(cluster, other.propose(new Put("time", "passes " + i)));
+                awaitOutcome(cluster, other.propose(new Put("time", "passes " + i)));
                 cluster.runFor(Duration.ofMillis(50));
               }
-              away.reconnect();
-              awaitEnd(cluster, lost);
+              disconnected.reconnect();
+              awaitOutcome(cluster, lost);
               assertThat(lost.outcome()).isEqualTo(Outcome.UNKNOWN);
-              var next = away.propose(new Put("k", "y"));
-              awaitEnd(cluster, next);
+              var next = disconnected.propose(new Put("k", "y"));
+              awaitOutcome(cluster, next);
               assertThat(next.outcome()).isEqualTo(Outcome.DONE);
             });
   }
@@ -139,9 +139,9 @@ class ClientStoriesTest {
               cluster.awaitLeader();
               for (var i = 0; i < 10; i++) {
                 var written = client.propose(new Put("k", "" + i));
-                awaitEnd(cluster, written);
+                awaitOutcome(cluster, written);
                 var read = client.readInSession(new Get("k"));
-                awaitEnd(cluster, read);
+                awaitOutcome(cluster, read);
                 assertThat(read.result()).isEqualTo("" + i);
               }
             });

@@ -47,13 +47,13 @@ final class Clients {
     if (!AcknowledgedWrites.mayMissWrites(consistency)) {
       return ask(peer, query, shared.history().called(peer, query), read, done -> {});
     }
-    var needed = acknowledged.needed(consistency, shared.world().now());
+    var requiredIndex = acknowledged.requiredIndex(consistency, shared.world().now());
     return ask(
         peer,
         query,
         possiblyStaleReads.called(peer, query),
         read,
-        done -> shared.monotonicReads().explain(needed, done));
+        done -> shared.monotonicReads().explain(requiredIndex, done));
   }
 
   /** The highest index of a write that was acknowledged to one of these clients. */
@@ -65,22 +65,22 @@ final class Clients {
       PeerId peer,
       Object message,
       History.Call call,
-      Function<ActorRef<StatusReply<R>>, RaftMessage> ask,
-      Consumer<Request<R>> done) {
+      Function<ActorRef<StatusReply<R>>, RaftMessage> createMessage,
+      Consumer<Request<R>> onSuccess) {
     var node = shared.processes().reachable(peer).orElse(null);
     var request = new Request<R>(message, node, call);
-    shared.record(peer, (request.isRead() ? "is asked to read " : "is asked for ") + message);
+    shared.record(peer, (request.isRead() ? "is asked to read " : "is asked to propose ") + message);
     shared.requests().add(request);
     if (node == null) {
       request.answered(StatusReply.error(new NotLeader(Optional.empty())));
       return request;
     }
     shared.oracles().requested();
-    requireBound(node);
+    requirePendingWithinLimit(node);
     pending.merge(node, 1, Integer::sum);
     ActorRef<StatusReply<R>> replyTo =
-        StubActorRef.of(node, answer -> answered(node, request, answer, done));
-    shared.world().as(node, () -> shared.processes().reference(node).tell(ask.apply(replyTo)));
+        StubActorRef.of(node, answer -> answered(node, request, answer, onSuccess));
+    shared.world().as(node, () -> shared.processes().reference(node).tell(createMessage.apply(replyTo)));
     return request;
   }
 
@@ -89,7 +89,7 @@ final class Clients {
    * {@code reads.max-pending} allow together. The check is skipped while requests may still wait in
    * the mailbox of a paused or busy peer.
    */
-  private void requireBound(Node node) {
+  private void requirePendingWithinLimit(Node node) {
     var settings = shared.settings();
     var maxPending = settings.proposals().maxPending() + settings.reads().maxPending();
     var unanswered = pending.getOrDefault(node, 0);
@@ -108,16 +108,16 @@ final class Clients {
   }
 
   private <R> void answered(
-      Node node, Request<R> request, StatusReply<R> answer, Consumer<Request<R>> done) {
+      Node node, Request<R> request, StatusReply<R> answer, Consumer<Request<R>> onSuccess) {
     pending.merge(node, -1, Integer::sum);
     try {
       request.answered(answer);
       shared.trace().record(shared.world().now(), node, 0, request::toString);
       if (answer.isSuccess()) {
-        done.accept(request);
+        onSuccess.accept(request);
       }
     } catch (AssertionError e) {
-      shared.world().fail(e); // An error thrown here would only stop the peer.
+      shared.world().fail(e); // Throwing here would stop the peer without failing the run.
     }
   }
 }

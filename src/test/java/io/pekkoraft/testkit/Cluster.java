@@ -68,10 +68,10 @@ public final class Cluster {
         .stateCheck()
         .interval()
         .ifPresent(
-            // A leader appends a no-op for each state check. The limit allows for several peers
-            // that believe that they lead, and for fast clocks.
-            every ->
-                oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / every.toNanos())));
+            // A leader appends one no-op for each state check. The oracle's limit on no-ops is
+            // higher, because several peers may act as leaders at once and clocks may run fast.
+            interval ->
+                oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / interval.toNanos())));
     this.processes = new Processes(world, trace, oracles, network, founders, machine, config);
     this.shared =
         new SimulatedClient.Shared(
@@ -96,7 +96,7 @@ public final class Cluster {
 
   // Processes.
 
-  /** Starts the process of a peer if it does not run. The peer recovers from its disk. */
+  /** Starts the process of a peer unless it is already running. The peer recovers from its disk. */
   public void start(PeerId id) {
     processes.start(network.requirePeer(id));
   }
@@ -172,7 +172,7 @@ public final class Cluster {
   /**
    * Changes the speed of a process's clock.
    *
-   * @param rate above 0; 1.01 is one per cent fast
+   * @param rate the speed relative to virtual time, above 0; at 1.01 the clock runs 1% fast
    */
   public void drift(PeerId id, double rate) {
     if (!(rate > 0)) {
@@ -246,11 +246,12 @@ public final class Cluster {
     return network;
   }
 
+  /** The disk of a peer, for injecting faults. */
   public Disk disk(PeerId id) {
     return processes.disk(network.requirePeer(id));
   }
 
-  /** From now on, a sync of any disk takes between {@code min} and three times as long. */
+  /** From now on, a sync of any disk takes between {@code min} and three times {@code min}. */
   public void slowDisks(Duration min) {
     var nanos = min.toNanos();
     ids.forEach(id -> disk(id).conditions(new Disk.Conditions(nanos, 3 * nanos, 0)));
@@ -312,14 +313,14 @@ public final class Cluster {
       PeerId id, Function<ActorRef<A>, RaftMessage> message, Consumer<A> answered) {
     var node = processes.reachable(network.requirePeer(id));
     node.ifPresent(
-        there -> {
-          var replyTo = StubActorRef.of(there, answered);
-          world.as(there, () -> processes.reference(there).tell(message.apply(replyTo)));
+        process -> {
+          var replyTo = StubActorRef.of(process, answered);
+          world.as(process, () -> processes.reference(process).tell(message.apply(replyTo)));
         });
     return node;
   }
 
-  /** The number of requests of {@link #propose} and {@link #read} that a peer has not answered. */
+  /** The number of requests sent with {@link #propose} or {@link #read} that a peer has not answered. */
   public int pending(PeerId id) {
     return clients.pending(network.requirePeer(id));
   }
@@ -341,7 +342,7 @@ public final class Cluster {
 
   // The group.
 
-  /** All peers, also those that do not run or are not members of the group. */
+  /** All peers, including those that are stopped or are not members of the group. */
   public SortedSet<PeerId> peers() {
     return Collections.unmodifiableSortedSet(ids);
   }
@@ -359,12 +360,12 @@ public final class Cluster {
     return ids.stream().filter(this::isRunning).toList();
   }
 
-  /** The peers that run and are not isolated. */
+  /** The peers that are running and are not isolated. */
   public List<PeerId> connected() {
     return running().stream().filter(id -> !network.isIsolated(id)).toList();
   }
 
-  /** The status of a peer; empty if it does not run or does not reply at once. */
+  /** The status of a peer; empty if the peer is stopped or does not reply at once. */
   public Optional<RaftStatus> status(PeerId id) {
     var answer = new ArrayList<RaftStatus>();
     if (this.<RaftStatus>ask(id, GetStatus::new, answer::add).isPresent()) {
@@ -449,16 +450,16 @@ public final class Cluster {
   public void replicate(Command<?> command, int count) {
     var deadline = world.now() + DEFAULT_TIMEOUT.toNanos();
     while (appliedBy(command) < count) {
-      var tried =
+      var attempts =
           connected().stream()
               .filter(id -> status(id).map(RaftStatus::isLeader).orElse(false))
               .map(id -> propose(id, command))
               .toList();
-      var retry = Math.min(deadline, world.now() + Duration.ofSeconds(2).toNanos());
-      while (world.now() < retry
+      var retryAt = Math.min(deadline, world.now() + Duration.ofSeconds(2).toNanos());
+      while (world.now() < retryAt
           && appliedBy(command) < count
-          && !tried.isEmpty()
-          && !tried.stream().allMatch(r -> r.outcome() == Request.Outcome.REFUSED)) {
+          && !attempts.isEmpty()
+          && !attempts.stream().allMatch(r -> r.outcome() == Request.Outcome.REFUSED)) {
         runFor(Duration.ofMillis(5));
       }
       if (appliedBy(command) < count) {
@@ -471,7 +472,7 @@ public final class Cluster {
                     applyFailures(),
                     count,
                     DEFAULT_TIMEOUT,
-                    tried.isEmpty() ? command + ", because there is no leader" : tried.get(0)));
+                    attempts.isEmpty() ? command + ", because there is no leader" : attempts.get(0)));
       }
     }
   }
@@ -535,7 +536,7 @@ public final class Cluster {
   }
 
   /**
-   * The peers that can't apply their logs, with the reasons, as the beginning of an error message.
+   * A prefix for error messages, with one line for each peer that can't apply its log, and the reason.
    */
   private String applyFailures() {
     return oracles.applyFailures().entrySet().stream()
@@ -558,8 +559,7 @@ public final class Cluster {
   }
 
   /**
-   * Ends the faults of the network and the disks and the delays of {@link #slowHandler}, starts all
-   * peers, and waits for a leader.
+   * Ends all network faults, disk faults and {@link #slowHandler} delays. Then starts all peers and waits for a leader.
    */
   public void recover() {
     endFaults();
@@ -588,7 +588,7 @@ public final class Cluster {
   /** Requires that running peers which have applied the same commands hold equal states. */
   void compareStates() {
     running().forEach(processes::compareState);
-    runFor(Duration.ZERO); // Throws the differences that were found.
+    runFor(Duration.ZERO); // Throws an AssertionError if a comparison has failed.
   }
 
   /** The initial settings of all peers. */

@@ -10,15 +10,15 @@ import java.util.List;
 final class CommandHistory {
   private static final CommandHistory NONE = new CommandHistory(null, LogIndex.ZERO, null, 0);
 
-  private final CommandHistory before;
-  private final LogIndex last;
+  private final CommandHistory previous;
+  private final LogIndex lastIndex;
   private final Command<?> command;
   private final int size;
   private List<Command<?>> commands;
 
-  private CommandHistory(CommandHistory before, LogIndex last, Command<?> command, int size) {
-    this.before = before;
-    this.last = last;
+  private CommandHistory(CommandHistory previous, LogIndex lastIndex, Command<?> command, int size) {
+    this.previous = previous;
+    this.lastIndex = lastIndex;
     this.command = command;
     this.size = size;
   }
@@ -27,12 +27,14 @@ final class CommandHistory {
     return NONE;
   }
 
-  CommandHistory and(LogIndex index, Command<?> next) {
+  /** A new history that ends with {@code next}, which was applied at {@code index}. */
+  CommandHistory append(LogIndex index, Command<?> next) {
     return new CommandHistory(this, index, next, size + 1);
   }
 
-  LogIndex last() {
-    return last;
+  /** The log index of the last command; zero if the history is empty. */
+  LogIndex lastIndex() {
+    return lastIndex;
   }
 
   int size() {
@@ -43,7 +45,7 @@ final class CommandHistory {
   List<Command<?>> commands() {
     if (commands == null) {
       var all = new ArrayList<Command<?>>(Collections.nCopies(size, null));
-      for (var history = this; history.before != null; history = history.before) {
+      for (var history = this; history.previous != null; history = history.previous) {
         all.set(history.size - 1, history.command);
       }
       commands = Collections.unmodifiableList(all);

@@ -30,20 +30,20 @@ final class ConfigurationOracle {
   private final Disks disks;
   private final Set<GroupId> groups = new HashSet<>();
 
-  /** The last index in the log of each term's leader when it was elected. */
-  private final Map<Term, LogIndex> electedAt = new TreeMap<>();
+  /** For each term, the last log index of its leader at the time of the election. */
+  private final Map<Term, LogIndex> lastIndexAtElection = new TreeMap<>();
 
   /** The indexes of the configurations that each term's leader has appended. */
-  private final Map<Term, TreeSet<LogIndex>> changesOf = new TreeMap<>();
+  private final Map<Term, TreeSet<LogIndex>> changeIndexesByTerm = new TreeMap<>();
 
   /** The configurations that peers have used, by the index of their entry. */
   private final TreeMap<LogIndex, Set<Configuration>> used = new TreeMap<>();
 
-  private final List<Lost> lost = new ArrayList<>();
+  private final List<LostDisk> lostDisks = new ArrayList<>();
   private LogIndex committed = LogIndex.ZERO;
 
   /** A lost disk. Votes and acknowledgements that were sent before the loss may still count. */
-  private record Lost(PeerId peer, PersistentState disk) {}
+  private record LostDisk(PeerId peer, PersistentState disk) {}
 
   ConfigurationOracle(Oracles.Violations violations, Disks disks) {
     this.violations = violations;
@@ -63,24 +63,24 @@ final class ConfigurationOracle {
     return 2 * peers.stream().filter(agreeing::contains).count() > peers.size();
   }
 
-  /** Those of {@code peers} whose votes and acknowledgements count in {@code configuration}. */
-  private Set<PeerId> known(Configuration configuration, Stream<PeerId> peers) {
+  /** The peers whose votes and acknowledgements count: those whose incarnation matches {@code configuration}. */
+  private Set<PeerId> countablePeers(Configuration configuration, Stream<PeerId> peers) {
     return peers
         .filter(peer -> disks.of(peer).isKnownTo(configuration, peer))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /**
-   * Records that a peer has become leader. Returns whether its voters are a quorum of the
+   * Records that a peer has become leader. Returns whether the peers that voted for it are a quorum of the
    * configuration in its log.
    *
    * @param voters the peers that voted for the leader
    */
   boolean electedByQuorum(PeerId leader, Term term, Set<PeerId> voters) {
     var disk = disks.of(leader);
-    electedAt.put(term, disk.last());
-    var counting = known(disk.configuration(), voters.stream());
-    addLost(counting, disk.configuration(), gone -> gone.holdsVote(term, leader));
+    lastIndexAtElection.put(term, disk.last());
+    var counting = countablePeers(disk.configuration(), voters.stream());
+    addPeersWithLostDisks(counting, disk.configuration(), lostDisk -> lostDisk.holdsVote(term, leader));
     return isQuorum(disk.configuration(), counting);
   }
 
@@ -90,21 +90,21 @@ final class ConfigurationOracle {
         .add(configuration.configuration());
   }
 
-  private void addLost(
+  private void addPeersWithLostDisks(
       Set<PeerId> counting, Configuration configuration, Predicate<PersistentState> condition) {
-    lost.stream()
-        .filter(gone -> condition.test(gone.disk()))
-        .filter(gone -> gone.disk().isKnownTo(configuration, gone.peer()))
-        .forEach(gone -> counting.add(gone.peer()));
+    lostDisks.stream()
+        .filter(lostDisk -> condition.test(lostDisk.disk()))
+        .filter(lostDisk -> lostDisk.disk().isKnownTo(configuration, lostDisk.peer()))
+        .forEach(lostDisk -> counting.add(lostDisk.peer()));
   }
 
   void lost(PeerId peer, PersistentState disk) {
-    lost.add(new Lost(peer, disk));
+    lostDisks.add(new LostDisk(peer, disk));
   }
 
   /**
    * Records that an entry is committed. Returns whether a quorum of the entry's configuration, or
-   * of a later configuration, has stored the entry. Disks that were lost since then count, too.
+   * of a later configuration, has stored the entry. A disk that stored the entry and was lost later also counts.
    *
    * @param holders the peers that have the entry on disk
    */
@@ -116,8 +116,8 @@ final class ConfigurationOracle {
         .distinct()
         .anyMatch(
             configuration -> {
-              var counting = known(configuration, holders.stream());
-              addLost(counting, configuration, gone -> gone.holds(position));
+              var counting = countablePeers(configuration, holders.stream());
+              addPeersWithLostDisks(counting, configuration, lostDisk -> lostDisk.holds(position));
               return isQuorum(configuration, counting);
             });
   }
@@ -126,7 +126,7 @@ final class ConfigurationOracle {
   boolean hasQuorum(Configuration configuration) {
     return isQuorum(
         configuration,
-        known(
+        countablePeers(
             configuration, Stream.concat(disks.peers().stream(), configuration.peers().stream())));
   }
 
@@ -141,14 +141,14 @@ final class ConfigurationOracle {
 
   /** Whether the group can lose the disk of {@code victim} without losing committed entries. */
   boolean canLoseDisk(PeerId victim) {
-    var left = disks.peers().stream().filter(peer -> !peer.equals(victim)).toList();
-    return inUse(left)
+    var remaining = disks.peers().stream().filter(peer -> !peer.equals(victim)).toList();
+    return inUse(remaining)
             .allMatch(
                 configuration ->
-                    isQuorum(configuration, known(configuration, left.stream()))
+                    isQuorum(configuration, countablePeers(configuration, remaining.stream()))
                         && (!configuration.isVoter(victim)
                             || configuration.incarnationOf(victim).isPresent()))
-        && (!disks.hasOrHadData(victim) || left.stream().anyMatch(disks::hasOrHadData));
+        && (!disks.isFounderThatHadData(victim) || remaining.stream().anyMatch(disks::isFounderThatHadData));
   }
 
   /** The configurations that are in use or may be used again. Some may not be on any disk yet. */
@@ -165,6 +165,7 @@ final class ConfigurationOracle {
     return used.tailMap(index, false).values().stream().flatMap(Set::stream);
   }
 
+  /** Checks an event that has become durable. Only one group may be founded, and each configuration must be a legal successor of the previous one. */
   void synced(PeerId peer, StoreEvent event) {
     if (event instanceof StoreEvent.GroupForced forced) {
       groups.add(forced.identity().group());
@@ -193,9 +194,9 @@ final class ConfigurationOracle {
     }
   }
 
-  /** Checks a configuration change that a leader starts with this message, if any. */
+  /** Checks each configuration entry that the leader sends for the first time. The previous configuration and an entry of the leader's own term must both be committed. */
   void sent(AppendEntries append) {
-    var own = changesOf.computeIfAbsent(append.term(), term -> new TreeSet<>());
+    var own = changeIndexesByTerm.computeIfAbsent(append.term(), term -> new TreeSet<>());
     var index = append.previous().index();
     for (var entry : append.entries()) {
       index = index.next();
@@ -204,14 +205,14 @@ final class ConfigurationOracle {
           && !own.contains(index)) {
         var before = own.lower(index);
         own.add(index);
-        var lastOfOthers = disks.of(append.from()).versionBefore(index);
-        var last = before == null ? lastOfOthers : before.max(lastOfOthers);
+        var previousOnDisk = disks.of(append.from()).versionBefore(index);
+        var last = before == null ? previousOnDisk : before.max(previousOnDisk);
         violations.require(
             append.committed().isAtLeast(last),
-            "one change at a time (§6): the one at %s is not committed, but the leader sends %s",
+            "one change at a time (§6): the configuration at %s is not committed, but the leader sends %s",
             last,
             append);
-        var elected = electedAt.get(append.term());
+        var elected = lastIndexAtElection.get(append.term());
         violations.require(
             elected == null || append.committed().isAfter(elected),
             "no change before an entry of the leader's term is committed (thesis §4.1): %s",

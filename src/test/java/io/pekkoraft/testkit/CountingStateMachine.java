@@ -12,7 +12,7 @@ import org.apache.pekko.serialization.JSerializer;
 /** A state machine that counts its commands. */
 public final class CountingStateMachine extends StateMachine<Integer> {
   /**
-   * A command with a name, so that commands differ. Its result is the number of commands so far.
+   * A command that increments the count and returns the new count. The name lets a test tell commands apart.
    */
   public record Mark(String name) implements Command<Integer>, CborSerializable {
     @Override
@@ -44,6 +44,7 @@ public final class CountingStateMachine extends StateMachine<Integer> {
     }
   }
 
+  /** A query that returns the number of applied commands. */
   public record Count() implements Query<Integer>, CborSerializable {}
 
   @Override

@@ -5,12 +5,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Counts the faults and events of one or more runs. */
+/** Counts the faults and events of simulation runs, so that a test can check which situations the runs have covered. */
 public final class Coverage {
   private final SortedMap<Kind, SortedMap<String, Long>> counts = new TreeMap<>();
 
   /** The kind of an event. */
   public enum Kind {
+    /** A fault is injected. */
     FAULT,
     /** A peer changes its role. */
     TRANSITION,
@@ -18,8 +19,9 @@ public final class Coverage {
     SNAPSHOT,
     /** The outcome of a request. */
     REQUEST,
-    /** Requests of clients with sessions, and errors in the replies. */
+    /** A client with a session sends a request, sends it again, or receives an error. */
     SESSION,
+    /** A peer becomes quiescent or wakes up. */
     QUIESCENCE
   }
 
@@ -42,6 +44,7 @@ public final class Coverage {
     return Collections.unmodifiableSortedMap(counts.getOrDefault(kind, new TreeMap<>()));
   }
 
+  /** One line with the number of faults and the number of distinct role transitions. */
   public String summary() {
     var faults = of(Kind.FAULT).values().stream().mapToLong(Long::longValue).sum();
     return faults + " faults, " + of(Kind.TRANSITION).size() + " kinds of transitions";

@@ -7,13 +7,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Makes two sources of nondeterminism in the JDK deterministic: {@code ThreadLocalRandom}, from
+ * Removes two sources of nondeterminism in the JDK from simulations: {@code ThreadLocalRandom}, from
  * which actors get their uids, and the default pool of {@code CompletableFuture}.
  */
 final class DeterministicJdk {
   private static final Object UNSAFE = unsafe();
   private static final long SEED_OFFSET =
-      (long) call("objectFieldOffset", field(Thread.class, "threadLocalRandomSeed"));
+      (long) callUnsafe("objectFieldOffset", field(Thread.class, "threadLocalRandomSeed"));
 
   static {
     routeAsyncPool();
@@ -24,15 +24,16 @@ final class DeterministicJdk {
   /** Sets the seed of this thread's {@code ThreadLocalRandom}. */
   static void seedThreadLocalRandom(long seed) {
     ThreadLocalRandom.current(); // The first call would overwrite the seed that is set below.
-    call("putLong", Thread.currentThread(), SEED_OFFSET, seed);
+    callUnsafe("putLong", Thread.currentThread(), SEED_OFFSET, seed);
   }
 
+  /** Replaces the default pool of {@code CompletableFuture}, so that a task that a simulated node submits runs on that node. All other tasks still run on the original pool. */
   private static void routeAsyncPool() {
     CompletableFuture.completedFuture(null); // Initializes the class.
     var field = field(CompletableFuture.class, "ASYNC_POOL");
-    var base = call("staticFieldBase", field);
-    var offset = (long) call("staticFieldOffset", field);
-    var original = (Executor) call("getObject", base, offset);
+    var base = callUnsafe("staticFieldBase", field);
+    var offset = (long) callUnsafe("staticFieldOffset", field);
+    var original = (Executor) callUnsafe("getObject", base, offset);
     Executor routed =
         task -> {
           var node = World.currentNode();
@@ -42,7 +43,7 @@ final class DeterministicJdk {
             node.execute(task);
           }
         };
-    call("putObjectVolatile", base, offset, routed);
+    callUnsafe("putObjectVolatile", base, offset, routed);
   }
 
   private static Field field(Class<?> type, String name) {
@@ -57,8 +58,7 @@ final class DeterministicJdk {
   }
 
   /**
-   * {@code sun.misc.Unsafe}, by reflection: naming it in code causes a warning that can't be
-   * suppressed.
+   * Obtains {@code sun.misc.Unsafe} by reflection, because a direct reference causes a compiler warning that can't be suppressed.
    */
   private static Object unsafe() {
     try {
@@ -70,9 +70,9 @@ final class DeterministicJdk {
     }
   }
 
-  private static Object call(String name, Object... arguments) {
+  private static Object callUnsafe(String name, Object... arguments) {
     for (var method : UNSAFE.getClass().getMethods()) {
-      if (method.getName().equals(name) && fits(method, arguments)) {
+      if (method.getName().equals(name) && acceptsArguments(method, arguments)) {
         try {
           return method.invoke(UNSAFE, arguments);
         } catch (ReflectiveOperationException e) {
@@ -84,7 +84,7 @@ final class DeterministicJdk {
         "This JDK has no method sun.misc.Unsafe." + name + ", which simulations need. Use JDK 17.");
   }
 
-  private static boolean fits(Method method, Object[] arguments) {
+  private static boolean acceptsArguments(Method method, Object[] arguments) {
     var types = method.getParameterTypes();
     if (types.length != arguments.length) {
       return false;

@@ -17,14 +17,13 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * The disk of a peer, which outlives its processes. A write to the journal survives a crash or a
- * power loss completely or not at all.
+ * The simulated disk of a peer. Its content survives restarts of the peer's process. Journal writes are atomic: after a crash or a power loss, a write is either complete or missing.
  */
 public final class Disk {
-  private static final long MILLIS = 1_000_000;
+  private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** The longest duration of a file operation, as a multiple of the longest sync. */
-  private static final int MAX_FILE_SYNCS = 5;
+  private static final int FILE_OPERATION_LATENCY_FACTOR = 5;
 
   private final World world;
   private final PeerId peer;
@@ -38,8 +37,9 @@ public final class Disk {
   private long busyUntil;
   private long stalledUntil;
   private long fullUntil;
-  private Node failed;
+  private Node nodeWithFailedWrite;
 
+  /** One serialized event in the journal. */
   static final class Record {
     private final String persistenceId;
     private final long sequenceNr;
@@ -49,7 +49,7 @@ public final class Disk {
     private final String manifest;
     private final int size;
     private byte[] bytes;
-    private Object read;
+    private Object deserialized;
 
     Record(
         String persistenceId,
@@ -89,11 +89,11 @@ public final class Disk {
      * Deserializes the event. The result is cached, because the journal is replayed at each boot.
      */
     Object read(Serialization serialization) {
-      if (read == null) {
-        read = serialization.deserialize(bytes, serializer, manifest).get();
+      if (deserialized == null) {
+        deserialized = serialization.deserialize(bytes, serializer, manifest).get();
         bytes = null;
       }
-      return read;
+      return deserialized;
     }
   }
 
@@ -109,12 +109,13 @@ public final class Disk {
   /**
    * The latency and reliability of a disk.
    *
-   * @param maxNanos the longest time of a sync; above {@code minNanos}
-   * @param failure the probability that a write fails; a failed write may still have reached the
+   * @param minNanos the shortest duration of a sync
+   * @param maxNanos the longest duration of a sync; above {@code minNanos}
+   * @param failureProbability the probability that a write fails; a failed write may still have reached the
    *     disk
    */
-  record Conditions(long minNanos, long maxNanos, double failure) {
-    static final Conditions FAST = new Conditions(MILLIS / 10, MILLIS, 0);
+  record Conditions(long minNanos, long maxNanos, double failureProbability) {
+    static final Conditions FAST = new Conditions(NANOS_PER_MILLI / 10, NANOS_PER_MILLI, 0);
   }
 
   Disk(World world, PeerId peer, Oracles oracles) {
@@ -124,16 +125,17 @@ public final class Disk {
     this.random = world.random();
   }
 
-  void conditions(Conditions now) {
-    conditions = now;
+  void conditions(Conditions conditions) {
+    this.conditions = conditions;
   }
 
+  /** Stalls the disk for {@code duration}: no write completes, not even one that is already in progress. */
   public void stall(Duration duration) {
     stalledUntil = Math.max(stalledUntil, world.now() + duration.toNanos());
     busyUntil = Math.max(busyUntil, stalledUntil);
   }
 
-  /** Writes fail for {@code duration}, because the disk is full. */
+  /** Simulates a full disk for {@code duration}, so that all writes fail. */
   public void fill(Duration duration) {
     fullUntil = Math.max(fullUntil, world.now() + duration.toNanos());
   }
@@ -155,7 +157,7 @@ public final class Disk {
 
   /** Whether a write of this process has failed. */
   boolean hasFailed(Node node) {
-    return failed == node;
+    return nodeWithFailedWrite == node;
   }
 
   boolean isWriting() {
@@ -206,9 +208,9 @@ public final class Disk {
   void write(Node node, List<Record> records, WriteCallback callback) {
     var write = new Write(records, callback);
     inProgress.addLast(write);
-    var takes = random.nextLong(conditions.minNanos(), conditions.maxNanos());
-    busyUntil = Math.max(world.now(), busyUntil) + takes;
-    var failing = conditions.failure() > 0 && random.nextDouble() < conditions.failure();
+    var latencyNanos = random.nextLong(conditions.minNanos(), conditions.maxNanos());
+    busyUntil = Math.max(world.now(), busyUntil) + latencyNanos;
+    var failing = conditions.failureProbability() > 0 && random.nextDouble() < conditions.failureProbability();
     finishAt(busyUntil, node, write, failing);
   }
 
@@ -234,7 +236,7 @@ public final class Disk {
       sync(write);
     }
     if (isFull || failing) {
-      failed = node;
+      nodeWithFailedWrite = node;
       var reason = isFull ? "no space left on the simulated disk" : "a simulated disk failure";
       world.as(node, () -> write.callback().failed(new IOException(reason)));
     } else {
@@ -251,9 +253,7 @@ public final class Disk {
   }
 
   /**
-   * Runs {@code then} after the latency of a read. Writes that survived a kill in the operating
-   * system's cache are synced first, because the production journal also syncs the events that it
-   * recovers before it uses them.
+   * Runs {@code then} after the latency of a read. Writes that a killed process left in the operating system's cache are synced first, as the production journal does during recovery.
    */
   void afterReading(Node node, Runnable then) {
     world.after(
@@ -267,13 +267,13 @@ public final class Disk {
   }
 
   /**
-   * Runs blocking file operations after a delay that stands for their duration. In production they
+   * Runs blocking file operations after a delay that simulates their duration. In production they
    * block a separate thread, so the node's actors continue meanwhile.
    */
   void afterBlocking(Node node, Runnable work) {
-    var takes = random.nextLong(conditions.minNanos(), MAX_FILE_SYNCS * conditions.maxNanos());
+    var latencyNanos = random.nextLong(conditions.minNanos(), FILE_OPERATION_LATENCY_FACTOR * conditions.maxNanos());
     var begins = Math.max(world.now(), stalledUntil);
-    world.after(begins + takes - world.now(), () -> node.execute(work));
+    world.after(begins + latencyNanos - world.now(), () -> node.execute(work));
   }
 
   void deleteThrough(String persistenceId, long sequenceNr) {
@@ -283,12 +283,12 @@ public final class Disk {
   }
 
   /**
-   * The process is killed; the operating system keeps a prefix of the writes in progress.
+   * Simulates a kill of the process: the operating system keeps a prefix of the writes in progress.
    *
    * @return the number of lost writes
    */
   int kill() {
-    var kept = drawPrefix(inProgress);
+    var kept = randomPrefixLength(inProgress);
     for (var i = 0; i < kept; i++) {
       cached.addLast(inProgress.removeFirst());
     }
@@ -296,7 +296,7 @@ public final class Disk {
   }
 
   /**
-   * The machine loses power; the disk keeps a prefix of the writes that were not synced.
+   * Simulates a power loss: the disk keeps a prefix of the writes that were not synced.
    *
    * @return the number of lost writes
    */
@@ -304,13 +304,13 @@ public final class Disk {
     snapshots.losePower(random);
     cached.addAll(inProgress);
     inProgress.clear();
-    syncCached(drawPrefix(cached));
+    syncCached(randomPrefixLength(cached));
     var lost = cached.size();
     cached.clear();
     return lost + dropInProgress();
   }
 
-  private int drawPrefix(Deque<Write> writes) {
+  private int randomPrefixLength(Deque<Write> writes) {
     var kept = 0;
     while (kept < writes.size() && random.nextBoolean()) {
       kept++;

@@ -29,12 +29,12 @@ public final class DiskJournal extends AsyncWriteJournal {
   @Override
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
     List<Disk.Record> records = new ArrayList<>();
-    List<Optional<Exception>> noRejection = new ArrayList<>();
+    List<Optional<Exception>> noRejections = new ArrayList<>();
     for (AtomicWrite write : writes) {
       for (PersistentRepr event : CollectionConverters.asJava(write.payload())) {
-        records.add(record(event));
+        records.add(toRecord(event));
       }
-      noRejection.add(Optional.empty());
+      noRejections.add(Optional.empty());
     }
     Promise<Iterable<Optional<Exception>>> promise = Promise.apply();
     node.disk()
@@ -44,7 +44,7 @@ public final class DiskJournal extends AsyncWriteJournal {
             new Disk.WriteCallback() {
               @Override
               public void done() {
-                promise.success(noRejection);
+                promise.success(noRejections);
               }
 
               @Override
@@ -55,7 +55,7 @@ public final class DiskJournal extends AsyncWriteJournal {
     return promise.future();
   }
 
-  private Disk.Record record(PersistentRepr event) {
+  private Disk.Record toRecord(PersistentRepr event) {
     var payload = event.payload();
     var serializer = serialization.findSerializerFor(payload);
     return new Disk.Record(
@@ -70,7 +70,7 @@ public final class DiskJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
-    return read(
+    return afterDiskLatency(
         () -> {
           node.disk().deleteThrough(persistenceId, toSequenceNr);
           return null;
@@ -84,7 +84,7 @@ public final class DiskJournal extends AsyncWriteJournal {
       long toSequenceNr,
       long max,
       Consumer<PersistentRepr> replay) {
-    return read(
+    return afterDiskLatency(
         () -> {
           var events =
               node.disk().records(persistenceId).stream()
@@ -92,12 +92,12 @@ public final class DiskJournal extends AsyncWriteJournal {
                   .limit(max)
                   .toList();
           node.replays(events.size());
-          events.forEach(record -> replay.accept(event(record)));
+          events.forEach(record -> replay.accept(toPersistentRepr(record)));
           return null;
         });
   }
 
-  private PersistentRepr event(Disk.Record record) {
+  private PersistentRepr toPersistentRepr(Disk.Record record) {
     return PersistentRepr.apply(
         record.read(serialization),
         record.sequenceNr(),
@@ -110,21 +110,21 @@ public final class DiskJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    return read(
+    return afterDiskLatency(
         () -> {
           var records = node.disk().records(persistenceId);
           return records.isEmpty() ? 0L : records.get(records.size() - 1).sequenceNr();
         });
   }
 
-  private <T> Future<T> read(Supplier<T> reading) {
+  private <T> Future<T> afterDiskLatency(Supplier<T> operation) {
     Promise<T> promise = Promise.apply();
     node.disk()
         .afterReading(
             node,
             () -> {
               try {
-                promise.success(reading.get());
+                promise.success(operation.get());
               } catch (RuntimeException e) {
                 promise.failure(e);
               }

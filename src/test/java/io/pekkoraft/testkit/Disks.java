@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The persistent state of all peers, as the oracles derive it from the events. */
+/** The oracles' model of each peer's persistent state, derived from the store events that the peer has synced. */
 final class Disks {
   private final Configuration founders;
   private final Map<PeerId, PersistentState> states = new TreeMap<>();
@@ -25,6 +25,7 @@ final class Disks {
     return states.keySet();
   }
 
+  /** Records that a peer has lost its disk, and gives the peer an empty one. */
   void lost(PeerId peer) {
     lost.add(peer);
     states.put(peer, PersistentState.ofEmptyDisk());
@@ -42,8 +43,8 @@ final class Disks {
     return founders.contains(peer) && of(peer).hasGroup();
   }
 
-  /** Whether this peer is a founder that has or had the group's data. */
-  boolean hasOrHadData(PeerId peer) {
+  /** Whether this peer is a founder that has the group's data, or has recorded an incarnation mismatch after it lost that data. */
+  boolean isFounderThatHadData(PeerId peer) {
     return isFounderWithData(peer) || founders.contains(peer) && of(peer).hasIncarnationMismatch();
   }
 }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Checks votes and leaders (§5.2). */
+/** Checks the rules of elections (§5.2): a term has at most one leader, a peer casts at most one vote in a term, and a leader has the votes of a quorum. */
 final class ElectionOracle {
   private final Oracles.Violations violations;
   private final Disks disks;
@@ -23,7 +23,7 @@ final class ElectionOracle {
   private final Map<Ballot, PeerId> votes = new HashMap<>();
 
   /** The newest term in which each peer has sent a vote, an acknowledgement or entries. */
-  private final Map<PeerId, Term> promised = new TreeMap<>();
+  private final Map<PeerId, Term> newestSentTerm = new TreeMap<>();
 
   /**
    * Identifies a vote by the voter's disk instead of its id, because a voter that has lost its disk
@@ -42,7 +42,7 @@ final class ElectionOracle {
     return Optional.ofNullable(leaders.lastEntry()).map(Map.Entry::getValue);
   }
 
-  /** The newest term that has a leader. */
+  /** The newest term that has had a leader. */
   Term newestTerm() {
     return leaders.isEmpty() ? Term.ZERO : leaders.lastKey();
   }
@@ -53,7 +53,7 @@ final class ElectionOracle {
   }
 
   void sent(PeerId from, PeerId to, PeerMessage message) {
-    requireNewestTerm(from, message);
+    requireMonotonicTerm(from, message);
     if (message instanceof AppendEntries append) {
       requireOneLeader(from, append.term());
     } else if (message instanceof VoteReply vote && vote.granted()) {
@@ -64,14 +64,14 @@ final class ElectionOracle {
     }
   }
 
-  private void requireNewestTerm(PeerId from, PeerMessage message) {
-    var isPromise =
+  private void requireMonotonicTerm(PeerId from, PeerMessage message) {
+    var actsInTerm =
         message instanceof AppendEntries
             || message instanceof AppendAccepted
             || message instanceof RequestVote
             || (message instanceof VoteReply vote && vote.granted());
-    if (isPromise) {
-      var before = promised.put(from, message.term());
+    if (actsInTerm) {
+      var before = newestSentTerm.put(from, message.term());
       violations.require(
           before == null || !before.isNewerThan(message.term()),
           "a peer never acts in an older term: %s sends %s after a message of term %s",
@@ -128,6 +128,6 @@ final class ElectionOracle {
   }
 
   void diskLost(PeerId peer) {
-    promised.remove(peer);
+    newestSentTerm.remove(peer);
   }
 }

@@ -79,11 +79,11 @@ public final class Evolution<Input, State> {
     return new Evolution<>(
         ConfigFactory.load(),
         machine.emptyState(),
-        (state, command) -> after(state, handler.handle(CONTEXT, state, command)),
+        (state, command) -> stateAfter(state, handler.handle(CONTEXT, state, command)),
         machine::snapshotFormat);
   }
 
-  private static <State> State after(State state, Effect<?, State> effect) {
+  private static <State> State stateAfter(State state, Effect<?, State> effect) {
     return effect.newState().orElse(state);
   }
 
@@ -112,17 +112,17 @@ public final class Evolution<Input, State> {
    */
   @SafeVarargs
   public final void record(Path directory, Input... inputs) {
-    requireNone(directory, INPUT);
-    using(
+    requireNoRecordings(directory, INPUT);
+    withSerialization(
         serialization -> {
           var codec = new PekkoCommandCodec(serialization);
-          var states = format.apply(serialization);
+          var snapshotFormat = format.apply(serialization);
           var state = empty;
           for (var i = 0; i < inputs.length; i++) {
             state = handler.apply(state, inputs[i]);
             var name = name(i, inputs[i]);
             write(directory.resolve(name + INPUT), codec.encode(inputs[i]));
-            write(directory.resolve(name + STATE), Bytes.wrap(bytes(states, state)));
+            write(directory.resolve(name + STATE), Bytes.wrap(serialize(snapshotFormat, state)));
           }
           return null;
         });
@@ -136,8 +136,8 @@ public final class Evolution<Input, State> {
    * @throws IllegalStateException if the directory has recorded messages already
    */
   public void recordMessages(Path directory, Object... messages) {
-    requireNone(directory, MESSAGE);
-    using(
+    requireNoRecordings(directory, MESSAGE);
+    withSerialization(
         serialization -> {
           var codec = new PekkoCommandCodec(serialization);
           for (var i = 0; i < messages.length; i++) {
@@ -148,7 +148,7 @@ public final class Evolution<Input, State> {
   }
 
   /**
-   * Reads all recordings, and applies each input to the state that was recorded before it.
+   * Reads all recorded files. Applies each input to the state that was recorded before it, and compares the result with the state that was recorded after it.
    *
    * @throws AssertionError if nothing was recorded, a file can't be read, an input can't be
    *     applied, or the state is not the recorded one; the message names each file and the reason
@@ -160,7 +160,7 @@ public final class Evolution<Input, State> {
           "Nothing was recorded in " + directory + ". Record samples with the last release first.");
     }
     var problems =
-        using(
+        withSerialization(
             serialization -> {
               var found = new ArrayList<String>();
               new Replay(serialization, found).run(files);
@@ -177,12 +177,12 @@ public final class Evolution<Input, State> {
 
   private final class Replay {
     private final PekkoCommandCodec codec;
-    private final SnapshotFormat<State> states;
+    private final SnapshotFormat<State> snapshotFormat;
     private final List<String> problems;
 
     private Replay(Serialization serialization, List<String> problems) {
       this.codec = new PekkoCommandCodec(serialization);
-      this.states = format.apply(serialization);
+      this.snapshotFormat = format.apply(serialization);
       this.problems = problems;
     }
 
@@ -192,20 +192,20 @@ public final class Evolution<Input, State> {
         if (file.toString().endsWith(MESSAGE)) {
           read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
         } else if (file.toString().endsWith(INPUT)) {
-          before = step(file, before);
+          before = replayInput(file, before);
         }
       }
     }
 
-    /** Returns the state that was recorded, or null when it can't be read. */
+    /** Replays one input file. Returns the state that was recorded after the input, or null if that state can't be read. */
     @SuppressWarnings("unchecked") // The file was written from an Input.
-    private State step(Path file, State before) {
+    private State replayInput(Path file, State before) {
       var stateFile = Path.of(file.toString().replaceFirst("\\" + INPUT + "$", STATE));
       var input = (Input) read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
       var recorded =
           read(
               stateFile,
-              () -> states.read(new ByteArrayInputStream(Files.readAllBytes(stateFile))));
+              () -> snapshotFormat.read(new ByteArrayInputStream(Files.readAllBytes(stateFile))));
       if (before != null && input != null && recorded != null) {
         compare(file, before, input, recorded);
       }
@@ -214,12 +214,12 @@ public final class Evolution<Input, State> {
 
     private void compare(Path file, State before, Input input, State recorded) {
       try {
-        var now = handler.apply(before, input);
-        if (!now.equals(recorded) && !Arrays.equals(bytes(states, now), bytes(states, recorded))) {
+        var computed = handler.apply(before, input);
+        if (!computed.equals(recorded) && !Arrays.equals(serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
           problems.add(
               file.getFileName()
-                  + " leads to another state, so that peers of both versions would differ: "
-                  + now
+                  + " leads to another state, so peers of the old and the new version would diverge: "
+                  + computed
                   + " instead of "
                   + recorded);
         }
@@ -247,7 +247,7 @@ public final class Evolution<Input, State> {
     return String.format(Locale.ROOT, "%03d-%s", number + 1, sample.getClass().getSimpleName());
   }
 
-  private static <State> byte[] bytes(SnapshotFormat<State> format, State state) {
+  private static <State> byte[] serialize(SnapshotFormat<State> format, State state) {
     try {
       var out = new ByteArrayOutputStream();
       var frozen = format.freeze(state);
@@ -282,16 +282,16 @@ public final class Evolution<Input, State> {
     }
   }
 
-  private static void requireNone(Path directory, String kind) {
-    if (files(directory).stream().anyMatch(file -> file.toString().endsWith(kind))) {
+  private static void requireNoRecordings(Path directory, String suffix) {
+    if (files(directory).stream().anyMatch(file -> file.toString().endsWith(suffix))) {
       throw new IllegalStateException(
           directory
-              + " holds the recordings of a release, which are never changed: record into another"
+              + " already has recordings, which must not be overwritten. Record into another"
               + " directory.");
     }
   }
 
-  private <T> T using(Function<Serialization, T> work) {
+  private <T> T withSerialization(Function<Serialization, T> work) {
     var local =
         ConfigFactory.parseString("pekko { actor.provider = local, loglevel = ERROR }")
             .withFallback(config);

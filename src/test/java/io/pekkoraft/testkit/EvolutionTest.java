@@ -26,8 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The examples of docs/operations/upgrades.md: version 2 of an order has notes, and version 1 had
- * none.
+ * Tests {@link Evolution} with the examples of docs/operations/upgrades.md, in which version 2 of an order adds the field {@code notes}.
  */
 class EvolutionTest {
   @TempDir private Path recorded;
@@ -40,7 +39,7 @@ class EvolutionTest {
 
   record Order(long sum, List<String> notes) implements CborSerializable {}
 
-  abstract static class AnyOrders<State> extends RaftEntity<Add, Added, State> {
+  abstract static class AbstractOrders<State> extends RaftEntity<Add, Added, State> {
     @Override
     public CommandHandlerWithReply<Add, Added, State> commandHandler() {
       return newCommandHandlerWithReplyBuilder()
@@ -55,7 +54,7 @@ class EvolutionTest {
     }
   }
 
-  static final class Orders extends AnyOrders<OrderV1> {
+  static final class Orders extends AbstractOrders<OrderV1> {
     @Override
     public OrderV1 emptyState() {
       return new OrderV1(0);
@@ -67,7 +66,7 @@ class EvolutionTest {
     }
   }
 
-  static final class NewOrders extends AnyOrders<Order> {
+  static final class NewOrders extends AbstractOrders<Order> {
     @Override
     public Order emptyState() {
       return new Order(0, List.of());
@@ -111,8 +110,8 @@ class EvolutionTest {
         .withFallback(ConfigFactory.load());
   }
 
-  /** Without {@link OrderMigration#transform}, the notes are null. */
-  public static final class Renamed extends JacksonMigration {
+  /** An incomplete migration: it renames the class but does not add {@code notes}, which stay null. */
+  public static final class RenameOnlyMigration extends JacksonMigration {
     @Override
     public int currentVersion() {
       return 2;
@@ -130,12 +129,12 @@ class EvolutionTest {
   }
 
   @Test
-  @DisplayName("a new version reads the states of the last one with a JacksonMigration")
+  @DisplayName("with a JacksonMigration, a new version reads the states of the previous version")
   void migrates() {
     Evolution.of(new Orders()).record(recorded, new Added(1), new Added(41));
     Evolution.of(new Orders()).replay(recorded);
     var next = Evolution.of(new NewOrders());
-    assertThatThrownBy(() -> next.withConfig(migrating(Renamed.class)).replay(recorded))
+    assertThatThrownBy(() -> next.withConfig(migrating(RenameOnlyMigration.class)).replay(recorded))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(recorded.toString())
         .hasMessageContaining("002-Added.input can't be applied to the recorded state")
@@ -144,7 +143,7 @@ class EvolutionTest {
   }
 
   /** Reads orders of version 2 as those of version 1. */
-  public static final class Rollback extends JacksonMigration {
+  public static final class RollbackMigration extends JacksonMigration {
     @Override
     public int currentVersion() {
       return 2;
@@ -165,17 +164,17 @@ class EvolutionTest {
   @DisplayName("an old version ignores a field that the next one has added")
   void addedField() {
     Evolution.of(new NewOrders()).record(recorded, new Added(1), new Added(41));
-    Evolution.of(new Orders()).withConfig(migrating(Rollback.class)).replay(recorded);
+    Evolution.of(new Orders()).withConfig(migrating(RollbackMigration.class)).replay(recorded);
   }
 
   record Raise(long amount) implements Command<Long>, CborSerializable {}
 
-  /** Versions differ in {@code times}. */
+  /** Adds each amount multiplied by a factor. Different factors stand for different releases. */
   static final class Sum extends StateMachine<Long> {
-    private final int times;
+    private final int factor;
 
-    Sum(int times) {
-      this.times = times;
+    Sum(int factor) {
+      this.factor = factor;
     }
 
     @Override
@@ -188,13 +187,13 @@ class EvolutionTest {
       return newCommandHandlerBuilder()
           .onCommand(
               Raise.class,
-              (sum, added) -> Effect().persist(sum + times * added.amount()).thenReply(sum))
+              (sum, added) -> Effect().persist(sum + factor * added.amount()).thenReply(sum))
           .build();
     }
   }
 
   @Test
-  @DisplayName("a handler that computes another state than in the last release is reported")
+  @DisplayName("replay fails if a handler computes a different state than in the previous release")
   void differs() {
     Evolution.of(new Sum(1)).record(recorded, new Raise(1), new Raise(41));
     Evolution.of(new Sum(1)).replay(recorded);
@@ -221,7 +220,7 @@ class EvolutionTest {
     }
   }
 
-  private static String squeezed(String text) {
+  private static String normalizeWhitespace(String text) {
     return text.replaceAll("\\s+", " ");
   }
 
@@ -233,10 +232,10 @@ class EvolutionTest {
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
             .matcher(Files.readString(Path.of("docs/operations/upgrades.md")))
             .results()
-            .map(example -> squeezed(example.group(1)).strip())
+            .map(example -> normalizeWhitespace(example.group(1)).strip())
             .toList();
     assertThat(examples)
         .isNotEmpty()
-        .allSatisfy(example -> assertThat(squeezed(tests)).contains(example));
+        .allSatisfy(example -> assertThat(normalizeWhitespace(tests)).contains(example));
   }
 }

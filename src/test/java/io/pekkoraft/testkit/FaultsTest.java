@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+/** Checks that the simulated disk and network faults have their documented effects. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class FaultsTest {
@@ -41,7 +42,7 @@ class FaultsTest {
             });
   }
 
-  /** Whether a write that is in progress during the failure is there after a restart. */
+  /** Whether a write that is in progress during the failure survives a restart. */
   private static boolean survives(long seed, BiConsumer<Cluster, PeerId> failure) {
     var survived = new AtomicBoolean();
     simulation()
@@ -49,20 +50,20 @@ class FaultsTest {
         .seed(seed)
         .run(
             cluster -> {
-              var only = cluster.awaitLeader();
-              cluster.disk(only).stall(SECOND);
-              cluster.propose(only, new Mark("x"));
-              cluster.await("a write is in progress", () -> cluster.disk(only).isWriting());
-              failure.accept(cluster, only);
-              cluster.start(only);
+              var peer = cluster.awaitLeader();
+              cluster.disk(peer).stall(SECOND);
+              cluster.propose(peer, new Mark("x"));
+              cluster.await("a write is in progress", () -> cluster.disk(peer).isWriting());
+              failure.accept(cluster, peer);
+              cluster.start(peer);
               cluster.awaitLeader();
               cluster.runFor(SECOND);
-              survived.set(cluster.applied(only).contains(new Mark("x")));
+              survived.set(cluster.applied(peer).contains(new Mark("x")));
             });
     return survived.get();
   }
 
-  private static long survivors(BiConsumer<Cluster, PeerId> failure) {
+  private static long countSurvivingWrites(BiConsumer<Cluster, PeerId> failure) {
     return LongStream.rangeClosed(1, SEEDS).filter(seed -> survives(seed, failure)).count();
   }
 
@@ -71,23 +72,23 @@ class FaultsTest {
       "a write that was not acknowledged may or may not survive a power loss, depending on the"
           + " seed")
   void powerLoss() {
-    assertThat(survivors(Cluster::losePower))
+    assertThat(countSurvivingWrites(Cluster::losePower))
         .as("seeds with which the write survives")
         .isBetween(1L, SEEDS - 1L);
   }
 
   @Test
   @DisplayName(
-      "a write that survived kill -9 in the operating system's cache may be lost in a power loss")
+      "a write that kill -9 left in the operating system's cache may be lost in a later power loss")
   void killedAndThenWithoutPower() {
-    var killed = survivors(Cluster::crash);
-    var both =
-        survivors(
+    var afterKill = countSurvivingWrites(Cluster::crash);
+    var afterKillAndPowerLoss =
+        countSurvivingWrites(
             (cluster, peer) -> {
               cluster.crash(peer);
               cluster.losePower(peer);
             });
-    assertThat(both).as("seeds with which the write survives").isPositive().isLessThan(killed);
+    assertThat(afterKillAndPowerLoss).as("seeds with which the write survives").isPositive().isLessThan(afterKill);
   }
 
   @Test
@@ -107,17 +108,17 @@ class FaultsTest {
   }
 
   @Test
-  @DisplayName("a stall also delays the write in progress")
+  @DisplayName("a disk stall also delays a write that is already in progress")
   void stall() {
     simulation()
         .peers(1)
         .run(
             cluster -> {
-              var only = cluster.awaitLeader();
+              var peer = cluster.awaitLeader();
               cluster.slowDisks(Duration.ofMillis(20));
-              var write = cluster.propose(only, new Mark("x"));
-              cluster.await("a write is in progress", () -> cluster.disk(only).isWriting());
-              cluster.disk(only).stall(SECOND);
+              var write = cluster.propose(peer, new Mark("x"));
+              cluster.await("a write is in progress", () -> cluster.disk(peer).isWriting());
+              cluster.disk(peer).stall(SECOND);
               cluster.runFor(Duration.ofMillis(900));
               assertThat(write.outcome()).isEqualTo(Request.Outcome.PENDING);
               cluster.runFor(Duration.ofMillis(200));

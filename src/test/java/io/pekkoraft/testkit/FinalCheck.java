@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks the cluster at the end of a run. */
+/** Ends all faults after a simulated run, and checks that the peers converge and that the replies to clients match the applied commands. */
 final class FinalCheck {
   private final Cluster cluster;
 
@@ -24,17 +24,18 @@ final class FinalCheck {
       return;
     }
     cluster.recover();
-    cluster.await("every request has ended", () -> ended() == cluster.requests().size());
+    cluster.await("every request has ended", () -> completedRequests() == cluster.requests().size());
     cluster.endClients();
     cluster.await("all peers have committed and applied their whole log", this::isSettled);
     cluster.awaitAgreement();
     cluster.compareStates();
     cluster.requests().forEach(r -> cluster.coverage().count(Kind.REQUEST, r.outcome().name()));
     requireRepliesMatchState();
-    cluster.running().forEach(this::requirePrefixWithoutDisk);
+    cluster.running().forEach(this::checkIncarnationMismatch);
   }
 
-  private void requirePrefixWithoutDisk(PeerId id) {
+  /** Checks a peer that reports an incarnation mismatch. The peer must have lost its disk, must not lead, and must have applied a prefix of the leader's commands. */
+  private void checkIncarnationMismatch(PeerId id) {
     var status = cluster.status(id).filter(RaftStatus::incarnationMismatch);
     if (status.isEmpty()) {
       return;
@@ -55,14 +56,13 @@ final class FinalCheck {
     }
   }
 
-  private long ended() {
+  private long completedRequests() {
     return cluster.requests().stream().filter(r -> r.outcome() != Outcome.PENDING).count();
   }
 
   /**
    * Whether all running members have the same last index, and have committed and applied their
-   * whole log. It is not enough that they have applied the same entries: none of them may have
-   * applied the last acknowledged entry until a new leader commits an entry of its own term.
+   * whole log. Equal applied indexes are not enough: until a new leader commits an entry of its own term, it is possible that no member has applied the last acknowledged entry.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
@@ -77,8 +77,7 @@ final class FinalCheck {
   }
 
   /**
-   * Checks that each acknowledged command was applied, and that a command that was proposed only
-   * once was applied at most once, and not at all if it was refused.
+   * Checks that each acknowledged command was applied. A command that was proposed only once must have been applied at most once, and not at all if it was refused.
    */
   private void requireRepliesMatchState() {
     var proposals = cluster.requests().stream().filter(r -> !r.isRead()).toList();
@@ -87,9 +86,9 @@ final class FinalCheck {
     for (var proposal : proposals) {
       var times = applied.getOrDefault(proposal.message(), 0);
       var lost = proposal.outcome() == Outcome.DONE && times == 0;
-      var refused = proposal.outcome() == Outcome.REFUSED && times > 0;
-      var once = proposed.get(proposal.message()) == 1;
-      if (lost || (once && (refused || times > 1))) {
+      var refusedButApplied = proposal.outcome() == Outcome.REFUSED && times > 0;
+      var proposedOnce = proposed.get(proposal.message()) == 1;
+      if (lost || (proposedOnce && (refusedButApplied || times > 1))) {
         throw new AssertionError(proposal + ", but it was applied " + times + " times");
       }
     }

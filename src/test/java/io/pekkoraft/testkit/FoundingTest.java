@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Group formation. */
+/** Simulations of group formation: a group is founded only once, even if its founders lose their disks. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class FoundingTest {
@@ -25,7 +25,7 @@ class FoundingTest {
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
 
-  private static Simulation three() {
+  private static Simulation simulation() {
     return Simulation.of(Registers::new).peers(3);
   }
 
@@ -35,9 +35,9 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "if two of three disks are emptied, no leader is elected, and the third peer keeps its data")
-  void majorityIsEmptied() {
-    three()
+      "if two of three disks are lost, no leader is elected, and the third peer keeps its data")
+  void majorityLosesDisks() {
+    simulation()
         .run(
             cluster -> {
               for (var i = 0; i < 20; i++) {
@@ -63,14 +63,14 @@ class FoundingTest {
   @Test
   @DisplayName(
       "founders that were removed from their group and lose their disks do not form a second group")
-  void allFoundersAreEmptied() {
-    three()
+  void allFoundersLoseDisks() {
+    simulation()
         .overSeeds(
             SEEDS,
             cluster -> {
-              var newcomers = Set.of(PeerId.of("n1"), PeerId.of("n2"), PeerId.of("n3"));
-              newcomers.forEach(cluster::join);
-              cluster.admin().changeMembership(newcomers, Set.of(), Set.of());
+              var newPeers = Set.of(PeerId.of("n1"), PeerId.of("n2"), PeerId.of("n3"));
+              newPeers.forEach(cluster::join);
+              cluster.admin().changeMembership(newPeers, Set.of(), Set.of());
               cluster.admin().changeMembership(Set.of(), Set.of(P1, P2, P3), Set.of());
               cluster.replicate(new Put("k", "v"), 3);
               for (var id : List.of(P1, P2, P3)) {
@@ -90,11 +90,11 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "recovery from a lost majority: one peer forces a new group, and others are added to it")
+      "after the loss of a majority, the surviving peer can force a new group that keeps its data")
   void newGroupIsForced() {
     for (var settings :
         List.of("", "snapshots { min-entries = 4, max-entries = 8, keep-entries = 2 }")) {
-      three()
+      simulation()
           .settings(settings)
           .run(
               cluster -> {
@@ -125,9 +125,9 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "a group is formed only after all founders have started, and the status names a missing one")
+      "a group is formed only after all founders have started, and the status names a missing founder")
   void oneIsMissing() {
-    three()
+    simulation()
         .beforeGroupFormation()
         .run(
             cluster -> {
@@ -145,10 +145,10 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "a new group elects a leader before an election timeout, and a single peer within 1 s")
+      "a new group elects a leader before the 2 s election timeout; a group of one peer within 1 s")
   void firstElection() {
     for (var peers : List.of(1, 3, 5)) {
-      three()
+      simulation()
           .peers(peers)
           .settings("election-timeout { min = 2 s, max = 4 s }")
           .run(
@@ -162,7 +162,7 @@ class FoundingTest {
   @Test
   @DisplayName("power losses during group formation cause no incarnation mismatch")
   void powerLossDuringFormation() {
-    three()
+    simulation()
         .beforeGroupFormation()
         .overSeeds(
             5 * SEEDS,

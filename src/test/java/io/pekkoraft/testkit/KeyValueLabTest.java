@@ -23,26 +23,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The key-value lab of the MIT course 6.824: under each combination of faults, with and without
- * compaction, the history of each key is linearizable. A check that ends undecided fails the test.
- * {@code -Dsim.seeds=N} runs more seeds, {@code -Dsim.seed=N} one.
+ * The scenarios of the key-value lab of the MIT course 6.824. Under each combination of faults, with and without compaction, the history of each key must be linearizable. The test also fails if the linearizability checker reaches no verdict.
+ *
+ * <p>{@code -Dsim.seeds=N} sets the number of seeds; {@code -Dsim.seed=N} runs only seed N.
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class KeyValueLabTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 2);
   private static final int ROUNDS = 3;
-  private static final Duration ROUND = Duration.ofSeconds(2);
+  private static final Duration ROUND_DURATION = Duration.ofSeconds(2);
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(20);
 
   /** The course's {@code maxraftstate}, in bytes. */
   private static final long COMPACTION_LIMIT = 1000;
 
-  private static final String COMPACTED =
+  private static final String FREQUENT_SNAPSHOTS =
       "snapshots { max-size = %d, min-entries = 1, keep-entries = 0, resend-after-heartbeats = 4 }"
           .formatted(COMPACTION_LIMIT);
 
-  /** Limits that no run reaches. */
+  /** Snapshot thresholds that no run reaches. */
   private static final String NO_SNAPSHOTS =
       "snapshots { max-entries = 1000000, max-size = 128 MiB }";
 
@@ -88,7 +88,7 @@ class KeyValueLabTest {
     return stories.stream();
   }
 
-  private long largestLog;
+  private long largestLogBytes;
   private long answers;
 
   @ParameterizedTest(name = "{0}")
@@ -98,22 +98,22 @@ class KeyValueLabTest {
     var runs =
         Simulation.of(Registers::new)
             .peers(story.peers())
-            .settings(story.compaction() ? COMPACTED : NO_SNAPSHOTS)
+            .settings(story.compaction() ? FREQUENT_SNAPSHOTS : NO_SNAPSHOTS)
             .linearizable(OnKey.class, OnKey::key)
-            .overSeeds(SEEDS, cluster -> play(story, cluster));
+            .overSeeds(SEEDS, cluster -> runStory(story, cluster));
     LabStories.report(
         story.toString(),
         story.peers(),
         runs,
-        ", %d answers, log %d bytes at most".formatted(answers, largestLog));
+        ", %d answers, log %d bytes at most".formatted(answers, largestLogBytes));
   }
 
-  private void play(Story story, Cluster cluster) {
+  private void runStory(Story story, Cluster cluster) {
     if (story.unreliable()) {
       cluster.network().conditions(Network.Conditions.UNRELIABLE);
     }
     cluster.awaitLeader();
-    var end = cluster.time().plus(ROUND.multipliedBy(ROUNDS + 1));
+    var end = cluster.time().plus(ROUND_DURATION.multipliedBy(ROUNDS + 1));
     watchLogs(story, cluster, end);
     var clients = new ArrayList<LabClient>();
     for (var i = 0; i < story.clients(); i++) {
@@ -121,7 +121,7 @@ class KeyValueLabTest {
       clients.add(new LabClient(cluster, List.copyOf(cluster.peers()), nextRequest).start());
     }
     for (var round = 0; round < ROUNDS; round++) {
-      round(story, cluster);
+      runRound(story, cluster);
     }
     cluster.network().conditions(Network.Conditions.RELIABLE);
     cluster.runFor(Duration.ofSeconds(1));
@@ -137,8 +137,8 @@ class KeyValueLabTest {
                     .isEqualTo(!story.compaction()));
   }
 
-  private static void round(Story story, Cluster cluster) {
-    var end = cluster.time().plus(ROUND);
+  private static void runRound(Story story, Cluster cluster) {
+    var end = cluster.time().plus(ROUND_DURATION);
     if (story.partitions()) {
       while (cluster.time().compareTo(end) < 0) {
         partitionAtRandom(cluster);
@@ -146,7 +146,7 @@ class KeyValueLabTest {
       }
       cluster.heal();
     } else {
-      cluster.runFor(ROUND);
+      cluster.runFor(ROUND_DURATION);
     }
     if (story.crashes()) {
       cluster.peers().forEach(cluster::crash);
@@ -166,7 +166,7 @@ class KeyValueLabTest {
   private void watchLogs(Story story, Cluster cluster, Duration end) {
     for (var id : cluster.peers()) {
       var bytes = cluster.disk(id).journalBytes();
-      largestLog = Math.max(largestLog, bytes);
+      largestLogBytes = Math.max(largestLogBytes, bytes);
       if (story.compaction()) {
         assertThat(bytes).as("the log of %s on its disk", id).isLessThan(8 * COMPACTION_LIMIT);
       }
@@ -177,7 +177,9 @@ class KeyValueLabTest {
   }
 
   /**
-   * @param client the number of the client, which is also that of its only key; -1 for random keys
+   * Generates a client's random gets, puts and compare-and-sets.
+   *
+   * @param client the number of the client, which uses only the key with that number; -1 for random keys
    */
   private static Supplier<OnKey> requests(int client, SplittableRandom random) {
     var last = new TreeMap<String, String>();
@@ -195,7 +197,7 @@ class KeyValueLabTest {
   }
 
   @Test
-  @DisplayName("KV one partition: the minority answers only after the partition has ended")
+  @DisplayName("requests to the minority side of a partition complete only after the partition heals")
   void onePartition() {
     var runs =
         Simulation.of(Registers::new)
@@ -212,12 +214,12 @@ class KeyValueLabTest {
     var minority = List.of(leader, others.get(0));
     var majority = others.subList(1, 4);
     cluster.network().partition(minority, majority);
-    var inMajority = new LabClient(cluster, majority, distinct("k", "a")).start();
+    var inMajority = new LabClient(cluster, majority, distinctPuts("k", "a")).start();
     cluster.await("the majority answers", Duration.ofSeconds(3), () -> inMajority.done() > 2);
     inMajority.stop();
     var inMinority =
         List.of(
-            new LabClient(cluster, minority, distinct("k", "b")).start(),
+            new LabClient(cluster, minority, distinctPuts("k", "b")).start(),
             new LabClient(cluster, minority, () -> new Get("k")).start());
     cluster.runFor(Duration.ofSeconds(2));
     assertThat(inMinority).allSatisfy(client -> assertThat(client.done()).isZero());
@@ -230,7 +232,7 @@ class KeyValueLabTest {
     inMinority.forEach(LabClient::stop);
   }
 
-  private static Supplier<OnKey> distinct(String key, String value) {
+  private static Supplier<OnKey> distinctPuts(String key, String value) {
     var values = Stream.iterate(0, i -> i + 1).map(i -> value + i).iterator();
     return () -> new Put(key, values.next());
   }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Failures of real systems in elections, leadership transfers and reads. */
+/** Reproduces faults under which real Raft systems have failed in elections, leadership transfers or reads. */
 @Tag("simulated")
 class KnownFailuresTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 20);
@@ -37,10 +37,10 @@ class KnownFailuresTest {
     cluster.network().cut(other, one);
   }
 
-  private static void requireTermIncrease(Cluster cluster, int atMost, Runnable meanwhile) {
+  private static void requireNewTermsAtMost(Cluster cluster, int maxNewTerms, Runnable events) {
     var before = cluster.newestTerm().value();
-    meanwhile.run();
-    assertThat(cluster.newestTerm().value() - before).isBetween(0L, (long) atMost);
+    events.run();
+    assertThat(cluster.newestTerm().value() - before).isBetween(0L, (long) maxNewTerms);
   }
 
   @Test
@@ -53,7 +53,7 @@ class KnownFailuresTest {
           cluster.replicate(put(1), 3);
           var leader = cluster.awaitLeader();
           cutBoth(cluster, leader, cluster.others(leader).get(0));
-          requireTermIncrease(cluster, 1, () -> cluster.runFor(Duration.ofSeconds(10)));
+          requireNewTermsAtMost(cluster, 1, () -> cluster.runFor(Duration.ofSeconds(10)));
           cluster.replicate(put(2), 2);
         });
   }
@@ -68,13 +68,13 @@ class KnownFailuresTest {
           cluster.replicate(put(1), 5);
           var leader = cluster.awaitLeader();
           var rest = cluster.others(leader);
-          for (var weak : rest.subList(2, 4)) {
-            var neighbor = rest.get(rest.indexOf(weak) - 2);
+          for (var partlyConnected : rest.subList(2, 4)) {
+            var neighbor = rest.get(rest.indexOf(partlyConnected) - 2);
             cluster.peers().stream()
-                .filter(id -> !id.equals(weak) && !id.equals(neighbor))
-                .forEach(id -> cutBoth(cluster, weak, id));
+                .filter(id -> !id.equals(partlyConnected) && !id.equals(neighbor))
+                .forEach(id -> cutBoth(cluster, partlyConnected, id));
           }
-          requireTermIncrease(cluster, 1, () -> cluster.runFor(Duration.ofSeconds(10)));
+          requireNewTermsAtMost(cluster, 1, () -> cluster.runFor(Duration.ofSeconds(10)));
           cluster.replicate(put(2), 3);
         });
   }
@@ -107,20 +107,20 @@ class KnownFailuresTest {
         cluster -> {
           cluster.replicate(put(1), 5);
           var leader = cluster.awaitLeader();
-          var chosen = cluster.others(leader).get(0);
+          var target = cluster.others(leader).get(0);
           // TimeoutNow makes the peer start a term without a pre-vote, and its requests are lost.
-          cluster.others(chosen).forEach(other -> cluster.network().cut(chosen, other));
-          cluster.admin().transfer(leader, Optional.of(chosen));
+          cluster.others(target).forEach(other -> cluster.network().cut(target, other));
+          cluster.admin().transfer(leader, Optional.of(target));
           cluster.await(
-              "the chosen peer has started a new term",
+              "the target of the transfer has started a new term",
               () ->
                   cluster
-                      .status(chosen)
+                      .status(target)
                       .map(status -> status.term().isNewerThan(cluster.status(leader).get().term()))
                       .orElse(false));
-          cluster.isolate(chosen);
+          cluster.isolate(target);
           cluster.runFor(Duration.ofSeconds(2));
-          requireTermIncrease(
+          requireNewTermsAtMost(
               cluster,
               1,
               () -> {
@@ -201,9 +201,10 @@ class KnownFailuresTest {
   @Test
   @DisplayName("quiescent followers that learn that their leader is down use staggered elections")
   void staggeredElection() {
-    var detection = Duration.ofMillis(250);
-    // The second peer would become a candidate after three quarters of the shortest timeout.
-    var second = Duration.ofMillis(1500);
+    var failureDetectionTime = Duration.ofMillis(250);
+    // In a staggered election, the second peer becomes a candidate after three quarters of the
+    // minimum election timeout. The first peer must have won by then.
+    var secondCandidateDelay = Duration.ofMillis(1500);
     overSeeds(
         5,
         "election-timeout { min = 2s, max = 4s }, quiescence.after = 100ms",
@@ -216,7 +217,7 @@ class KnownFailuresTest {
           var before = cluster.time();
           cluster.crash(leader);
           cluster.await("another peer leads", () -> cluster.leader().isPresent());
-          assertThat(cluster.time().minus(before)).isLessThan(detection.plus(second));
+          assertThat(cluster.time().minus(before)).isLessThan(failureDetectionTime.plus(secondCandidateDelay));
           assertThat(cluster.newestTerm()).isEqualTo(term.next());
         });
   }

@@ -94,7 +94,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
       current =
           new Seen<>(
               effect.newState().orElse(seen.state()),
-              seen.commandHistory().and(context.index(), command));
+              seen.commandHistory().append(context.index(), command));
       applied(context, command, current);
       requireSerializable(command, effect.result());
       return new Effect<>(Optional.of(current), effect.result());
@@ -135,8 +135,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
       @Override
       public void write(Seen<S> seen, OutputStream out) throws IOException {
         oracles.applied().wrote(peer, seen.commandHistory());
-        oracles.states().wrote(seen.commandHistory().last(), seen.state());
-        new DataOutputStream(out).writeLong(seen.commandHistory().last().value());
+        oracles.states().wrote(seen.commandHistory().lastIndex(), seen.state());
+        new DataOutputStream(out).writeLong(seen.commandHistory().lastIndex().value());
         format.write(seen.state(), out);
       }
 
@@ -150,7 +150,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
         var commandHistory =
             oracles.applied().historyThrough(LogIndex.of(new DataInputStream(in).readLong()));
         read = new Seen<>(format.read(in), commandHistory);
-        oracles.states().read(peer, commandHistory.last(), read.state(), format);
+        oracles.states().read(peer, commandHistory.lastIndex(), read.state(), format);
         return read;
       }
 

@@ -191,7 +191,7 @@ final class OracleTrials {
         "the handler is not deterministic",
         trial(
             oracles -> {
-              var commandHistory = CommandHistory.none().and(LogIndex.of(1), new Mark("x"));
+              var commandHistory = CommandHistory.none().append(LogIndex.of(1), new Mark("x"));
               var format = SnapshotFormat.<Object>serialized(null);
               oracles
                   .states()
@@ -268,8 +268,8 @@ final class OracleTrials {
         trial(
             oracles -> {
               var first = LogIndex.of(1);
-              oracles.applied().wrote(P1, CommandHistory.none().and(first, new Mark("x")));
-              oracles.applied().wrote(P2, CommandHistory.none().and(first, new Mark("y")));
+              oracles.applied().wrote(P1, CommandHistory.none().append(first, new Mark("x")));
+              oracles.applied().wrote(P2, CommandHistory.none().append(first, new Mark("y")));
             }));
     trials.put(
         "a state is never replaced by an older one",

@@ -54,7 +54,7 @@ final class StateOracle {
 
   /** Compares the state of a peer at the end of the run with that of other peers. */
   <S> void inTheEnd(PeerId peer, Seen<S> seen, SnapshotFormat<S> format) {
-    compare(peer, seen.commandHistory().last(), seen, format, "They differ at the end of the run");
+    compare(peer, seen.commandHistory().lastIndex(), seen, format, "They differ at the end of the run");
   }
 
   private <S> void compare(

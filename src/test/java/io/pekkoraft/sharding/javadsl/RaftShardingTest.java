@@ -70,7 +70,7 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("the reply to a command and later reads see the state after its events")
+  @DisplayName("a command's events are reflected in its reply and in later reads")
   void writesAndReads() throws Exception {
     var key = start("Plain", oneGroup.withGroups(2));
     var account = sharding.entityRefFor(key, "a");
@@ -143,7 +143,7 @@ class RaftShardingTest {
   @Test
   @DisplayName(
       "an id with a control character or an unpaired surrogate is refused, and the error does not"
-          + " repeat it")
+          + " contain the id")
   void refusesUnprintableIds() throws Exception {
     var key = start("Printable", oneGroup);
     for (var id : List.of("a\nINFO forged", "\u001b[2J", "\u0000", "a\u0085b", "Ann \uD83D")) {
@@ -166,7 +166,7 @@ class RaftShardingTest {
 
   @Test
   @DisplayName(
-      "many commands to one entity are in flight, and each is decided on the result of the previous"
+      "many commands to one entity are in flight, and each sees the state after the previous"
           + " one")
   void inFlight() throws Exception {
     var account = sharding.entityRefFor(start("Busy", oneGroup), "a");
@@ -180,7 +180,7 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("entities beyond the memory limit are serialized, and are unchanged afterwards")
+  @DisplayName("entities beyond max-active-entities are passivated and keep their state")
   void passivates() throws Exception {
     var key = start("Many", oneGroup.withGroups(2).withMaxActiveEntities(3));
     for (var round = 1; round <= 3; round++) {
@@ -195,7 +195,7 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("the number of groups of the first start is kept")
+  @DisplayName("an entity type keeps the number of groups with which it was first started")
   void keepsNumberOfGroups() throws Exception {
     var key = start("Fixed", oneGroup.withGroups(2));
     var first = sharding.groups(key).get(0);
@@ -204,14 +204,14 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("the error for another number of groups names the setting and its value")
+  @DisplayName("a group count mismatch names the setting and the value that it must have")
   void namesTheNumber() {
     assertThat(new GroupCountMismatchException("Fixed", 2, 4))
         .hasMessageContaining("pekko-raft.sharding.groups = 2");
   }
 
   @Test
-  @DisplayName("an entity type is used only after its start and with its own class of commands")
+  @DisplayName("an entity type is refused before it is started, or with another class of commands")
   void refusesUnknownTypes() throws Exception {
     for (var call :
         List.<ThrowingCallable>of(
@@ -230,7 +230,7 @@ class RaftShardingTest {
 
   @Test
   @DisplayName(
-      "a node whose entity type can't start is not ready and reports the reason, until it starts")
+      "a node reports why an entity type can't start, and is not ready until the type starts")
   void typeCannotStart() throws Exception {
     var key = EntityTypeKey.create(Account.Command.class, "Misconfigured");
     var lossyJournal = TestSettings.of(kit.system(), "store.journal-plugin-id = lossy");
@@ -248,7 +248,7 @@ class RaftShardingTest {
 
   @Test
   @DisplayName(
-      "while leaders change, no acknowledged event is lost, applied twice or applied to another"
+      "while leaders change, no acknowledged event is lost, applied twice or applied to the wrong"
           + " state")
   void leaderChanges() throws Exception {
     var key = start("Chaos", oneGroup.withGroups(2).withMaxActiveEntities(3));
@@ -278,11 +278,11 @@ class RaftShardingTest {
     for (var i = 0; i < 8; i++) {
       var id = "e" + i;
       var balance = balance(sharding.entityRefFor(key, id));
-      long certain = count(outcomes.acknowledged, id);
+      long acknowledged = count(outcomes.acknowledged, id);
       assertThat(balance.amount()).as(id).isEqualTo(balance.changes());
       assertThat(balance.amount())
           .as("the deposits to %s", id)
-          .isBetween(certain, certain + count(outcomes.unknown, id));
+          .isBetween(acknowledged, acknowledged + count(outcomes.unknown, id));
     }
     assertThat(outcomes.acknowledged.values().stream().mapToInt(AtomicInteger::get).sum())
         .as("acknowledged deposits")
@@ -303,12 +303,12 @@ class RaftShardingTest {
               if (failure == null) {
                 outcomes
                     .acknowledged
-                    .computeIfAbsent(id, first -> new AtomicInteger())
+                    .computeIfAbsent(id, newId -> new AtomicInteger())
                     .incrementAndGet();
               } else if (failure instanceof RaftException.OutcomeUnknown) {
                 outcomes
                     .unknown
-                    .computeIfAbsent(id, first -> new AtomicInteger())
+                    .computeIfAbsent(id, newId -> new AtomicInteger())
                     .incrementAndGet();
               } else if (!(failure instanceof RaftException)) {
                 throw new AssertionError(failure);
