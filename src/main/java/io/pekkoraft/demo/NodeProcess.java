@@ -101,7 +101,7 @@ public final class NodeProcess {
             .withFallback(defaults)
             .withFallback(ConfigFactory.load())
             .resolve();
-    return ArteryTls.in(config);
+    return ArteryTls.configure(config);
   }
 
   private static Config configFile(NodeArguments arguments) throws StartupException {

@@ -13,18 +13,16 @@ public final class ArteryTls {
   private ArteryTls() {}
 
   /**
-   * Returns the configuration for an actor system with remoting. Artery's transport becomes {@code
-   * tls-tcp} when {@code pekko-raft.tls} names files and {@code between-nodes} is on. Each node
-   * must then present a certificate that the authority has signed, and that has a subject name in
-   * common with this node's certificate: the name of the cluster. Addresses are not checked,
-   * because nodes can move.
+   * Adds Artery's TLS settings to the configuration of an actor system. If {@code pekko-raft.tls} names certificate files and {@code between-nodes} is on, Artery's transport becomes {@code tls-tcp}. Otherwise the configuration is returned unchanged.
    *
-   * @throws IllegalArgumentException when a file is invalid
+   * <p>With TLS, another node must present a certificate that a trusted authority has signed. That certificate must share a subject name, the name of the cluster, with this node's certificate. Addresses are not checked, because the address of a node can change.
+   *
+   * @throws IllegalArgumentException when the section {@code pekko-raft.tls} or a file that it names is invalid
    */
-  public static Config in(Config config) {
+  public static Config configure(Config config) {
     return TlsSettings.of(config)
         .filter(TlsSettings::betweenNodes)
-        .map(tls -> overlay(tls).withFallback(config))
+        .map(tls -> arterySettings(tls).withFallback(config))
         .orElse(config);
   }
 
@@ -34,7 +32,7 @@ public final class ArteryTls {
    *
    * @throws IllegalArgumentException when Artery uses another transport
    */
-  public static void requireIn(Config config) {
+  public static void requireConfigured(Config config) {
     var transport = config.getString(TRANSPORT);
     if (TlsSettings.of(config).filter(TlsSettings::betweenNodes).isPresent()
         && !transport.equalsIgnoreCase(TLS)) {
@@ -45,14 +43,14 @@ public final class ArteryTls {
               + " is "
               + transport
               + ". Create the actor system with the configuration that"
-              + " io.pekkoraft.tls.ArteryTls.in(config) returns, or set"
+              + " io.pekkoraft.tls.ArteryTls.configure(config) returns, or set"
               + " pekko-raft.tls.between-nodes = off.");
     }
   }
 
-  private static Config overlay(TlsSettings tls) {
+  private static Config arterySettings(TlsSettings tls) {
     var files = tls.files();
-    files.context(); // Checks the files.
+    files.context(); // Throws if a file is invalid.
     return ConfigFactory.parseMap(
         Map.of(
             TRANSPORT,

@@ -17,9 +17,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Mutual TLS between nodes. As with {@link ArteryTls}, the certificates of two nodes must have a
- * subject name in common: the name of the cluster. Addresses are not checked, because nodes can
- * move.
+ * Mutual TLS for the library's own TCP connections between nodes. As with {@link ArteryTls}, the certificates of two nodes must have a subject name in common: the name of the cluster. Addresses are not checked, because the address of a node can change.
  */
 public final class NodeTls {
   /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */
@@ -32,9 +30,9 @@ public final class NodeTls {
   }
 
   /**
-   * Reads the certificates; empty when connections between nodes are not encrypted.
+   * Reads the certificate files that {@code pekko-raft.tls} names. Returns empty if it names none, or if {@code between-nodes} is off.
    *
-   * @param blocking the executor that reads the files again
+   * @param blocking an executor for blocking I/O, on which the files are reloaded
    * @throws IllegalArgumentException when a file is invalid
    */
   public static Optional<NodeTls> of(Config config, Executor blocking) {
@@ -56,7 +54,7 @@ public final class NodeTls {
   }
 
   /**
-   * Checks the other node after the handshake.
+   * Checks, after the handshake, that the other node belongs to the same cluster.
    *
    * @throws SSLException when the certificates of the two nodes have no subject name in common
    */

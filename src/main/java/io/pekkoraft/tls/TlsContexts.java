@@ -9,24 +9,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the current TLS context for a node's certificate. The first new connection after {@code
- * pekko-raft.tls.reload-after} has passed causes the PEM files to be read again, so that
- * certificates can be replaced while the node runs. If the files can't be read, the previous
- * context stays in use and a warning is logged.
+ * Provides the current TLS context for a node's certificate. When {@code pekko-raft.tls.reload-after} has passed, the next new connection triggers a reload of the PEM files, so that certificates can be replaced while the node runs. If the files can't be read, the previous
+ * context stays in use and a warning is logged. Thread-safe.
  */
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
 
-  private final Supplier<SSLContext> files;
-  private final long reloadNanos;
+  private final Supplier<SSLContext> loadContext;
+  private final long reloadAfterNanos;
   private final LongSupplier nanoTime;
-  private final Executor reader;
+  private final Executor reloadExecutor;
   private volatile SSLContext current;
 
   /** When the files were last read, by {@code nanoTime}. Guarded by {@code this}. */
   private long readAt;
 
   /**
+   * Reads the files. Each later reload runs on the thread that asks for an engine.
+   *
    * @throws IllegalArgumentException when the files can't be read
    */
   public static TlsContexts of(TlsSettings settings) {
@@ -34,21 +34,22 @@ public final class TlsContexts {
   }
 
   /**
-   * @param reader runs each reload
+   * Reads the files. Each later reload runs on {@code reloadExecutor}.
+   *
    * @throws IllegalArgumentException when the files can't be read
    */
-  static TlsContexts of(TlsSettings settings, Executor reader) {
+  static TlsContexts of(TlsSettings settings, Executor reloadExecutor) {
     return new TlsContexts(
-        settings.files()::context, settings.reloadAfter().toNanos(), System::nanoTime, reader);
+        settings.files()::context, settings.reloadAfter().toNanos(), System::nanoTime, reloadExecutor);
   }
 
   TlsContexts(
-      Supplier<SSLContext> files, long reloadNanos, LongSupplier nanoTime, Executor reader) {
-    this.reader = reader;
-    this.files = files;
-    this.reloadNanos = reloadNanos;
+      Supplier<SSLContext> loadContext, long reloadAfterNanos, LongSupplier nanoTime, Executor reloadExecutor) {
+    this.reloadExecutor = reloadExecutor;
+    this.loadContext = loadContext;
+    this.reloadAfterNanos = reloadAfterNanos;
     this.nanoTime = nanoTime;
-    this.current = files.get();
+    this.current = loadContext.get();
     this.readAt = nanoTime.getAsLong();
   }
 
@@ -61,21 +62,22 @@ public final class TlsContexts {
   }
 
   SSLContext current() {
-    if (isDue(nanoTime.getAsLong())) {
-      reader.execute(this::reload);
+    if (claimReload(nanoTime.getAsLong())) {
+      reloadExecutor.execute(this::reload);
     }
     return current;
   }
 
-  private synchronized boolean isDue(long now) {
-    var isDue = now - readAt >= reloadNanos;
+  /** Returns whether a reload is due, and if so restarts the interval, so that only one caller reloads. */
+  private synchronized boolean claimReload(long now) {
+    var isDue = now - readAt >= reloadAfterNanos;
     readAt = isDue ? now : readAt;
     return isDue;
   }
 
   private void reload() {
     try {
-      current = files.get();
+      current = loadContext.get();
     } catch (IllegalArgumentException e) {
       LOG.warn(
           "The certificates can't be reloaded; the previous ones stay in use: {}", e.getMessage());

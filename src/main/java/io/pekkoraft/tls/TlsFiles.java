@@ -32,8 +32,7 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   /** The key stores exist only in memory, so they need no password. */
   private static final char[] NO_PASSWORD = {};
 
-  /**
-   * Reads the files.
+  /** Reads the files, and creates a TLS context that presents the certificate and trusts the authorities.
    *
    * @throws IllegalArgumentException when a file can't be read or has the wrong content, or the
    *     certificate has expired or is not valid yet; the message does not contain the private key
@@ -41,9 +40,9 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   public SSLContext context() {
     try {
       var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      keys.init(identity(), NO_PASSWORD);
+      keys.init(keyStore(), NO_PASSWORD);
       var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(authorities());
+      trust.init(trustStore());
       var context = SSLContext.getInstance("TLS");
       context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
       return context;
@@ -59,8 +58,8 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
     }
   }
 
-  private KeyStore identity() throws GeneralSecurityException, IOException {
-    var chain = certificates(certificate);
+  private KeyStore keyStore() throws GeneralSecurityException, IOException {
+    var chain = readCertificates(certificate);
     var own = (X509Certificate) chain.iterator().next();
     try {
       own.checkValidity();
@@ -74,34 +73,34 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
               + ". Replace it, or correct the clock of this machine.",
           e);
     }
-    var key = key();
+    var key = readPrivateKey();
     // While the files are being replaced, one of them may be new and the other one old.
     if (!(own.getPublicKey() instanceof RSAPublicKey publicKey
         && publicKey.getModulus().equals(key.getModulus()))) {
       throw new IllegalArgumentException(
           privateKey + " does not belong to " + certificate + ". Replace both files.");
     }
-    var store = empty();
+    var store = emptyStore();
     store.setKeyEntry("own", key, NO_PASSWORD, chain.toArray(Certificate[]::new));
     return store;
   }
 
-  private KeyStore authorities() throws GeneralSecurityException, IOException {
-    var store = empty();
+  private KeyStore trustStore() throws GeneralSecurityException, IOException {
+    var store = emptyStore();
     var number = 0;
-    for (var each : certificates(authority)) {
+    for (var each : readCertificates(authority)) {
       store.setCertificateEntry("authority-" + number++, each);
     }
     return store;
   }
 
-  private static KeyStore empty() throws GeneralSecurityException, IOException {
+  private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
     var store = KeyStore.getInstance("PKCS12");
     store.load(null, NO_PASSWORD);
     return store;
   }
 
-  private static Collection<? extends Certificate> certificates(Path file) {
+  private static Collection<? extends Certificate> readCertificates(Path file) {
     Collection<? extends Certificate> found;
     try {
       var bytes = new ByteArrayInputStream(Files.readAllBytes(file));
@@ -119,7 +118,7 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
     return found;
   }
 
-  private RSAPrivateKey key() throws GeneralSecurityException {
+  private RSAPrivateKey readPrivateKey() throws GeneralSecurityException {
     try {
       var pem = PEMDecoder.decode(Files.readString(privateKey));
       if (pem.label().equals("PRIVATE KEY")) {

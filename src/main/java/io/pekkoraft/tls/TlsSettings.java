@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The section {@code pekko-raft.tls}, see {@code reference.conf}.
+ * The TLS settings of a node: the section {@code pekko-raft.tls} of {@code reference.conf}.
  *
  * @param files this node's certificate, its private key and the trusted authorities
  * @param http whether HTTP uses TLS and requires client certificates
@@ -32,12 +32,12 @@ public record TlsSettings(
   }
 
   /**
-   * Reads the settings; empty when no file is configured.
+   * Reads the settings. Returns empty if none of the three files is configured.
    *
    * @param config the configuration of the actor system
-   * @throws IllegalArgumentException when only some of the files are configured, one can't be read,
+   * @throws IllegalArgumentException when only some of the files are configured, a file can't be read,
    *     or {@code reload-after} is out of range
-   * @throws IllegalStateException if {@code pekko-pki} is missing
+   * @throws IllegalStateException when the optional dependency {@code pekko-pki} is not on the class path
    */
   public static Optional<TlsSettings> of(Config config) {
     var tls = config.getConfig(SECTION);
@@ -49,23 +49,23 @@ public record TlsSettings(
     if (!missing.isEmpty()) {
       throw new IllegalArgumentException(
           SECTION
-              + " has no "
+              + " lacks the settings "
               + missing
-              + ". Set certificate, private-key and authority, or none.");
+              + ". Set all of certificate, private-key and authority, or none of them.");
     }
     OptionalDependency.PEKKO_PKI.requireFor("Certificates");
     return Optional.of(
         new TlsSettings(
             new TlsFiles(
-                readable(tls, "certificate"),
-                readable(tls, "private-key"),
-                readable(tls, "authority")),
+                readableFile(tls, "certificate"),
+                readableFile(tls, "private-key"),
+                readableFile(tls, "authority")),
             tls.getBoolean("http"),
             tls.getBoolean("between-nodes"),
             tls.getDuration("reload-after")));
   }
 
-  private static Path readable(Config tls, String key) {
+  private static Path readableFile(Config tls, String key) {
     var file = Path.of(tls.getString(key)).toAbsolutePath().normalize();
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new IllegalArgumentException(

@@ -35,7 +35,7 @@ class ArteryTlsTest {
   private TestProbe<String> probe;
 
   @BeforeEach
-  void begin() {
+  void startFirstNode() {
     certificates =
         Certificates.in(
             directory.resolve("ours"),
@@ -45,27 +45,27 @@ class ArteryTlsTest {
             "n2=127.0.0.1",
             "--client",
             "alice");
-    node = kit(certificates.settings("n1"));
+    node = startNode(certificates.settings("n1"));
     probe = node.createTestProbe();
   }
 
   /**
-   * Stops the newest actor system first, because Pekko's TLS waits for a peer that never used TLS.
+   * Stops the newest actor system first, because a node with TLS would otherwise wait during its shutdown for a node without TLS.
    */
   @AfterEach
-  void end() {
+  void stopNodes() {
     Collections.reverse(kits);
     kits.forEach(kit -> ActorTestKit.shutdown(kit.system(), Duration.ofSeconds(30), false));
   }
 
-  private ActorTestKit kit(String tls) {
+  private ActorTestKit startNode(String tls) {
     var kit = ActorTestKit.create("node", remoting(tls));
     kits.add(kit);
     return kit;
   }
 
   private static Config remoting(String tls) {
-    return ArteryTls.in(
+    return ArteryTls.configure(
         ConfigFactory.parseString(
                 """
                 pekko.actor.provider = remote
@@ -89,10 +89,10 @@ class ArteryTlsTest {
    * arrive.
    */
   private void requireNoAccess(ActorTestKit other) {
-    var from = probeAsSeenFrom(other);
-    var member = probeAsSeenFrom(kit(certificates.settings("n2")));
+    var outsider = probeAsSeenFrom(other);
+    var member = probeAsSeenFrom(startNode(certificates.settings("n2")));
     for (var i = 0; i < 20; i++) {
-      from.tell("other");
+      outsider.tell("other");
       member.tell("member " + i);
       assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo("member " + i);
     }
@@ -100,45 +100,45 @@ class ArteryTlsTest {
   }
 
   @Test
-  @DisplayName("a cluster member has access")
+  @DisplayName("a cluster member can send messages to the node")
   void member() {
-    probeAsSeenFrom(kit(certificates.settings("n2"))).tell("hello");
+    probeAsSeenFrom(startNode(certificates.settings("n2"))).tell("hello");
     assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo("hello");
   }
 
   @Test
   @DisplayName("a node without TLS has no access")
-  void plain() {
-    requireNoAccess(kit(""));
+  void withoutTls() {
+    requireNoAccess(startNode(""));
   }
 
   @Test
-  @DisplayName("a node of another authority has no access, even with the name of a member")
+  @DisplayName("a node with a certificate of another authority has no access, even with a member's name")
   void otherAuthority() {
     var others = Certificates.in(directory.resolve("theirs"), "--node", "n2=127.0.0.1");
-    requireNoAccess(kit(others.settings("n2")));
+    requireNoAccess(startNode(others.settings("n2")));
   }
 
   @Test
   @DisplayName("a client certificate of the same authority gives no access to a node's port")
-  void client() {
-    requireNoAccess(kit(certificates.settings("alice")));
+  void clientCertificate() {
+    requireNoAccess(startNode(certificates.settings("alice")));
   }
 
   @Test
   @DisplayName("a node of another cluster with the same authority has no access")
   void otherCluster() {
     Certificates.in(directory.resolve("ours"), "--cluster", "other", "--node", "x1=127.0.0.1");
-    requireNoAccess(kit(certificates.settings("x1")));
+    requireNoAccess(startNode(certificates.settings("x1")));
   }
 
   @Test
   @DisplayName(
       "a connection without a certificate is closed, and one with a member's certificate is not")
-  void socket() throws Exception {
-    var known = certificates.of("n2").context();
-    assertThat(isLeftOpen(known, Duration.ofSeconds(1))).as("open with a certificate").isTrue();
-    assertThat(isLeftOpen(withoutCertificate(), TIMEOUT)).as("open without one").isFalse();
+  void connectionNeedsCertificate() throws Exception {
+    var memberContext = certificates.of("n2").context();
+    assertThat(staysOpen(memberContext, Duration.ofSeconds(1))).as("open with a certificate").isTrue();
+    assertThat(staysOpen(withoutCertificate(), TIMEOUT)).as("open without a certificate").isFalse();
   }
 
   /** A TLS context that trusts every certificate and has none. */
@@ -148,15 +148,15 @@ class ArteryTlsTest {
     return context;
   }
 
-  /** In TLS 1.3, a client learns that it was refused when it reads, after its own handshake. */
-  private boolean isLeftOpen(SSLContext context, Duration patience) throws IOException {
+  /** Whether the node keeps a new connection open. This takes a read, because in TLS 1.3 a client completes its handshake before it learns that its certificate was refused. */
+  private boolean staysOpen(SSLContext context, Duration readTimeout) throws IOException {
     var port = node.system().address().getPort().orElseThrow();
     try (var socket =
         (SSLSocket)
             context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       socket.startHandshake();
-      socket.setSoTimeout((int) patience.toMillis());
+      socket.setSoTimeout((int) readTimeout.toMillis());
       return socket.getInputStream().read() >= 0;
     } catch (SocketTimeoutException silent) {
       return true;

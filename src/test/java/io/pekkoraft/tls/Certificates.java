@@ -16,14 +16,14 @@ public final class Certificates {
     this.directory = directory;
   }
 
-  /** Creates an authority and certificates in this directory. */
+  /** Runs {@code tools/make-certificates} with these options. It creates the certificates in this directory, and an authority if the directory has none. */
   public static Certificates in(Path directory, String... options) {
-    var made = run(directory, options);
-    assertThat(made.code()).describedAs(made.output()).isZero();
+    var result = run(directory, options);
+    assertThat(result.exitCode()).describedAs(result.output()).isZero();
     return new Certificates(directory);
   }
 
-  record Run(int code, String output) {}
+  record Run(int exitCode, String output) {}
 
   static Run run(Path directory, String... options) {
     var command = new ArrayList<>(List.of("tools/make-certificates", directory.toString()));

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests the script {@code tools/make-certificates}. */
 class MakeCertificatesTest {
   @TempDir Path directory;
 
@@ -25,7 +26,7 @@ class MakeCertificatesTest {
   }
 
   @Test
-  @DisplayName("a node's certificate names the node and the cluster, a client's names the client")
+  @DisplayName("a node's certificate names the node and the cluster, and a client's certificate names the client")
   void subjects() throws Exception {
     Certificates.in(directory, "--node", "n1=10.0.0.1,n1.example.com", "--client", "alice");
     var node = certificate(directory.resolve("n1.crt"));
@@ -58,7 +59,7 @@ class MakeCertificatesTest {
     var before = Files.readString(directory.resolve("n1.crt"));
 
     var again = Certificates.run(directory, "--node", "n2=127.0.0.1", "--node", "n1=127.0.0.1");
-    assertThat(again.code()).isEqualTo(1);
+    assertThat(again.exitCode()).isEqualTo(1);
     assertThat(again.output()).contains("n1.crt already exists");
     assertThat(directory.resolve("n2.crt")).doesNotExist();
     assertThat(Files.readString(directory.resolve("n1.crt"))).isEqualTo(before);
@@ -91,10 +92,10 @@ class MakeCertificatesTest {
         "--node n1=1.2.3.4;x"
       })
   void refuses(String options) {
-    var made = directory.resolve("made");
-    var run = Certificates.run(made, options.isEmpty() ? new String[0] : options.split(" "));
-    assertThat(run.code()).isEqualTo(1);
+    var outputDirectory = directory.resolve("made");
+    var run = Certificates.run(outputDirectory, options.isEmpty() ? new String[0] : options.split(" "));
+    assertThat(run.exitCode()).isEqualTo(1);
     assertThat(run.output()).startsWith("make-certificates: ");
-    assertThat(made).doesNotExist();
+    assertThat(outputDirectory).doesNotExist();
   }
 }

@@ -18,48 +18,48 @@ import org.junit.jupiter.api.io.TempDir;
 class TlsSettingsTest {
   @TempDir Path directory;
 
-  private static Config with(String text) {
+  private static Config configWith(String text) {
     return ConfigFactory.parseString(text).withFallback(ConfigFactory.load());
   }
 
   @Test
   @DisplayName("without files nothing is encrypted, and remoting is unchanged")
-  void none() {
-    var config = with("");
+  void withoutFiles() {
+    var config = configWith("");
     assertThat(TlsSettings.of(config)).isEmpty();
-    assertThat(ArteryTls.in(config)).isSameAs(config);
+    assertThat(ArteryTls.configure(config)).isSameAs(config);
   }
 
   @Test
-  @DisplayName("incomplete or missing files and invalid times are refused")
-  void refusals() {
-    assertThatThrownBy(() -> TlsSettings.of(with("pekko-raft.tls.certificate = a.crt")))
+  @DisplayName("incomplete or missing files and a reload-after below 1 s are refused")
+  void invalidSettings() {
+    assertThatThrownBy(() -> TlsSettings.of(configWith("pekko-raft.tls.certificate = a.crt")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("private-key")
         .hasMessageContaining("authority");
     assertThatThrownBy(
             () ->
                 TlsSettings.of(
-                    with("pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
+                    configWith("pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.tls.certificate");
-    var made = Certificates.in(directory, "--node", "n1=127.0.0.1");
+    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
     assertThatThrownBy(
-            () -> TlsSettings.of(with(made.settings("n1") + ", pekko-raft.tls.reload-after = 0s")))
+            () -> TlsSettings.of(configWith(certificates.settings("n1") + ", pekko-raft.tls.reload-after = 0s")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("reload-after");
   }
 
   @Test
   @DisplayName("with files, remoting uses TLS unless between-nodes is off")
-  void overlay() {
-    var made = Certificates.in(directory, "--node", "n1=127.0.0.1");
-    var on = ArteryTls.in(with(made.settings("n1")));
+  void remotingUsesTls() {
+    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
+    var on = ArteryTls.configure(configWith(certificates.settings("n1")));
     assertThat(on.getString("pekko.remote.artery.transport")).isEqualTo("tls-tcp");
     assertThat(on.getDuration("pekko.remote.artery.ssl.rotating-keys-engine.ssl-context-cache-ttl"))
         .hasMinutes(5);
-    var off = with(made.settings("n1") + ", pekko-raft.tls.between-nodes = off");
-    assertThat(ArteryTls.in(off)).isSameAs(off);
+    var off = configWith(certificates.settings("n1") + ", pekko-raft.tls.between-nodes = off");
+    assertThat(ArteryTls.configure(off)).isSameAs(off);
   }
 
   @Test
@@ -93,7 +93,7 @@ class TlsSettingsTest {
 
   @Test
   @DisplayName("the error for an invalid file names the file but not its content")
-  void wrongFiles() throws IOException {
+  void invalidFiles() throws IOException {
     Certificates.in(directory, "--node", "n1=127.0.0.1");
     var good = Certificates.in(directory.resolve("other"), "--node", "n1=127.0.0.1").of("n1");
     var swapped = new TlsFiles(good.privateKey(), good.certificate(), good.authority());
@@ -109,18 +109,18 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("a certificate with the private key of another one is refused")
+  @DisplayName("a private key that belongs to another certificate is refused")
   void wrongKey() {
-    var made = Certificates.in(directory, "--node", "n1=127.0.0.1", "--node", "n2=127.0.0.1");
-    var n1 = made.of("n1");
-    var mixed = new TlsFiles(n1.certificate(), made.of("n2").privateKey(), n1.authority());
+    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1", "--node", "n2=127.0.0.1");
+    var n1 = certificates.of("n1");
+    var mixed = new TlsFiles(n1.certificate(), certificates.of("n2").privateKey(), n1.authority());
     assertThatThrownBy(mixed::context)
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("n2.key does not belong to " + n1.certificate());
   }
 
   @Test
-  @DisplayName("a PKCS#1 key is refused, with the command that converts it")
+  @DisplayName("a PKCS#1 key is refused, and the error has the command that converts it")
   void pkcs1() throws Exception {
     var n1 = Certificates.in(directory, "--node", "n1=127.0.0.1").of("n1");
     var key =

@@ -68,7 +68,7 @@ public final class RaftNode implements Extension {
     var classic = (ExtendedActorSystem) system.classicSystem();
     this.address = reachableAddress(classic);
     var config = system.settings().config();
-    ArteryTls.requireIn(config);
+    ArteryTls.requireConfigured(config);
     FrameLimits.ofArtery(config); // Throws if pekko-raft-node is not included.
     this.settings = NodeSettings.of(config);
     var format = new ClientMessageFormat(SerializationExtension.get(system));

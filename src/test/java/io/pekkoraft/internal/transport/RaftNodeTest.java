@@ -89,7 +89,7 @@ class RaftNodeTest {
       delimiter = '|',
       value = {
         "pekko-raft.tls { certificate = pom.xml, private-key = pom.xml, authority = pom.xml }"
-            + " | ArteryTls.in(config)",
+            + " | ArteryTls.configure(config)",
         "pekko.remote.artery.large-message-destinations = [] | include \"pekko-raft-node\"",
         "pekko.remote.artery.advanced.compression.actor-refs.max = 256 | Set it to off",
         "pekko.actor.provider = local | include \"pekko-raft-node\""
