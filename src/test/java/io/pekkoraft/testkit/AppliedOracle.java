@@ -53,7 +53,7 @@ final class AppliedOracle {
   }
 
   void applied(PeerId peer, LogIndex index, Term term, Command<?> command) {
-    logs.commits(new LogPosition(term, index));
+    logs.recordCommitted(new LogPosition(term, index));
     var first = applied.putIfAbsent(index, new Applied(peer, command, term));
     violations.require(
         first == null || (first.command().equals(command) && first.term().equals(term)),

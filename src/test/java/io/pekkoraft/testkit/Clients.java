@@ -53,7 +53,7 @@ final class Clients {
         query,
         possiblyStaleReads.called(peer, query),
         read,
-        done -> shared.monotonicReads().explain(requiredIndex, done));
+        done -> shared.monotonicReads().check(requiredIndex, done));
   }
 
   /** The highest index of a write that was acknowledged to one of these clients. */

@@ -61,7 +61,7 @@ public final class Cluster {
     this.oracles = new Oracles(founders, world::fail, coverage, trace.isKept());
     this.network = new Network(world, trace, oracles, this.ids);
     this.random = world.random();
-    var config = overrides.withFallback(NodeConfig.WHOLE.getConfig("pekko-raft"));
+    var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
     var settings = RaftSettings.create(config);
     settings
         .monitoring()

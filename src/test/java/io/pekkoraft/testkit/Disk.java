@@ -245,7 +245,7 @@ public final class Disk {
   }
 
   private void sync(Write write) {
-    oracles.syncs(peer);
+    oracles.writeSyncing(peer);
     for (var record : write.records()) {
       synced.computeIfAbsent(record.persistenceId(), id -> new ArrayList<>()).add(record);
       oracles.synced(peer, record.event());

@@ -91,7 +91,7 @@ public final class DiskJournal extends AsyncWriteJournal {
                   .filter(r -> r.sequenceNr() >= fromSequenceNr && r.sequenceNr() <= toSequenceNr)
                   .limit(max)
                   .toList();
-          node.replays(events.size());
+          node.countReplayedEvents(events.size());
           events.forEach(record -> replay.accept(toPersistentRepr(record)));
           return null;
         });

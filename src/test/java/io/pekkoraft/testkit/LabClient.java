@@ -10,8 +10,7 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A client in {@code KeyValueLabTest}. It sends one request after the other: usually to the last
- * elected leader if it can reach it, and otherwise to a random peer.
+ * A client in {@code KeyValueLabTest}. It sends one request at a time. If the last elected leader is reachable, that leader receives three of four requests; all other requests go to a random reachable peer.
  */
 final class LabClient {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
@@ -24,9 +23,10 @@ final class LabClient {
   private final Supplier<OnKey> nextRequest;
   private final SplittableRandom random;
   private boolean stopped;
-  private int done;
+  private int successes;
 
   /**
+   * @param reachable the peers that this client can send requests to
    * @param nextRequest creates the next request; no two writes may be equal
    */
   LabClient(Cluster cluster, List<PeerId> reachable, Supplier<OnKey> nextRequest) {
@@ -38,7 +38,7 @@ final class LabClient {
 
   /** The number of successful requests. */
   int done() {
-    return done;
+    return successes;
   }
 
   void reachable(List<PeerId> peers) {
@@ -50,11 +50,11 @@ final class LabClient {
   }
 
   LabClient start() {
-    ask();
+    sendNext();
     return this;
   }
 
-  private void ask() {
+  private void sendNext() {
     if (stopped) {
       return;
     }
@@ -63,23 +63,23 @@ final class LabClient {
             .lastLeader()
             .filter(leader -> reachable.contains(leader) && random.nextInt(4) > 0)
             .orElseGet(() -> reachable.get(random.nextInt(reachable.size())));
-    var wanted = nextRequest.get();
+    var message = nextRequest.get();
     var request =
-        wanted instanceof Get get
+        message instanceof Get get
             ? cluster.read(peer, get)
-            : cluster.propose(peer, (Command<?>) wanted);
+            : cluster.propose(peer, (Command<?>) message);
     poll(request, cluster.time().plus(TIMEOUT));
   }
 
-  private void poll(Request<?> request, Duration until) {
+  private void poll(Request<?> request, Duration deadline) {
     var pending = request.outcome() == Request.Outcome.PENDING;
-    if (pending && cluster.time().compareTo(until) < 0) {
-      cluster.later(POLL_INTERVAL, () -> poll(request, until));
+    if (pending && cluster.time().compareTo(deadline) < 0) {
+      cluster.later(POLL_INTERVAL, () -> poll(request, deadline));
     } else if (request.outcome() == Request.Outcome.DONE) {
-      done++;
-      cluster.later(Duration.ofMillis(random.nextInt(MAX_THINK_MILLIS)), this::ask);
+      successes++;
+      cluster.later(Duration.ofMillis(random.nextInt(MAX_THINK_MILLIS)), this::sendNext);
     } else {
-      cluster.later(RETRY_DELAY, this::ask);
+      cluster.later(RETRY_DELAY, this::sendNext);
     }
   }
 }

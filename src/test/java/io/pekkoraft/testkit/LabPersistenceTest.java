@@ -40,7 +40,7 @@ class LabPersistenceTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2C more persistence: a group works as soon as three of five peers run")
+  @DisplayName("2C more persistence: a group commits again as soon as three of its five peers have restarted")
   void morePersistence() {
     overSeeds(
         5,
@@ -49,14 +49,14 @@ class LabPersistenceTest extends LabStories {
           for (var round = 0; round < 5; round++) {
             cluster.replicate(new Mark(round + "a"), 5);
             var leader = ids.indexOf(cluster.awaitLeader());
-            var one = ids.get((leader + 1) % 5);
-            var two = ids.get((leader + 2) % 5);
-            cluster.crash(one);
-            cluster.crash(two);
+            var firstCrashed = ids.get((leader + 1) % 5);
+            var secondCrashed = ids.get((leader + 2) % 5);
+            cluster.crash(firstCrashed);
+            cluster.crash(secondCrashed);
             cluster.replicate(new Mark(round + "b"), 3);
             cluster.running().forEach(cluster::crash);
-            cluster.start(one);
-            cluster.start(two);
+            cluster.start(firstCrashed);
+            cluster.start(secondCrashed);
             cluster.runFor(ms(1000));
             cluster.start(ids.get((leader + 3) % 5));
             cluster.replicate(new Mark(round + "c"), 3);
@@ -68,7 +68,7 @@ class LabPersistenceTest extends LabStories {
 
   @Test
   @DisplayName(
-      "2C partitioned leader and one follower crash, leader restarts: it commits with a follower"
+      "2C partitioned leader and one follower crash, leader restarts: the leader commits with a follower"
           + " that missed entries")
   void leaderRestarts() {
     overSeeds(
@@ -76,13 +76,13 @@ class LabPersistenceTest extends LabStories {
         cluster -> {
           cluster.replicate(new Mark("101"), 3);
           var leader = cluster.awaitLeader();
-          var away = cluster.others(leader).get(0);
-          var third = cluster.others(leader, away).get(0);
-          cluster.isolate(away);
+          var isolated = cluster.others(leader).get(0);
+          var third = cluster.others(leader, isolated).get(0);
+          cluster.isolate(isolated);
           cluster.replicate(new Mark("102"), 2);
           cluster.crash(leader);
           cluster.crash(third);
-          cluster.heal(away);
+          cluster.heal(isolated);
           cluster.start(leader);
           cluster.replicate(new Mark("103"), 2);
           cluster.start(third);
@@ -107,10 +107,11 @@ class LabPersistenceTest extends LabStories {
         });
   }
 
+  /** Crashes or isolates leaders again and again, often before they have committed their entries (Figure 8 of the paper). With {@code unreliable}, leaders are isolated instead of crashed. */
   private static void figure8(Cluster cluster, boolean unreliable) {
     var random = cluster.random();
     cluster.awaitLeader();
-    var away = new ArrayList<PeerId>();
+    var unavailable = new ArrayList<PeerId>();
     for (var round = 0; round < 1000; round++) {
       if (unreliable && round == 200) {
         cluster.network().conditions(Network.Conditions.LONG_REORDERING);
@@ -124,19 +125,19 @@ class LabPersistenceTest extends LabStories {
               .findFirst();
       cluster.runFor(ms(random.nextInt(10) == 0 ? random.nextInt(500) : random.nextInt(13)));
       if (leader.isPresent() && (!unreliable || random.nextBoolean())) {
-        away.add(leader.get());
+        unavailable.add(leader.get());
         if (unreliable) {
           cluster.isolate(leader.get());
         } else {
           cluster.crash(leader.get());
         }
       }
-      if (away.size() > 2) {
-        var back = away.remove(random.nextInt(away.size()));
+      if (unavailable.size() > 2) {
+        var returning = unavailable.remove(random.nextInt(unavailable.size()));
         if (unreliable) {
-          cluster.heal(back);
+          cluster.heal(returning);
         } else {
-          cluster.start(back);
+          cluster.start(returning);
         }
       }
     }

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(WithoutLogging.class)
 class LabSnapshotTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 10);
-  private static final int INTERVAL = 10;
-  private static final String EVERY_TEN =
+  private static final int ENTRIES_PER_SNAPSHOT = 10;
+  private static final String SNAPSHOT_SETTINGS =
       """
       snapshots {
         min-entries = %d
@@ -31,134 +31,134 @@ class LabSnapshotTest {
         resend-after-heartbeats = 4
       }
       """
-          .formatted(INTERVAL, INTERVAL);
+          .formatted(ENTRIES_PER_SNAPSHOT, ENTRIES_PER_SNAPSHOT);
 
-  /** The course's limit for the size of the log, in bytes. */
-  private static final long MAX_LOG = 2000;
+  /** The course's limit for the size of the log. */
+  private static final long MAX_LOG_BYTES = 2000;
 
-  private String name;
-  private long largestLog;
+  private String testName;
+  private long largestLogBytes;
 
   @BeforeEach
-  void name(TestInfo info) {
-    name = info.getDisplayName();
+  void recordTestName(TestInfo info) {
+    testName = info.getDisplayName();
   }
 
   private void overSeeds(Consumer<Cluster> story) {
     var runs =
         Simulation.of(CountingStateMachine::new)
             .peers(3)
-            .settings(EVERY_TEN)
+            .settings(SNAPSHOT_SETTINGS)
             .overSeeds(SEEDS, story);
     var sent =
         runs.stream()
             .mapToLong(run -> run.coverage().of(Coverage.Kind.SNAPSHOT).getOrDefault("sent", 0L))
             .sum();
-    var more = ", log %d bytes at most, %d snapshots sent".formatted(largestLog, sent);
-    LabStories.report(name, 3, runs, more);
+    var measurements = ", log %d bytes at most, %d snapshots sent".formatted(largestLogBytes, sent);
+    LabStories.report(testName, 3, runs, measurements);
   }
 
-  private static Mark command(Cluster cluster) {
+  private static Mark randomCommand(Cluster cluster) {
     return new Mark("c" + cluster.random().nextInt(1_000_000_000));
   }
 
-  private enum Away {
-    NOT,
-    DISCONNECTED,
-    CRASHED
+  private enum Fault {
+    NONE,
+    ISOLATE,
+    CRASH
   }
 
-  private void rounds(Away how, boolean unreliable) {
+  private void rounds(Fault fault, boolean unreliable) {
     overSeeds(
         cluster -> {
           if (unreliable) {
             cluster.network().conditions(Network.Conditions.UNRELIABLE);
           }
-          cluster.replicate(command(cluster), 3);
+          cluster.replicate(randomCommand(cluster), 3);
           for (var round = 0; round < 30; round++) {
-            round(cluster, how, round);
+            round(cluster, fault, round);
           }
           assertThat(cluster.disk(cluster.peers().first()).snapshots().committed()).isNotEmpty();
         });
   }
 
-  private void round(Cluster cluster, Away how, int round) {
+  private void round(Cluster cluster, Fault fault, int round) {
     var leader = cluster.awaitLeader();
     var victim = round % 3 == 1 ? leader : cluster.others(leader).get(0);
-    disturb(cluster, how, victim);
-    if (how != Away.NOT) {
-      cluster.replicate(command(cluster), 2);
+    inject(cluster, fault, victim);
+    if (fault != Fault.NONE) {
+      cluster.replicate(randomCommand(cluster), 2);
     }
-    var commands = INTERVAL / 2 + cluster.random().nextInt(INTERVAL);
+    var commands = ENTRIES_PER_SNAPSHOT / 2 + cluster.random().nextInt(ENTRIES_PER_SNAPSHOT);
     for (var i = 0; i < commands; i++) {
       cluster.connected().stream()
           .filter(id -> cluster.status(id).map(RaftStatus::isLeader).orElse(false))
-          .forEach(id -> cluster.propose(id, command(cluster)));
+          .forEach(id -> cluster.propose(id, randomCommand(cluster)));
     }
-    cluster.replicate(command(cluster), 2);
+    cluster.replicate(randomCommand(cluster), 2);
     cluster.running().forEach(id -> requireShortLog(cluster, id));
-    restore(cluster, how, victim);
-    cluster.replicate(command(cluster), 3);
+    repair(cluster, fault, victim);
+    cluster.replicate(randomCommand(cluster), 3);
     cluster.awaitLeader();
   }
 
-  private static void disturb(Cluster cluster, Away how, PeerId victim) {
-    switch (how) {
-      case DISCONNECTED -> cluster.isolate(victim);
-      case CRASHED -> cluster.crash(victim);
-      case NOT -> {}
+  private static void inject(Cluster cluster, Fault fault, PeerId victim) {
+    switch (fault) {
+      case ISOLATE -> cluster.isolate(victim);
+      case CRASH -> cluster.crash(victim);
+      case NONE -> {}
     }
   }
 
-  private static void restore(Cluster cluster, Away how, PeerId victim) {
-    switch (how) {
-      case DISCONNECTED -> cluster.heal(victim);
-      case CRASHED -> cluster.start(victim);
-      case NOT -> {}
+  private static void repair(Cluster cluster, Fault fault, PeerId victim) {
+    switch (fault) {
+      case ISOLATE -> cluster.heal(victim);
+      case CRASH -> cluster.start(victim);
+      case NONE -> {}
     }
   }
 
   private void requireShortLog(Cluster cluster, PeerId id) {
     var bytes = cluster.disk(id).journalBytes();
-    largestLog = Math.max(largestLog, bytes);
-    assertThat(bytes).as("bytes in the log of %s", id).isLessThan(MAX_LOG);
+    largestLogBytes = Math.max(largestLogBytes, bytes);
+    assertThat(bytes).as("bytes in the log of %s", id).isLessThan(MAX_LOG_BYTES);
   }
 
   @Test
   @DisplayName("2D snapshots basic: the log stays short")
-  void basic() {
-    rounds(Away.NOT, false);
+  void logStaysShort() {
+    rounds(Fault.NONE, false);
   }
 
   @Test
   @DisplayName("2D install snapshots (disconnect): an isolated peer catches up")
-  void disconnect() {
-    rounds(Away.DISCONNECTED, false);
+  void isolatedPeerCatchesUp() {
+    rounds(Fault.ISOLATE, false);
   }
 
   @Test
   @DisplayName(
       "2D install snapshots (disconnect, unreliable): an isolated peer catches up although messages"
           + " are lost")
-  void disconnectUnreliable() {
-    rounds(Away.DISCONNECTED, true);
+  void isolatedPeerCatchesUpDespiteLoss() {
+    rounds(Fault.ISOLATE, true);
   }
 
   @Test
   @DisplayName("2D install snapshots (crash): a restarted peer catches up")
-  void crash() {
-    rounds(Away.CRASHED, false);
+  void restartedPeerCatchesUp() {
+    rounds(Fault.CRASH, false);
   }
 
   @Test
   @DisplayName(
       "2D install snapshots (crash, unreliable): a restarted peer catches up although messages are"
           + " lost")
-  void crashUnreliable() {
-    rounds(Away.CRASHED, true);
+  void restartedPeerCatchesUpDespiteLoss() {
+    rounds(Fault.CRASH, true);
   }
 
-  private static LogIndex furthest(Cluster cluster) {
+  private static LogIndex highestAppliedIndex(Cluster cluster) {
     return cluster.running().stream()
         .flatMap(id -> cluster.status(id).stream())
         .map(RaftStatus::lastApplied)
@@ -174,21 +174,21 @@ class LabSnapshotTest {
   @Test
   @DisplayName(
       "2D crash and restart all servers (unreliable): the group continues from its snapshots")
-  void allCrash() {
+  void allPeersRestart() {
     overSeeds(
         cluster -> {
           cluster.network().conditions(Network.Conditions.UNRELIABLE);
-          cluster.replicate(command(cluster), 3);
+          cluster.replicate(randomCommand(cluster), 3);
           for (var round = 0; round < 5; round++) {
-            var commands = INTERVAL / 2 + cluster.random().nextInt(INTERVAL);
+            var commands = ENTRIES_PER_SNAPSHOT / 2 + cluster.random().nextInt(ENTRIES_PER_SNAPSHOT);
             for (var i = 0; i < commands; i++) {
-              cluster.leader().ifPresent(id -> cluster.propose(id, command(cluster)));
+              cluster.leader().ifPresent(id -> cluster.propose(id, randomCommand(cluster)));
             }
-            cluster.replicate(command(cluster), 3);
-            var before = furthest(cluster);
+            cluster.replicate(randomCommand(cluster), 3);
+            var before = highestAppliedIndex(cluster);
             restartAll(cluster);
-            cluster.replicate(command(cluster), 3);
-            assertThat(furthest(cluster).isAfter(before))
+            cluster.replicate(randomCommand(cluster), 3);
+            assertThat(highestAppliedIndex(cluster).isAfter(before))
                 .as("the peers apply new commands")
                 .isTrue();
           }
@@ -197,15 +197,15 @@ class LabSnapshotTest {
 
   @Test
   @DisplayName("2D snapshot initialization after crash: no command is lost in two restarts")
-  void init() {
+  void twoRestartsLoseNoCommand() {
     overSeeds(
         cluster -> {
           var commands = Stream.of("abcdefghijkl".split("")).map(Mark::new).toList();
           commands.forEach(command -> cluster.replicate(command, 3));
           restartAll(cluster);
-          cluster.replicate(new Mark("after the first"), 1);
+          cluster.replicate(new Mark("after the first restart"), 1);
           restartAll(cluster);
-          cluster.replicate(new Mark("after the second"), 3);
+          cluster.replicate(new Mark("after the second restart"), 3);
           cluster.peers().forEach(id -> assertThat(cluster.applied(id)).containsAll(commands));
         });
   }

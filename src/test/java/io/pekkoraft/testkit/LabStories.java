@@ -8,37 +8,38 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 
 /**
- * Simulates the tests of the Raft lab of the MIT course 6.824 with many seeds. {@code
- * -Dsim.seeds=N} sets their number, {@code -Dsim.seed=N} runs only one.
+ * Base class for the tests of the Raft lab of the MIT course 6.824. It simulates each test with many seeds: {@code -Dsim.seeds=N} sets the number of seeds, and {@code -Dsim.seed=N} runs only seed N.
  */
 abstract class LabStories {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 20);
 
-  private String name;
+  private String testName;
 
   @BeforeEach
-  void name(TestInfo info) {
-    name = info.getDisplayName();
+  void recordTestName(TestInfo info) {
+    testName = info.getDisplayName();
   }
 
   final void overSeeds(int peers, Consumer<Cluster> story) {
     var runs = Simulation.of(CountingStateMachine::new).peers(peers).overSeeds(SEEDS, story);
-    report(name, peers, runs, "");
+    report(testName, peers, runs, "");
   }
 
   /**
-   * @param story the name of the test; the part after a colon is not printed
-   * @param more further measurements, each after a comma; may be empty
+   * Prints one line with the median virtual time and the median number of messages of the runs.
+   *
+   * @param testName the display name of the test; the part after a colon is not printed
+   * @param measurements text to append to the line, beginning with a comma; may be empty
    */
-  static void report(String story, int peers, List<Simulation.Run> runs, String more) {
+  static void report(String testName, int peers, List<Simulation.Run> runs, String measurements) {
     System.out.printf(
         "%-62s %d peers, %3d seeds: median %6.1f virtual s, %6.0f messages%s%n",
-        story.replaceFirst(":.*", ""),
+        testName.replaceFirst(":.*", ""),
         peers,
         runs.size(),
         median(runs.stream().mapToDouble(Simulation.Run::virtualSeconds)),
         median(runs.stream().mapToDouble(Simulation.Run::messages)),
-        more);
+        measurements);
   }
 
   private static double median(DoubleStream values) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Parts 2A and 2B of the Raft lab of the MIT course 6.824. */
+/** Parts 2A (leader election) and 2B (log replication) of the Raft lab of the MIT course 6.824. Each test name begins with the name of the test in the lab. */
 @Tag("simulated")
 class LabSuiteTest extends LabStories {
   private static void requireNoLeader(Cluster cluster) {
@@ -104,8 +104,8 @@ class LabSuiteTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2B RPC byte count: ten commands of 5000 bytes cause at most 200,000 bytes")
-  void bytes() {
+  @DisplayName("2B RPC byte count: ten commands of 5000 bytes cause at most 200,000 bytes of traffic")
+  void rpcByteCount() {
     overSeeds(
         3,
         cluster -> {
@@ -122,25 +122,25 @@ class LabSuiteTest extends LabStories {
 
   @Test
   @DisplayName("2B agreement despite follower disconnection: the follower catches up")
-  void failAgree() {
+  void isolatedFollowerCatchesUp() {
     overSeeds(
         3,
         cluster -> {
           cluster.replicate(new Mark("1"), 3);
           var leader = cluster.awaitLeader();
-          var away = cluster.others(leader).get(0);
-          cluster.isolate(away);
+          var isolated = cluster.others(leader).get(0);
+          cluster.isolate(isolated);
           for (var i = 2; i <= 5; i++) {
             cluster.replicate(new Mark("" + i), 2);
           }
-          cluster.heal(away);
+          cluster.heal(isolated);
           cluster.replicate(new Mark("6"), 3);
           cluster.replicate(new Mark("7"), 3);
         });
   }
 
   @Test
-  @DisplayName("2B follower failure: with one isolated, commands succeed; with two, none succeeds")
+  @DisplayName("2B follower failure: commands are committed with one follower isolated, but not with two")
   void followerFailure() {
     overSeeds(
         3,
@@ -152,14 +152,14 @@ class LabSuiteTest extends LabStories {
           cluster.replicate(new Mark("2"), 2);
           cluster.replicate(new Mark("3"), 2);
           cluster.isolate(cluster.others(cluster.awaitLeader(), first).get(0));
-          cluster.propose(cluster.connected().get(0), new Mark("never yet"));
+          cluster.propose(cluster.connected().get(0), new Mark("uncommitted"));
           cluster.runFor(ms(2000));
-          assertThat(cluster.appliedBy(new Mark("never yet"))).isZero();
+          assertThat(cluster.appliedBy(new Mark("uncommitted"))).isZero();
         });
   }
 
   @Test
-  @DisplayName("2B leader failure: with one isolated, commands succeed; with two, none succeeds")
+  @DisplayName("2B leader failure: commands are committed with one leader isolated, but not with two")
   void leaderFailure() {
     overSeeds(
         3,
@@ -169,28 +169,28 @@ class LabSuiteTest extends LabStories {
           cluster.replicate(new Mark("2"), 2);
           cluster.replicate(new Mark("3"), 2);
           cluster.isolate(cluster.awaitLeader());
-          cluster.peers().forEach(id -> cluster.propose(id, new Mark("never yet " + id)));
+          cluster.peers().forEach(id -> cluster.propose(id, new Mark("uncommitted " + id)));
           cluster.runFor(ms(2000));
           cluster
               .peers()
-              .forEach(id -> assertThat(cluster.appliedBy(new Mark("never yet " + id))).isZero());
+              .forEach(id -> assertThat(cluster.appliedBy(new Mark("uncommitted " + id))).isZero());
         });
   }
 
   @Test
   @DisplayName("2B no agreement if too many followers disconnect")
-  void failNoAgree() {
+  void noCommitWithoutQuorum() {
     overSeeds(
         5,
         cluster -> {
           cluster.replicate(new Mark("10"), 5);
           var leader = cluster.awaitLeader();
-          var away = cluster.others(leader).subList(0, 3);
-          away.forEach(cluster::isolate);
+          var isolated = cluster.others(leader).subList(0, 3);
+          isolated.forEach(cluster::isolate);
           cluster.propose(leader, new Mark("20"));
           cluster.runFor(ms(2000));
           assertThat(cluster.appliedBy(new Mark("20"))).isZero();
-          away.forEach(cluster::heal);
+          isolated.forEach(cluster::heal);
           cluster.replicate(new Mark("30"), 5);
           cluster.replicate(new Mark("1000"), 5);
         });
@@ -241,7 +241,7 @@ class LabSuiteTest extends LabStories {
 
   @Test
   @DisplayName("2B leader backs up quickly over incorrect follower logs")
-  void backup() {
+  void leaderRepairsConflictingLogs() {
     overSeeds(
         5,
         cluster -> {
@@ -275,7 +275,7 @@ class LabSuiteTest extends LabStories {
 
   @Test
   @DisplayName("2B RPC counts aren't too high")
-  void counts() {
+  void rpcCount() {
     overSeeds(
         3,
         cluster -> {

@@ -21,8 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and peers have
- * on disk what they acknowledge.
+ * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and a peer acknowledges only entries that are on its disk.
  */
 final class LogOracle {
   private final Oracles.Violations violations;
@@ -37,12 +36,12 @@ final class LogOracle {
 
   /**
    * @param term the term of the entry
-   * @param knownIn the newest term with a leader when the entry was first known to be committed
+   * @param committedInTerm the newest term that had a leader when this oracle first saw that the entry is committed
    */
-  private record Committed(Term term, Term knownIn) {}
+  private record Committed(Term term, Term committedInTerm) {}
 
   /** An entry on a disk, and the term of the entry before it. */
-  private record Written(LogEntry entry, Term before) {}
+  private record Written(LogEntry entry, Term previousTerm) {}
 
   LogOracle(
       Oracles.Violations violations,
@@ -55,7 +54,7 @@ final class LogOracle {
     this.elections = elections;
   }
 
-  /** The entry at this position, if it was on a disk. */
+  /** The entry at this position, if any peer has ever written it to its disk. */
   Optional<LogEntry> entryAt(LogPosition position) {
     return Optional.ofNullable(written.get(position)).map(Written::entry);
   }
@@ -89,7 +88,7 @@ final class LogOracle {
     }
     var position = logOf(append.term()).get(append.committed());
     if (position != null) {
-      commits(position);
+      recordCommitted(position);
     }
   }
 
@@ -97,7 +96,7 @@ final class LogOracle {
     var known = committed.get(position.index());
     violations.require(
         known == null
-            || !append.term().isNewerThan(known.knownIn())
+            || !append.term().isNewerThan(known.committedInTerm())
             || known.term().equals(position.term()),
         "Leader Completeness (§5.4.3): %s leads term %s with %s, but the committed entry is %s",
         append.from(),
@@ -116,7 +115,7 @@ final class LogOracle {
     var before = commitIndexes.getOrDefault(append.term(), LogIndex.ZERO);
     violations.require(
         append.committed().isAtLeast(before),
-        "the commit index never decreases: %s from %s to %s",
+        "the commit index never decreases: %s lowered it from %s to %s",
         append.from(),
         before,
         append.committed());
@@ -139,7 +138,7 @@ final class LogOracle {
     var disk = disks.of(peer);
     violations.require(
         position != null && disk.heldInLastWrite(position),
-        "%s: %s says that it has %s, but its disk ends at %s",
+        "%s: %s acknowledged %s, but that entry is not on its disk, where the log ends at %s",
         rule,
         peer,
         position,
@@ -165,7 +164,7 @@ final class LogOracle {
     disk.apply(event);
     violations.require(
         !before.isNewerThan(disk.term()),
-        "terms never decrease: %s from %s to %s",
+        "terms never decrease: %s went from term %s to %s",
         peer,
         before,
         disk.term());
@@ -181,7 +180,7 @@ final class LogOracle {
       var known = committed.get(index);
       violations.require(
           known == null
-              || known.knownIn().isNewerThan(disk.term())
+              || known.committedInTerm().isNewerThan(disk.term())
               || !known.term().equals(disk.termAt(index)),
           "no committed entry is truncated: %s truncates the entry of term %s at %s",
           peer,
@@ -191,7 +190,7 @@ final class LogOracle {
   }
 
   /**
-   * Log Matching (§5.3), by induction: equal positions have equal entries and equal predecessors.
+   * Checks Log Matching (§5.3): on all disks, the same position holds the same entry, and the entry before it has the same term. By induction, the logs are then equal up to that position.
    */
   private void requireLogMatching(
       PeerId peer, PersistentState disk, StoreEvent.EntriesAppended appended) {
@@ -214,14 +213,14 @@ final class LogOracle {
   }
 
   /** Records a committed entry, and checks that it is on the disks of a quorum (§5.3). */
-  void commits(LogPosition position) {
+  void recordCommitted(LogPosition position) {
     var now = new Committed(position.term(), elections.newestTerm());
     if (committed.putIfAbsent(position.index(), now) == null) {
       var holders =
           disks.peers().stream().filter(peer -> disks.of(peer).holds(position)).collect(toSet());
       violations.require(
           configurations.committedByQuorum(position, holders),
-          "a committed entry is on the disks of a quorum: %s is on those of %s",
+          "a committed entry is on the disks of a quorum: %s is only on the disks of %s",
           position,
           holders);
     }

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Random membership changes and losses of disks. */
+/** Injects random membership changes, disk losses and messages of another group into a simulated cluster. */
 final class MembershipChurn {
   private static final int MAX_NEW_PEERS = 3;
   private static final Duration MAX_DOWNTIME = Duration.ofSeconds(1);
@@ -33,7 +33,7 @@ final class MembershipChurn {
   private int newPeers;
   private boolean hasLostMajority;
 
-  /** The membership changes in flight. While there is one, no loss of a disk is injected. */
+  /** The membership changes in flight. No disk loss is injected while a change is in flight. */
   private final List<Supplier<Optional<StatusReply<VersionedConfiguration>>>> pending =
       new ArrayList<>();
 
@@ -44,7 +44,7 @@ final class MembershipChurn {
     NEW_PEER,
     /** Restarts a peer with an empty disk. */
     LOST_DISK,
-    /** Restarts all peers but one with empty disks, which ends the group. */
+    /** Restarts all peers but one with empty disks, so that the group loses its quorum for good. */
     LOST_MAJORITY,
     /** Delivers messages of another group, whose peers have the same names. */
     OTHER_GROUP
@@ -143,45 +143,45 @@ final class MembershipChurn {
     var add = new TreeSet<PeerId>();
     var remove = new TreeSet<PeerId>();
     var learners = new TreeSet<PeerId>();
-    var free = new ArrayList<>(cluster.peers());
-    for (var i = 1 + random.nextInt(3); i > 0 && !free.isEmpty(); i--) {
-      var peer = free.remove(random.nextInt(free.size()));
+    var unchosen = new ArrayList<>(cluster.peers());
+    for (var i = 1 + random.nextInt(3); i > 0 && !unchosen.isEmpty(); i--) {
+      var peer = unchosen.remove(random.nextInt(unchosen.size()));
       oneOf(List.of(add, add, remove, learners)).add(peer);
     }
     remove.retainAll(configuration.peers());
     add.removeAll(configuration.voters());
     learners.removeAll(configuration.learners());
-    keepSomeVoters(configuration, add, remove, learners);
+    keepAtLeastTwoVoters(configuration, add, remove, learners);
     var change = new MembershipChange(add, remove, learners, status.configuration().version());
-    if (isAllowed(configuration, change)) {
+    if (isSafeToRequest(configuration, change)) {
       pending.add(cluster.admin().change(status.id(), change));
     }
   }
 
-  private boolean isAllowed(Configuration configuration, MembershipChange change) {
+  private boolean isSafeToRequest(Configuration configuration, MembershipChange change) {
     try {
       return cluster.oracles().configurations().hasQuorum(configuration.changedBy(change));
     } catch (ChangeRefused refused) {
-      return true; // The leader refuses it, too.
+      return true; // The leader will refuse this change, so requesting it is harmless.
     }
   }
 
-  private static void keepSomeVoters(
+  private static void keepAtLeastTwoVoters(
       Configuration configuration,
       SortedSet<PeerId> add,
       SortedSet<PeerId> remove,
       SortedSet<PeerId> learners) {
-    var left = new TreeSet<>(configuration.voters());
-    left.addAll(add);
-    left.removeAll(remove);
-    left.removeAll(learners);
-    if (left.size() < 2) {
+    var remainingVoters = new TreeSet<>(configuration.voters());
+    remainingVoters.addAll(add);
+    remainingVoters.removeAll(remove);
+    remainingVoters.removeAll(learners);
+    if (remainingVoters.size() < 2) {
       remove.clear();
       learners.removeAll(configuration.voters());
     }
   }
 
-  private <T> T oneOf(Collection<T> some) {
-    return some.stream().skip(random.nextInt(some.size())).findFirst().orElseThrow();
+  private <T> T oneOf(Collection<T> elements) {
+    return elements.stream().skip(random.nextInt(elements.size())).findFirst().orElseThrow();
   }
 }

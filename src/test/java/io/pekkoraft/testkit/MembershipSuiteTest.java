@@ -31,12 +31,12 @@ class MembershipSuiteTest {
     Simulation.of(CountingStateMachine::new).peers(peers).overSeeds(SEEDS, story);
   }
 
-  private static void pass(Cluster cluster, long millis) {
+  private static void runMillis(Cluster cluster, long millis) {
     cluster.runFor(Duration.ofMillis(millis));
   }
 
-  /** Sends a command to the current leader every 7 ms. */
-  private static void load(Cluster cluster, int commands) {
+  /** Sends a command to the current leader every 7 ms, and returns at once. */
+  private static void proposeInBackground(Cluster cluster, int commands) {
     cluster.later(
         Duration.ofMillis(7),
         () -> {
@@ -45,7 +45,7 @@ class MembershipSuiteTest {
               .filter(cluster::isRunning)
               .ifPresent(leader -> cluster.propose(leader, new Mark("load " + commands)));
           if (commands > 0) {
-            load(cluster, commands - 1);
+            proposeInBackground(cluster, commands - 1);
           }
         });
   }
@@ -58,14 +58,14 @@ class MembershipSuiteTest {
     return cluster.status(id).orElseThrow();
   }
 
-  private static boolean isInJoint(Cluster cluster, PeerId id) {
+  private static boolean hasJointConfiguration(Cluster cluster, PeerId id) {
     return status(cluster, id).configuration().configuration().isJoint();
   }
 
-  /** The interval of the checks is shorter than the latency of a message. */
-  private static void awaitJoint(Cluster cluster) {
+  /** Runs until the first peer has a joint configuration. Checks every 20 µs, which is less than the latency of a message, so no other peer has received that configuration yet. */
+  private static void awaitJointConfiguration(Cluster cluster) {
     var end = cluster.time().plus(Duration.ofSeconds(5));
-    while (cluster.running().stream().noneMatch(id -> isInJoint(cluster, id))) {
+    while (cluster.running().stream().noneMatch(id -> hasJointConfiguration(cluster, id))) {
       assertThat(cluster.time()).as("time without a joint configuration").isLessThan(end);
       cluster.runFor(Duration.ofNanos(20_000));
     }
@@ -80,21 +80,21 @@ class MembershipSuiteTest {
         3,
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          load(cluster, 1_000);
+          proposeInBackground(cluster, 1_000);
           cluster.join(P4);
           cluster.join(P5);
-          killLeaders(cluster, 5);
+          crashLeaders(cluster, 5);
           cluster.admin().changeMembership(PeerId.setOf("p4", "p5"), NONE, NONE);
           assertThat(voters(cluster)).hasSize(5);
-          killLeaders(cluster, 5);
+          crashLeaders(cluster, 5);
           cluster.admin().changeMembership(NONE, PeerId.setOf("p1", "p4"), NONE);
           assertThat(voters(cluster)).isEqualTo(PeerId.setOf("p2", "p3", "p5"));
           cluster.replicate(new Mark("after"), 3);
         });
   }
 
-  /** Crashes the current leader a number of times; it restarts after 150 ms. */
-  private static void killLeaders(Cluster cluster, int times) {
+  /** Schedules this number of leader crashes, 300 to 600 ms apart. Each crashed leader restarts after 150 ms. */
+  private static void crashLeaders(Cluster cluster, int times) {
     cluster.later(
         Duration.ofMillis(300 + cluster.random().nextInt(300)),
         () -> {
@@ -106,7 +106,7 @@ class MembershipSuiteTest {
                     cluster.later(Duration.ofMillis(150), () -> cluster.start(leader));
                   });
           if (times > 1) {
-            killLeaders(cluster, times - 1);
+            crashLeaders(cluster, times - 1);
           }
         });
   }
@@ -118,7 +118,7 @@ class MembershipSuiteTest {
         3,
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          load(cluster, 300);
+          proposeInBackground(cluster, 300);
           var next = 4;
           for (var old : PeerId.setOf("p1", "p2", "p3")) {
             var fresh = PeerId.of("p" + next++);
@@ -144,10 +144,10 @@ class MembershipSuiteTest {
           cluster.replicate(new Mark("after"), 2);
           var next = cluster.awaitLeader();
           assertThat(next).isNotEqualTo(old);
-          pass(cluster, 500);
+          runMillis(cluster, 500);
           assertThat(status(cluster, old).isMember()).isFalse();
           var term = status(cluster, next).term();
-          pass(cluster, 3_000);
+          runMillis(cluster, 3_000);
           assertThat(status(cluster, old).role()).isEqualTo(RaftStatus.Role.FOLLOWER);
           assertThat(status(cluster, next).term()).isEqualTo(term);
         });
@@ -168,7 +168,7 @@ class MembershipSuiteTest {
           var leader = cluster.awaitLeader();
           cluster.others(leader, P4).forEach(cluster::isolate);
           cluster.propose(leader, new Mark("uncommitted"));
-          pass(cluster, 100);
+          runMillis(cluster, 100);
           assertThat(cluster.appliedBy(new Mark("uncommitted"))).isZero();
           assertThat(status(cluster, P4).role()).isEqualTo(RaftStatus.Role.FOLLOWER);
           cluster.heal();
@@ -190,13 +190,13 @@ class MembershipSuiteTest {
           var away = cluster.others(leader).get(0);
           cluster.isolate(away);
           cluster.admin().changeMembership(NONE, Set.of(away), NONE);
-          pass(cluster, 3_000);
-          var still = cluster.awaitLeader();
-          var term = status(cluster, still).term();
+          runMillis(cluster, 3_000);
+          var currentLeader = cluster.awaitLeader();
+          var term = status(cluster, currentLeader).term();
           cluster.heal(away);
-          pass(cluster, 3_000);
-          assertThat(cluster.leader()).contains(still);
-          assertThat(status(cluster, still).term()).isEqualTo(term);
+          runMillis(cluster, 3_000);
+          assertThat(cluster.leader()).contains(currentLeader);
+          assertThat(status(cluster, currentLeader).term()).isEqualTo(term);
         });
   }
 
@@ -212,14 +212,14 @@ class MembershipSuiteTest {
           var leader = cluster.awaitLeader();
           var members = cluster.members().orElseThrow();
           cluster.admin().change(leader, members.change().add(P4).add(P5).remove(leader));
-          awaitJoint(cluster);
+          awaitJointConfiguration(cluster);
           cluster.runFor(Duration.ofNanos(cluster.random().nextInt(2_000_000)));
           cluster.crash(leader);
           cluster.await(
               "no member is in a joint configuration",
               () ->
                   cluster.leader().isPresent()
-                      && cluster.runningMembers().stream().noneMatch(id -> isInJoint(cluster, id)));
+                      && cluster.runningMembers().stream().noneMatch(id -> hasJointConfiguration(cluster, id)));
           cluster.replicate(new Mark("after"), 2);
         });
   }
@@ -249,13 +249,13 @@ class MembershipSuiteTest {
   }
 
   @Test
-  @DisplayName("a peer that returns with an empty disk does not count until it is added again")
+  @DisplayName("a peer that returns with an empty disk does not count towards a quorum until it is added again")
   void lostDisk() {
     overSeeds(
         3,
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          pass(cluster, 200);
+          runMillis(cluster, 200);
           var leader = cluster.awaitLeader();
           var lost = cluster.others(leader).get(0);
           cluster.loseDisk(lost);
@@ -268,7 +268,7 @@ class MembershipSuiteTest {
 
           cluster.crash(cluster.others(leader, lost).get(0));
           cluster.propose(cluster.lastLeader().orElseThrow(), new Mark("with its reply only"));
-          pass(cluster, 2_000);
+          runMillis(cluster, 2_000);
           assertThat(cluster.appliedBy(new Mark("with its reply only"))).isZero();
           cluster.start(cluster.others(leader, lost).get(0));
 
@@ -284,22 +284,22 @@ class MembershipSuiteTest {
 
   @Test
   @DisplayName("a committed entry survives the loss of one of the disks that have it")
-  void lostDiskOfAQuorum() {
+  void committedEntrySurvivesLostDisk() {
     overSeeds(
         3,
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          pass(cluster, 200);
+          runMillis(cluster, 200);
           var leader = cluster.awaitLeader();
-          var late = cluster.others(leader).get(0);
-          var holder = cluster.others(leader, late).get(0);
-          cluster.isolate(late);
+          var lagging = cluster.others(leader).get(0);
+          var holder = cluster.others(leader, lagging).get(0);
+          cluster.isolate(lagging);
           cluster.replicate(new Mark("on two disks"), 2);
           cluster.isolate(leader);
           cluster.loseDisk(holder);
           cluster.start(holder);
-          cluster.heal(late);
-          pass(cluster, 3_000);
+          cluster.heal(lagging);
+          runMillis(cluster, 3_000);
           cluster.heal(leader);
           cluster.awaitLeader();
           cluster.replicate(new Mark("after"), 2);
@@ -310,15 +310,15 @@ class MembershipSuiteTest {
   @Test
   @DisplayName(
       "thesis §4.2.1 a change with an unreachable new voter is refused, also during compactions")
-  void stoppedLearner() {
+  void unreachableVoterDuringCompactions() {
     Simulation.of(CountingStateMachine::new)
         .peers(3)
         .settings("snapshots { min-entries = 50, max-entries = 50, keep-entries = 800 }")
         .overSeeds(
             3,
             cluster -> {
-              learnerFails(cluster);
-              load(cluster, 2_000);
+              addLearnerAndCrashIt(cluster);
+              proposeInBackground(cluster, 2_000);
               var change = promote(cluster);
               cluster.await(
                   "the change is refused", Duration.ofSeconds(11), () -> isRefused(change));
@@ -333,7 +333,7 @@ class MembershipSuiteTest {
     overSeeds(
         3,
         cluster -> {
-          learnerFails(cluster);
+          addLearnerAndCrashIt(cluster);
           var change = promote(cluster);
           cluster.loseDisk(P4);
           cluster.start(P4);
@@ -343,7 +343,7 @@ class MembershipSuiteTest {
   }
 
   /** Adds a learner, and crashes it when it has caught up. */
-  private static void learnerFails(Cluster cluster) {
+  private static void addLearnerAndCrashIt(Cluster cluster) {
     cluster.replicate(new Mark("before"), 3);
     cluster.join(P4);
     cluster.admin().changeMembership(NONE, NONE, PeerId.setOf("p4"));
@@ -362,7 +362,7 @@ class MembershipSuiteTest {
 
   @Test
   @DisplayName("a group elects a leader although a promoted learner does not know of its promotion")
-  void promotedUnaware() {
+  void learnerUnawareOfPromotion() {
     overSeeds(
         1,
         cluster -> {
@@ -373,11 +373,11 @@ class MembershipSuiteTest {
           cluster.replicate(new Mark("learned"), 3);
           cluster.admin().change(P1, cluster.members().orElseThrow().change().add(P4).add(P5));
           // Only one learner receives the new configuration before the leader crashes.
-          awaitJoint(cluster);
+          awaitJointConfiguration(cluster);
           cluster.network().cut(P1, P5);
-          pass(cluster, 20);
+          runMillis(cluster, 20);
           cluster.crash(P1);
-          pass(cluster, 50);
+          runMillis(cluster, 50);
           cluster.start(P1);
           cluster.heal();
           cluster.awaitLeader();

@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks the reads of sessions: a read never returns an older state than the client's earlier reads
- * and writes (thesis §6.4). This class applies all commands to its own state machine, so that it
+ * Checks reads with session consistency: the result of a read must reflect at least the client's earlier reads and writes (thesis §6.4). This class applies all commands to its own state machine, so that it
  * knows the state at every index.
  */
 final class MonotonicReads {
@@ -45,7 +44,7 @@ final class MonotonicReads {
       }
     }
 
-    /** The index of the oldest state from {@code seen} on in which the query has this result. */
+    /** The lowest index, at or after {@code seen}, at whose state the query has this result. */
     private long find(long seen, Query<?> query, Object result) {
       var index = states.floorKey(seen);
       while (index != null) {
@@ -59,9 +58,9 @@ final class MonotonicReads {
               + query
               + " returned "
               + result
-              + ", which no state from index "
+              + ", but no state at or after index "
               + seen
-              + " on returns");
+              + " gives that result");
     }
   }
 
@@ -87,7 +86,7 @@ final class MonotonicReads {
    * @param seen the index up to which the client had seen all writes before the read
    * @throws AssertionError if no state at or after {@code seen} gives the read's result
    */
-  long explain(long seen, Request<?> read) {
+  long check(long seen, Request<?> read) {
     return states.find(seen, (Query<?>) read.message(), read.result());
   }
 }

@@ -20,12 +20,12 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * The network between the peers. It can lose, duplicate, delay and so reorder messages, and links
+ * The network between the peers. It can lose, duplicate, delay and reorder messages, and links
  * can be cut in one or both directions. Each {@link PeerMessage} is serialized and deserialized by
  * its production serializer.
  */
 public final class Network {
-  private static final long MILLIS = 1_000_000;
+  private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final World world;
   private final Trace trace;
@@ -34,11 +34,11 @@ public final class Network {
   private final Set<PeerId> peers;
   private final Set<PeerId> isolated = new TreeSet<>();
   private final Map<PeerId, Endpoint> endpoints = new TreeMap<>();
-  private final Set<Link> cut = new TreeSet<>();
-  private final Map<Link, Long> slow = new TreeMap<>();
+  private final Set<Link> cutLinks = new TreeSet<>();
+  private final Map<Link, Long> extraLatencyNanos = new TreeMap<>();
 
-  /** The arrival time of the last message of each connection. */
-  private final Map<Link, Long> arrivals = new TreeMap<>();
+  /** For each link, the virtual time at which the last message of {@link #carryInOrder} arrives. */
+  private final Map<Link, Long> lastArrivals = new TreeMap<>();
 
   private Conditions conditions = Conditions.RELIABLE;
   private long messages;
@@ -58,8 +58,8 @@ public final class Network {
   /**
    * The latency and reliability of the network.
    *
-   * @param minNanos the shortest latency
-   * @param maxNanos the longest latency, exclusive
+   * @param minLatencyNanos the shortest latency
+   * @param maxLatencyNanos the longest latency, exclusive
    * @param lossProbability the probability that a message is lost
    * @param duplicationProbability the probability that a message arrives twice
    * @param replyDelayProbability the probability that a reply about entries, votes or reads is
@@ -67,20 +67,20 @@ public final class Network {
    * @param maxReplyDelayNanos the longest delay of a reply
    */
   record Conditions(
-      long minNanos,
-      long maxNanos,
+      long minLatencyNanos,
+      long maxLatencyNanos,
       double lossProbability,
       double duplicationProbability,
       double replyDelayProbability,
       long maxReplyDelayNanos) {
-    static final Conditions RELIABLE = new Conditions(MILLIS / 20, MILLIS / 4, 0, 0, 0, 1);
+    static final Conditions RELIABLE = new Conditions(NANOS_PER_MILLI / 20, NANOS_PER_MILLI / 4, 0, 0, 0, 1);
 
     /** The unreliable network of the MIT lab: up to 27 ms latency, one message in ten is lost. */
-    static final Conditions UNRELIABLE = new Conditions(0, 27 * MILLIS, 0.1, 0, 0, 1);
+    static final Conditions UNRELIABLE = new Conditions(0, 27 * NANOS_PER_MILLI, 0.1, 0, 0, 1);
 
     /** Like {@link #UNRELIABLE}, and two thirds of the replies are delayed by up to 2.2 s. */
     static final Conditions LONG_REORDERING =
-        new Conditions(0, 27 * MILLIS, 0.1, 0, 0.66, 2200 * MILLIS);
+        new Conditions(0, 27 * NANOS_PER_MILLI, 0.1, 0, 0.66, 2200 * NANOS_PER_MILLI);
   }
 
   /**
@@ -94,8 +94,8 @@ public final class Network {
     this.random = world.random();
   }
 
-  void conditions(Conditions now) {
-    conditions = now;
+  void conditions(Conditions changed) {
+    conditions = changed;
   }
 
   /** The number of messages that the peers have sent to each other. */
@@ -103,7 +103,7 @@ public final class Network {
     return messages;
   }
 
-  /** The size of these messages, in bytes. */
+  /** The total size of the messages that the peers have sent to each other, in bytes. */
   public long bytes() {
     return bytes;
   }
@@ -122,7 +122,7 @@ public final class Network {
   // Faults.
 
   /**
-   * From now on, replies may be delayed, and some messages are lost or duplicated.
+   * From now on, delays half of the replies about entries, votes and reads. Also loses 2% of all messages and duplicates 20%.
    *
    * @param maxLatency the longest latency of any message
    * @param maxDelay the longest additional delay of a reply
@@ -151,7 +151,7 @@ public final class Network {
 
   /** Cuts the link from {@code from} to {@code to}, in this direction only. */
   public void cut(PeerId from, PeerId to) {
-    cut.add(new Link(requirePeer(from), requirePeer(to)));
+    cutLinks.add(new Link(requirePeer(from), requirePeer(to)));
     record(from, "no longer reaches " + to);
   }
 
@@ -164,17 +164,17 @@ public final class Network {
   /** Restores all links between the two sides. */
   public void heal(Collection<PeerId> side, Collection<PeerId> other) {
     for (var one : side) {
-      for (var two : other) {
-        heal(one, two);
-        heal(two, one);
+      for (var another : other) {
+        heal(one, another);
+        heal(another, one);
       }
     }
   }
 
   /** Adds latency to the link from {@code from} to {@code to}, until it is restored. */
-  public void slow(PeerId from, PeerId to, Duration by) {
-    slow.put(new Link(requirePeer(from), requirePeer(to)), by.toNanos());
-    record(from, "has " + by.toMillis() + " ms more latency to " + to);
+  public void slow(PeerId from, PeerId to, Duration extraLatency) {
+    extraLatencyNanos.put(new Link(requirePeer(from), requirePeer(to)), extraLatency.toNanos());
+    record(from, "has " + extraLatency.toMillis() + " ms more latency to " + to);
   }
 
   /** Cuts all links between the two sides, in both directions. */
@@ -206,21 +206,21 @@ public final class Network {
 
   void heal() {
     isolated.clear();
-    cut.clear();
-    slow.clear();
+    cutLinks.clear();
+    extraLatencyNanos.clear();
     record("network", "has no cut links");
   }
 
   private void restore(PeerId from, PeerId to) {
-    cut.remove(new Link(from, to));
-    slow.remove(new Link(from, to));
+    cutLinks.remove(new Link(from, to));
+    extraLatencyNanos.remove(new Link(from, to));
   }
 
   private void separate(Collection<PeerId> side, Collection<PeerId> other) {
     for (var one : side) {
-      for (var two : other) {
-        cut.add(new Link(one, two));
-        cut.add(new Link(two, one));
+      for (var another : other) {
+        cutLinks.add(new Link(one, another));
+        cutLinks.add(new Link(another, one));
       }
     }
   }
@@ -230,12 +230,12 @@ public final class Network {
   }
 
   boolean isConnected(PeerId one, PeerId other) {
-    return !cut.contains(new Link(one, other)) && !cut.contains(new Link(other, one));
+    return !cutLinks.contains(new Link(one, other)) && !cutLinks.contains(new Link(other, one));
   }
 
   // Messages.
 
-  /** The network as the peer on {@code node} uses it. */
+  /** The {@link PeerNetwork} for the peer that runs on {@code node}. */
   PeerNetwork of(Node node) {
     return new PeerNetwork() {
       @Override
@@ -269,29 +269,29 @@ public final class Network {
     var serialization = SerializationExtension.get(node.system());
     var serializer = serialization.findSerializerFor(message);
     var manifest = Serializers.manifestFor(serializer, message);
-    var packed = serializer.toBinary(message);
+    var serialized = serializer.toBinary(message);
     messages++;
-    bytes += packed.length;
+    bytes += serialized.length;
     var link = new Link(from, to);
     if (isLost(link)) {
-      trace.record(world.now(), from, code(to, packed), () -> "-x-> " + to + " " + message);
+      trace.record(world.now(), from, eventHash(to, serialized), () -> "-x-> " + to + " " + message);
       return;
     }
-    trace.record(world.now(), from, code(to, packed), () -> "---> " + to + " " + message);
+    trace.record(world.now(), from, eventHash(to, serialized), () -> "---> " + to + " " + message);
     var copies = copies();
     for (var i = 0; i < copies; i++) {
-      var delay = node.ahead() + latency(link);
+      var delay = node.taskNanos() + latency(link);
       if (isDelayableReply(message) && random.nextDouble() < conditions.replyDelayProbability()) {
         delay += random.nextLong(conditions.maxReplyDelayNanos());
       }
       world.after(
           delay,
-          () -> deliver(from, to, envelope.group(), packed, serializer.identifier(), manifest));
+          () -> deliver(from, to, envelope.group(), serialized, serializer.identifier(), manifest));
     }
   }
 
   private boolean isLost(Link link) {
-    return cut.contains(link) || random.nextDouble() < conditions.lossProbability();
+    return cutLinks.contains(link) || random.nextDouble() < conditions.lossProbability();
   }
 
   private int copies() {
@@ -299,7 +299,7 @@ public final class Network {
   }
 
   /** Delivers a heartbeat of a failure detector. It can be lost, delayed or duplicated. */
-  void heartbeat(PeerId from, PeerId to, Runnable delivery) {
+  void carryHeartbeat(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
     var copies = isLost(link) ? 0 : copies();
     for (var i = 0; i < copies; i++) {
@@ -308,8 +308,7 @@ public final class Network {
   }
 
   /**
-   * Delivers a message between two processes. It can be lost or delayed, and is never duplicated,
-   * as Pekko guarantees.
+   * Delivers a message between two processes. It can be lost or delayed, but is never duplicated, like Pekko's at-most-once delivery.
    */
   void carry(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
@@ -322,22 +321,22 @@ public final class Network {
   void carryInOrder(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
     if (!isLost(link)) {
-      var arrival = Math.max(world.now() + latency(link), arrivals.getOrDefault(link, 0L));
-      arrivals.put(link, arrival);
+      var arrival = Math.max(world.now() + latency(link), lastArrivals.getOrDefault(link, 0L));
+      lastArrivals.put(link, arrival);
       deliverAfter(link, arrival - world.now(), delivery);
     }
   }
 
   private long latency(Link link) {
-    return random.nextLong(conditions.minNanos(), conditions.maxNanos())
-        + slow.getOrDefault(link, 0L);
+    return random.nextLong(conditions.minLatencyNanos(), conditions.maxLatencyNanos())
+        + extraLatencyNanos.getOrDefault(link, 0L);
   }
 
   private void deliverAfter(Link link, long nanos, Runnable delivery) {
     world.after(
         nanos,
         () -> {
-          if (!cut.contains(link)) {
+          if (!cutLinks.contains(link)) {
             delivery.run();
           }
         });
@@ -347,8 +346,8 @@ public final class Network {
    * A message's contribution to the hash of the run, computed from the other peer's id and the
    * serialized message.
    */
-  private static long code(PeerId other, byte[] packed) {
-    return 31L * other.value().hashCode() + Arrays.hashCode(packed);
+  private static long eventHash(PeerId other, byte[] serialized) {
+    return 31L * other.value().hashCode() + Arrays.hashCode(serialized);
   }
 
   private static boolean isDelayableReply(PeerMessage message) {
@@ -360,17 +359,17 @@ public final class Network {
   }
 
   private void deliver(
-      PeerId from, PeerId to, GroupId group, byte[] packed, int serializer, String manifest) {
+      PeerId from, PeerId to, GroupId group, byte[] serialized, int serializer, String manifest) {
     var endpoint = endpoints.get(to);
-    if (endpoint == null || !endpoint.node().isAlive() || cut.contains(new Link(from, to))) {
+    if (endpoint == null || !endpoint.node().isAlive() || cutLinks.contains(new Link(from, to))) {
       return;
     }
     world.as(
         endpoint.node(),
         () -> {
           var serialization = SerializationExtension.get(endpoint.node().system());
-          var message = (PeerMessage) serialization.deserialize(packed, serializer, manifest).get();
-          trace.record(world.now(), to, code(from, packed), () -> "<--- " + from + " " + message);
+          var message = (PeerMessage) serialization.deserialize(serialized, serializer, manifest).get();
+          trace.record(world.now(), to, eventHash(from, serialized), () -> "<--- " + from + " " + message);
           endpoint.ref().tell(new Envelope(group, message));
         });
   }

@@ -10,8 +10,7 @@ import org.apache.pekko.dispatch.Mailbox;
 import scala.concurrent.ExecutionContext;
 
 /**
- * One start of a process with one actor system. After the process is killed, none of its code runs
- * again.
+ * A simulated process with one actor system, from its start until it is killed. After that, none of its code runs again; a restart creates a new {@code Node}.
  */
 final class Node {
   private final World world;
@@ -27,12 +26,12 @@ final class Node {
   private boolean paused;
   private long pausedUntil;
   private long busyUntil;
-  private long ahead;
-  private int replayed;
+  private long taskNanos;
+  private int replayedEvents;
 
   /**
-   * @param uid counts the starts of the peer's process
-   * @param disk null for a client
+   * @param uid 1 for the first start of the peer's process, 2 for the second, and so on
+   * @param disk the peer's disk, or null if the process is a client
    */
   Node(World world, PeerId peer, int uid, Disk disk) {
     this.disk = disk;
@@ -66,15 +65,15 @@ final class Node {
   }
 
   /**
-   * Counts events that the journal replays. They enter one mailbox at once, so {@link World} raises
+   * Counts events that the journal replays. They all enter one mailbox at the same time, so {@link World} raises
    * its limit for the size of mailboxes by their number.
    */
-  void replays(int events) {
-    replayed += events;
+  void countReplayedEvents(int events) {
+    replayedEvents += events;
   }
 
-  int replayed() {
-    return replayed;
+  int replayedEvents() {
+    return replayedEvents;
   }
 
   void kill() {
@@ -87,14 +86,14 @@ final class Node {
   }
 
   /** Pauses the process, like SIGSTOP: time advances, and none of its code runs. */
-  void pause(long until) {
+  void pauseUntil(long until) {
     paused = true;
     pausedUntil = Math.max(pausedUntil, until);
     world.parkAll(this);
   }
 
-  /** Whether all pauses have ended. Pauses may overlap. */
-  boolean mayContinue(long now) {
+  /** Whether the last of the pauses, which may overlap, has ended. */
+  boolean havePausesEnded(long now) {
     return now >= pausedUntil;
   }
 
@@ -119,7 +118,7 @@ final class Node {
   }
 
   /** Keeps the actors busy: timers continue and messages arrive, but none is handled. */
-  void busy(long until) {
+  void keepBusyUntil(long until) {
     busyUntil = Math.max(busyUntil, until);
     world.parkAll(this);
     world.after(busyUntil - world.now(), this::runParked);
@@ -129,25 +128,25 @@ final class Node {
    * Adds to the duration of the running task. The node's clock is ahead of virtual time by this
    * duration until the task has ended.
    */
-  void takes(long nanos) {
-    ahead += nanos;
+  void addTaskTime(long nanos) {
+    taskNanos += nanos;
   }
 
-  /** The time that the running task has taken so far. */
-  long ahead() {
-    return ahead;
+  /** The time that the running task has taken so far, in nanoseconds. */
+  long taskNanos() {
+    return taskNanos;
   }
 
   /** Called after each task. Keeps the actors busy for the time that the task has taken. */
-  void ran() {
-    if (ahead > 0) {
-      var took = ahead;
-      ahead = 0;
-      busy(world.now() + took);
+  void taskEnded() {
+    if (taskNanos > 0) {
+      var took = taskNanos;
+      taskNanos = 0;
+      keepBusyUntil(world.now() + took);
     }
   }
 
-  /** Keeps a task for later if the node is paused or busy. Returns whether the task was kept. */
+  /** Holds back any task while the node is paused, and a run of a mailbox while the node is busy. Returns whether the task was held back. */
   boolean park(Runnable task) {
     var waits = paused || world.now() < busyUntil && task instanceof Mailbox;
     if (waits) {
@@ -167,18 +166,18 @@ final class Node {
 
   /** The node's own monotonic clock, in nanoseconds. */
   long nanoTime() {
-    return clockBase + (long) ((world.now() + ahead - clockSince) * clockRate);
+    return clockBase + (long) ((world.now() + taskNanos - clockSince) * clockRate);
   }
 
-  Cancellable schedule(long nanos, long period, Runnable task, ExecutionContext executor) {
-    return world.schedule(this, ahead + inWorldTime(nanos), inWorldTime(period), task, executor);
+  Cancellable schedule(long nanos, long periodNanos, Runnable task, ExecutionContext executor) {
+    return world.schedule(this, taskNanos + toVirtualNanos(nanos), toVirtualNanos(periodNanos), task, executor);
   }
 
   /**
    * Converts a duration on the node's clock to virtual time. Rounds up, because a timer that
    * expires too early would be set again and again.
    */
-  private long inWorldTime(long nanos) {
+  private long toVirtualNanos(long nanos) {
     return (long) Math.ceil(nanos / clockRate);
   }
 

@@ -8,13 +8,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The initial configuration of simulated nodes. The mutant tests load this class once, but the
- * other classes of the simulator again for each mutant. Classes of different class loaders have no
- * package access to each other, so this class is public.
+ * The configuration of the actor systems of simulated nodes.
+ *
+ * <p>This class is public for the mutant tests. They load it only once, but load the rest of the simulator with a new class loader for each mutant, and package access does not work across class loaders.
  */
 public final class NodeConfig {
-  public static final Config WHOLE =
-      complete(
+  /** The resolved configuration, including all defaults. */
+  public static final Config COMPLETE =
+      ignoringFallbacks(
           withoutUnusedSerializers(
               ConfigFactory.parseResources("simulation.conf")
                   .withFallback(serialization(ConfigFactory.defaultApplication()))
@@ -23,7 +24,7 @@ public final class NodeConfig {
 
   private NodeConfig() {}
 
-  /** The settings of the application that simulated nodes use: those for serialization. */
+  /** Extracts the application's serialization settings. Simulated nodes ignore its other settings. */
   static Config serialization(Config application) {
     return Stream.of(
             "pekko.actor.serializers",
@@ -53,8 +54,8 @@ public final class NodeConfig {
     return reduced;
   }
 
-  /** Marks the configuration as complete, so that no boot merges it with defaults. */
-  private static Config complete(Config config) {
+  /** Makes the configuration ignore further fallbacks, so that a booting actor system does not merge it with the defaults again. Typesafe Config ignores every fallback after one that is not an object. */
+  private static Config ignoringFallbacks(Config config) {
     return config.root().withFallback(ConfigValueFactory.fromAnyRef(true)).toConfig();
   }
 }

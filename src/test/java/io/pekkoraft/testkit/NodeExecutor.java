@@ -11,39 +11,38 @@ import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
 
 /**
- * The executor of the dispatchers of a simulated node. Tasks on a dispatcher for blocking work take
- * the time of disk operations.
+ * Runs the tasks of a simulated node's dispatchers in the event loop of the simulation. A task on a blocking dispatcher ({@code blocks = on}) is delayed like an operation of the node's disk.
  */
 public final class NodeExecutor extends ExecutorServiceConfigurator {
   private final Node node;
-  private final boolean blocks;
+  private final boolean isBlocking;
 
   /** Called by Pekko while the node boots. */
   public NodeExecutor(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    blocks = config.hasPath("blocks");
+    isBlocking = config.hasPath("blocks");
     node =
         Objects.requireNonNull(World.currentNode(), "NodeExecutor works only in a simulated node.");
   }
 
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
-    return () -> new Service(node, blocks);
+    return () -> new Service(node, isBlocking);
   }
 
   private static final class Service extends AbstractExecutorService {
     private final Node node;
-    private final boolean blocks;
-    private boolean down;
+    private final boolean isBlocking;
+    private boolean isShutdown;
 
-    private Service(Node node, boolean blocks) {
+    private Service(Node node, boolean isBlocking) {
       this.node = node;
-      this.blocks = blocks;
+      this.isBlocking = isBlocking;
     }
 
     @Override
     public void execute(Runnable command) {
-      if (blocks) {
+      if (isBlocking) {
         node.disk().afterBlocking(node, command);
       } else {
         node.execute(command);
@@ -52,23 +51,23 @@ public final class NodeExecutor extends ExecutorServiceConfigurator {
 
     @Override
     public void shutdown() {
-      down = true;
+      isShutdown = true;
     }
 
     @Override
     public List<Runnable> shutdownNow() {
-      down = true;
+      isShutdown = true;
       return List.of();
     }
 
     @Override
     public boolean isShutdown() {
-      return down;
+      return isShutdown;
     }
 
     @Override
     public boolean isTerminated() {
-      return down;
+      return isShutdown;
     }
 
     @Override

@@ -25,22 +25,20 @@ import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's
- * state and the commands that led to it. A snapshot contains only the index of the last of these
- * commands; when the snapshot is read, {@link AppliedOracle} provides the commands for that index.
+ * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's state and the commands that led to it. A snapshot contains the user's state, but of the commands only the index of the last one; when the snapshot is read, {@link AppliedOracle} provides the commands for that index.
  */
-final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Seen<S>> {
+final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>> {
   private final PeerId peer;
   private final StateMachine<S> machine;
   private final Oracles oracles;
   private final Runnable beforeCommand;
-  private Seen<S> current;
-  private Seen<S> read;
+  private ObservedState<S> current;
+  private ObservedState<S> lastRead;
   private SnapshotFormat<S> format;
   private CommandCodec codec;
 
   /** A state and the commands that led to it. */
-  record Seen<S>(S state, CommandHistory commandHistory) {}
+  record ObservedState<S>(S state, CommandHistory commandHistory) {}
 
   ObservedStateMachine(
       PeerId peer, StateMachine<S> machine, Oracles oracles, Runnable beforeCommand) {
@@ -56,61 +54,60 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
   }
 
   /** Compares the current state with those of peers that have applied the same commands. */
-  void compare() {
+  void compareFinalState() {
     if (current != null) {
-      oracles.states().inTheEnd(peer, current, format);
+      oracles.states().compareFinalState(peer, current, format);
     }
   }
 
   /**
-   * Called when the peer has installed a snapshot: the state that was read last becomes the current
-   * one.
+   * Called when the peer has installed a snapshot: the state that was last read from a snapshot becomes the current state.
    */
   void restored() {
-    current = read;
+    current = lastRead;
   }
 
   @Override
-  public Seen<S> emptyState() {
-    return new Seen<>(machine.emptyState(), CommandHistory.none());
+  public ObservedState<S> emptyState() {
+    return new ObservedState<>(machine.emptyState(), CommandHistory.none());
   }
 
   @Override
-  public CommandHandler<Seen<S>> commandHandler() {
+  public CommandHandler<ObservedState<S>> commandHandler() {
     var handler = machine.commandHandler();
-    return (context, seen, command) -> {
+    return (context, observed, command) -> {
       beforeCommand.run();
       Effect<?, S> effect;
       try {
         effect =
             ApplicationCode.call(
-                () -> Objects.requireNonNull(handler.handle(context, seen.state(), command)));
+                () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
       } catch (ApplicationFailure failure) {
         if (failure.isDeterministic()) { // Otherwise the peer may apply the command later.
-          applied(context, command, seen);
+          applied(context, command, observed);
         }
         throw failure;
       }
       current =
-          new Seen<>(
-              effect.newState().orElse(seen.state()),
-              seen.commandHistory().append(context.index(), command));
+          new ObservedState<>(
+              effect.newState().orElse(observed.state()),
+              observed.commandHistory().append(context.index(), command));
       applied(context, command, current);
       requireSerializable(command, effect.result());
       return new Effect<>(Optional.of(current), effect.result());
     };
   }
 
-  private void applied(CommandContext context, Command<?> command, Seen<S> after) {
+  private void applied(CommandContext context, Command<?> command, ObservedState<S> after) {
     oracles.applied(peer, context.index(), context.term(), command);
     oracles.states().applied(peer, context.index(), command, after, format);
   }
 
   @Override
-  public QueryHandler<Seen<S>> queryHandler() {
+  public QueryHandler<ObservedState<S>> queryHandler() {
     var handler = machine.queryHandler();
-    return (seen, query) -> {
-      var result = handler.answer(seen.state(), query);
+    return (observed, query) -> {
+      var result = handler.answer(observed.state(), query);
       requireSerializable(query, query);
       requireSerializable(query, result);
       return result;
@@ -127,34 +124,34 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Se
   }
 
   @Override
-  public SnapshotFormat<Seen<S>> snapshotFormat(Serialization serialization) {
+  public SnapshotFormat<ObservedState<S>> snapshotFormat(Serialization serialization) {
     format = machine.snapshotFormat(serialization);
     codec = new PekkoCommandCodec(serialization);
-    oracles.states().begins(machine.emptyState(), format);
+    oracles.states().requireWritable(machine.emptyState(), format);
     return new SnapshotFormat<>() {
       @Override
-      public void write(Seen<S> seen, OutputStream out) throws IOException {
-        oracles.applied().wrote(peer, seen.commandHistory());
-        oracles.states().wrote(seen.commandHistory().lastIndex(), seen.state());
-        new DataOutputStream(out).writeLong(seen.commandHistory().lastIndex().value());
-        format.write(seen.state(), out);
+      public void write(ObservedState<S> observed, OutputStream out) throws IOException {
+        oracles.applied().wrote(peer, observed.commandHistory());
+        oracles.states().snapshotWritten(observed.commandHistory().lastIndex(), observed.state());
+        new DataOutputStream(out).writeLong(observed.commandHistory().lastIndex().value());
+        format.write(observed.state(), out);
       }
 
       @Override
-      public OptionalLong digest(Seen<S> seen, long maxSize) throws IOException {
-        return format.digest(seen.state(), maxSize);
+      public OptionalLong digest(ObservedState<S> observed, long maxSize) throws IOException {
+        return format.digest(observed.state(), maxSize);
       }
 
       @Override
-      public Seen<S> read(InputStream in) throws IOException {
+      public ObservedState<S> read(InputStream in) throws IOException {
         var commandHistory =
             oracles.applied().historyThrough(LogIndex.of(new DataInputStream(in).readLong()));
-        read = new Seen<>(format.read(in), commandHistory);
-        oracles.states().read(peer, commandHistory.lastIndex(), read.state(), format);
-        return read;
+        lastRead = new ObservedState<>(format.read(in), commandHistory);
+        oracles.states().snapshotRead(peer, commandHistory.lastIndex(), lastRead.state(), format);
+        return lastRead;
       }
 
-      /** Does not call {@code read}, which keeps the state for {@link #restored}. */
+      /** Does not call {@code read}, because that would replace the state that {@link #restored} uses. */
       @Override
       public void verify(InputStream in) throws IOException {
         new DataInputStream(in).readLong();

@@ -55,8 +55,7 @@ final class OracleTrials {
   private OracleTrials() {}
 
   /**
-   * The trials that violate a rule. Each returns the messages of the oracles; its key is a text
-   * that these messages must contain.
+   * The trials that violate a rule. Each trial returns the violations that the oracles report. Its key in the map is a text that this report must contain.
    */
   static Map<String, Supplier<String>> all() {
     var trials = new LinkedHashMap<String, Supplier<String>>();
@@ -73,8 +72,8 @@ final class OracleTrials {
         "Election Safety",
         trial(
             oracles -> {
-              oracles.sent(P1, P2, append(P1, 2, LogPosition.ORIGIN));
-              oracles.sent(P3, P2, append(P3, 2, LogPosition.ORIGIN));
+              oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
+              oracles.sent(P3, P2, heartbeat(P3, 2, LogPosition.ORIGIN));
             }));
     trials.put(
         "one vote a term",
@@ -99,7 +98,7 @@ final class OracleTrials {
         "a peer never acts in an older term",
         trial(
             oracles -> {
-              oracles.sent(P1, P2, append(P1, 2, LogPosition.ORIGIN));
+              oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
               oracles.sent(
                   P1, P2, new AppendAccepted(P1, Term.of(1), LogIndex.ZERO, 0, Incarnation.of(1)));
             }));
@@ -137,9 +136,9 @@ final class OracleTrials {
         "Leader Completeness",
         trial(
             oracles -> {
-              oracles.sent(P1, P2, append(P1, 1, LogPosition.ORIGIN));
+              oracles.sent(P1, P2, heartbeat(P1, 1, LogPosition.ORIGIN));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.sent(P3, P2, append(P3, 3, LogPosition.of(2, 1)));
+              oracles.sent(P3, P2, heartbeat(P3, 3, LogPosition.of(2, 1)));
             }));
     trials.put(
         "Log Matching",
@@ -172,8 +171,8 @@ final class OracleTrials {
         "the commit index never decreases",
         trial(
             oracles -> {
-              oracles.sent(P1, P2, committed(5));
-              oracles.sent(P1, P2, committed(4));
+              oracles.sent(P1, P2, heartbeatWithCommitIndex(5));
+              oracles.sent(P1, P2, heartbeatWithCommitIndex(4));
             }));
     trials.put(
         "a committed entry is on the disks of a quorum",
@@ -199,7 +198,7 @@ final class OracleTrials {
                       P1,
                       LogIndex.of(1),
                       new Mark("x"),
-                      new ObservedStateMachine.Seen<>(978L, commandHistory),
+                      new ObservedStateMachine.ObservedState<>(978L, commandHistory),
                       format);
               oracles
                   .states()
@@ -207,7 +206,7 @@ final class OracleTrials {
                       P2,
                       LogIndex.of(1),
                       new Mark("x"),
-                      new ObservedStateMachine.Seen<>(315L, commandHistory),
+                      new ObservedStateMachine.ObservedState<>(315L, commandHistory),
                       format);
             }));
     trials.put(
@@ -301,84 +300,83 @@ final class OracleTrials {
             }));
     trials.put(
         "each configuration is a legal successor of the previous one",
-        trial(oracles -> oracles.synced(P1, appended(1, configuration(1, joint.leaveJoint())))));
+        trial(oracles -> oracles.synced(P1, appended(1, configurationEntry(1, joint.leaveJoint())))));
     trials.put(
         "one change at a time",
         trial(
             oracles -> {
-              oracles.sent(P1, P2, configurationAt(1, joint));
-              oracles.sent(P1, P2, configurationAt(2, joint.leaveJoint()));
+              oracles.sent(P1, P2, appendConfigurationAt(1, joint));
+              oracles.sent(P1, P2, appendConfigurationAt(2, joint.leaveJoint()));
             }));
     trials.put(
         "no change before an entry of the leader's term is committed",
         trial(
             oracles -> {
-              oracles.published(leads(P1, 1));
-              oracles.sent(P1, P2, configurationAt(1, joint));
+              oracles.published(becameLeader(P1, 1));
+              oracles.sent(P1, P2, appendConfigurationAt(1, joint));
             }));
     trials.put(
         "a leader is elected by a majority of the configuration in its log",
         trial(
             oracles -> {
-              oracles.synced(P1, appended(1, configuration(1, joint)));
-              votes(oracles, P1, P1);
-              votes(oracles, P2, P1);
-              oracles.published(leads(P1, 2));
+              oracles.synced(P1, appended(1, configurationEntry(1, joint)));
+              voteInTerm2(oracles, P1, P1);
+              voteInTerm2(oracles, P2, P1);
+              oracles.published(becameLeader(P1, 2));
             }));
     trials.put(
-        "of a quorum: 1@1 is on those of [p1, p2]",
+        "of a quorum: 1@1 is only on the disks of [p1, p2]",
         trial(
             oracles -> {
-              oracles.synced(P1, appended(1, configuration(1, joint)));
-              oracles.synced(P2, appended(1, configuration(1, joint)));
+              oracles.synced(P1, appended(1, configurationEntry(1, joint)));
+              oracles.synced(P2, appended(1, configurationEntry(1, joint)));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
             }));
     trials.put(
-        "of a quorum: 1@1 is on those of [p1, p3]",
+        "of a quorum: 1@1 is only on the disks of [p1, p3]",
         trial(
             oracles -> {
               var known =
                   Configuration.of(List.of(P1, P2, P3))
                       .withIncarnations(Map.of(P3, Incarnation.of(3)));
               oracles.synced(P3, new PeerCreated(Incarnation.of(33)));
-              oracles.synced(P1, appended(1, configuration(1, known)));
-              oracles.synced(P3, appended(1, configuration(1, known)));
+              oracles.synced(P1, appended(1, configurationEntry(1, known)));
+              oracles.synced(P3, appended(1, configurationEntry(1, known)));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
             }));
     return trials;
   }
 
-  private static LogEntry configuration(long term, Configuration configuration) {
+  private static LogEntry configurationEntry(long term, Configuration configuration) {
     return LogEntry.configuration(Term.of(term), ConfigurationFormat.encode(configuration));
   }
 
   /** A message of P1, the leader of term 1, with a configuration at {@code index}. */
-  private static AppendEntries configurationAt(long index, Configuration configuration) {
+  private static AppendEntries appendConfigurationAt(long index, Configuration configuration) {
     return new AppendEntries(
         P1,
         Term.of(1),
         LogPosition.of(index == 1 ? 0 : 1, index - 1),
-        EntryBatch.of(configuration(1, configuration)),
+        EntryBatch.of(configurationEntry(1, configuration)),
         LogIndex.ZERO,
         0,
         0);
   }
 
-  private static void votes(Oracles oracles, PeerId voter, PeerId candidate) {
+  private static void voteInTerm2(Oracles oracles, PeerId voter, PeerId candidate) {
     oracles.synced(voter, new VoteCast(Term.of(2), candidate));
     if (!voter.equals(candidate)) {
       oracles.sent(voter, candidate, new VoteReply(voter, Term.of(2), true, Incarnation.of(1)));
     }
   }
 
-  private static RaftEvent leads(PeerId peer, long term) {
+  private static RaftEvent becameLeader(PeerId peer, long term) {
     return new RaftEvent.RoleChanged(
         "trial", peer, RaftStatus.Role.LEADER, Term.of(term), Optional.of(peer));
   }
 
   /**
-   * Truncates an entry that is committed, which is legal because the peer is in an older term than
-   * that in which the entry was committed.
+   * A trial in which a peer truncates a committed entry. This is legal, because the peer's term is older than the term in which the entry was committed.
    */
   static Supplier<String> legalTruncation() {
     return trial(
@@ -389,7 +387,7 @@ final class OracleTrials {
           for (var peer : List.of(P1, P2, P3)) {
             oracles.synced(peer, appended(1, LogEntry.noOp(Term.of(1))));
           }
-          oracles.sent(P3, P2, append(P3, 3, LogPosition.of(1, 1)));
+          oracles.sent(P3, P2, heartbeat(P3, 3, LogPosition.of(1, 1)));
           oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("x"));
           oracles.synced(P1, new TermStarted(Term.of(2)));
           oracles.synced(P1, new LogTruncated(LogIndex.of(1)));
@@ -409,7 +407,7 @@ final class OracleTrials {
     };
   }
 
-  private static AppendEntries append(PeerId from, long term, LogPosition previous) {
+  private static AppendEntries heartbeat(PeerId from, long term, LogPosition previous) {
     return new AppendEntries(from, Term.of(term), previous, EntryBatch.EMPTY, LogIndex.ZERO, 0, 0);
   }
 
@@ -421,7 +419,7 @@ final class OracleTrials {
         .withLastIndex(LogIndex.of(9));
   }
 
-  private static AppendEntries committed(long index) {
+  private static AppendEntries heartbeatWithCommitIndex(long index) {
     return new AppendEntries(
         P1, Term.of(1), LogPosition.ORIGIN, EntryBatch.EMPTY, LogIndex.of(index), 0, 0);
   }

@@ -37,7 +37,7 @@ final class Oracles {
   private final Map<PeerId, RaftStatus.Role> roles = new TreeMap<>();
   private final Map<PeerId, String> applyFailures = new TreeMap<>();
   private final Set<PeerId> joined = new TreeSet<>();
-  private Consumer<PeerId> newLeader = leader -> {};
+  private Consumer<PeerId> newLeaderListener = leader -> {};
   private LongSupplier allowedNoOps = () -> 0;
   private long requests;
   private long changes;
@@ -46,32 +46,34 @@ final class Oracles {
   /** Reports the violations of all oracles. */
   record Violations(Consumer<AssertionError> listener) {
     /**
-     * @param rule a format string for {@code what}
+     * Reports a violation unless the rule holds.
+     *
+     * @param message a format string that names the rule and describes the violation
      */
-    void require(boolean holds, String rule, Object... what) {
+    void require(boolean holds, String message, Object... arguments) {
       if (!holds) {
-        listener.accept(new AssertionError(rule.formatted(what)));
+        listener.accept(new AssertionError(message.formatted(arguments)));
       }
     }
   }
 
   /**
    * @param founders the configuration that the group starts with
-   * @param thorough whether to compare the states of the peers after each command
+   * @param compareAfterEachCommand whether to compare the states of the peers after each command
    */
   Oracles(
       Configuration founders,
-      Consumer<AssertionError> violation,
+      Consumer<AssertionError> onViolation,
       Coverage coverage,
-      boolean thorough) {
-    this.violations = new Violations(violation);
+      boolean compareAfterEachCommand) {
+    this.violations = new Violations(onViolation);
     this.coverage = coverage;
     this.disks = new Disks(founders);
     this.configurations = new ConfigurationOracle(violations, disks);
     this.elections = new ElectionOracle(violations, disks, configurations);
     this.logs = new LogOracle(violations, disks, configurations, elections);
     this.applied = new AppliedOracle(violations, logs);
-    this.states = new StateOracle(thorough, violation);
+    this.states = new StateOracle(compareAfterEachCommand, onViolation);
   }
 
   Disks disks() {
@@ -95,8 +97,7 @@ final class Oracles {
   }
 
   /**
-   * Sets the limit for the no-op entries that leaders append for state checks. The limit grows with
-   * virtual time.
+   * Sets how many no-op entries the leaders may have appended to compare the states of the peers. The limit is a supplier because it grows with virtual time.
    */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;
@@ -111,7 +112,7 @@ final class Oracles {
     changes++;
   }
 
-  private void requireBound(PeerId peer) {
+  private void requireBoundedLog(PeerId peer) {
     var last = disks.of(peer).last();
     violations.require(
         last.value()
@@ -178,7 +179,7 @@ final class Oracles {
   private void published(RaftEvent.RoleChanged changed) {
     if (changed.role() == RaftStatus.Role.LEADER) {
       elections.elected(changed.peer(), changed.term());
-      newLeader.accept(changed.peer());
+      newLeaderListener.accept(changed.peer());
     }
     var before = roles.put(changed.peer(), changed.role());
     coverage.count(
@@ -196,7 +197,7 @@ final class Oracles {
   }
 
   void onNewLeader(Consumer<PeerId> listener) {
-    newLeader = listener;
+    newLeaderListener = listener;
   }
 
   void diskLost(PeerId peer) {
@@ -224,7 +225,7 @@ final class Oracles {
    * Called when a disk syncs a write, before {@link #synced} is called for each event of that
    * write.
    */
-  void syncs(PeerId peer) {
+  void writeSyncing(PeerId peer) {
     disks.of(peer).beginWrite();
   }
 
@@ -234,7 +235,7 @@ final class Oracles {
         incarnations++;
       }
       logs.synced(peer, event);
-      requireBound(peer);
+      requireBoundedLog(peer);
     }
   }
 
@@ -243,6 +244,8 @@ final class Oracles {
   }
 
   /**
+   * Reports a request that would work only within one JVM.
+   *
    * @param sent the query or the result that can't be serialized
    */
   void notSerializable(Object request, Object sent, ApplicationFailure reason) {

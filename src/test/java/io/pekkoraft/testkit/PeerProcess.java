@@ -4,7 +4,7 @@ import io.pekkoraft.PeerId;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The process of a peer, for applications that run in it. */
+/** The simulated process of a peer, as seen by application code that runs in the same process. */
 public final class PeerProcess {
   private static final Duration LOOKUP_INTERVAL = Duration.ofMillis(50);
 
@@ -16,14 +16,13 @@ public final class PeerProcess {
     this.shared = shared;
     this.node = node;
     this.peers = new PeersOnNetwork(node, shared);
-    lookForPeers();
+    updateReachablePeers();
   }
 
   /**
-   * Periodically updates which peers this process can reach, so that it notices changes with a
-   * delay, as with a failure detector.
+   * Periodically updates which peers this process can reach, so that the process notices a change only after a delay, as it would with a failure detector.
    */
-  private void lookForPeers() {
+  private void updateReachablePeers() {
     if (node.isAlive()) {
       shared
           .world()
@@ -33,7 +32,7 @@ public final class PeerProcess {
                 peers.updateReference(peer()); // The peer may have joined the cluster later.
                 shared.peers().forEach(peers::updateReference);
               });
-      shared.world().after(LOOKUP_INTERVAL.toNanos(), this::lookForPeers);
+      shared.world().after(LOOKUP_INTERVAL.toNanos(), this::updateReachablePeers);
     }
   }
 
@@ -66,10 +65,10 @@ public final class PeerProcess {
   }
 
   /**
-   * Sends a message to another process. It may be lost or delayed.
+   * Sends a message to another process. The message may be lost or delayed.
    *
-   * @param inOrder whether it arrives after all earlier messages that were sent in order
-   * @param delivery runs in the other process
+   * @param inOrder whether the message must arrive after all earlier messages to that process that were also sent with {@code inOrder}
+   * @param delivery runs in the other process when the message arrives
    */
   public void send(PeerProcess to, boolean inOrder, Runnable delivery) {
     Runnable arrival = () -> to.run(delivery);
@@ -82,7 +81,8 @@ public final class PeerProcess {
     }
   }
 
-  public void record(String what) {
-    shared.trace().record(shared.world().now(), node, what);
+  /** Adds an event of this process to the trace of the run. */
+  public void record(String event) {
+    shared.trace().record(shared.world().now(), node, event);
   }
 }

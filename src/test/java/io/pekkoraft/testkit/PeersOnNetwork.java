@@ -13,15 +13,13 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Connects the production {@link PeerRegistry} of a process with all peers of the group: references
- * to remote peers look like peers of its own actor system. Requests and replies between two
- * processes can be lost or delayed.
+ * Makes all peers of the group available to one simulated process. Each running peer is registered in the process's {@link PeerRegistry} as if it were local, with a reference that forwards requests over the simulated network. Requests and replies between two processes can be lost or delayed.
  */
 final class PeersOnNetwork {
   private final SimulatedClient.Shared shared;
   private final Node node;
   private final PeerRegistry registry;
-  private final Map<PeerId, PeerNetwork> found = new TreeMap<>();
+  private final Map<PeerId, PeerNetwork> registered = new TreeMap<>();
 
   PeersOnNetwork(Node node, SimulatedClient.Shared shared) {
     this.shared = shared;
@@ -30,13 +28,14 @@ final class PeersOnNetwork {
     Ask.in(node.system()).simulate(node::nanoTime);
   }
 
+  /** Registers the peer if its actor runs, and unregisters it otherwise. */
   void updateReference(PeerId id) {
-    var isThere = shared.processes().reachable(id).isPresent();
-    if (isThere && !found.containsKey(id)) {
-      found.put(id, registry.networkOf(Processes.GROUP, id));
-      found.get(id).register(StubActorRef.of(node, message -> send(id, message)));
-    } else if (!isThere && found.containsKey(id)) {
-      found.remove(id).unregister();
+    var isReachable = shared.processes().reachable(id).isPresent();
+    if (isReachable && !registered.containsKey(id)) {
+      registered.put(id, registry.networkOf(Processes.GROUP, id));
+      registered.get(id).register(StubActorRef.of(node, message -> send(id, message)));
+    } else if (!isReachable && registered.containsKey(id)) {
+      registered.remove(id).unregister();
     }
   }
 
@@ -68,7 +67,7 @@ final class PeersOnNetwork {
 
   private RaftMessage withReplyOverNetwork(PeerId to, RaftMessage message) {
     if (message instanceof GetMembers request) {
-      return new GetMembers(answeredBy(to, request.replyTo()));
+      return new GetMembers(replyOverNetwork(to, request.replyTo()));
     }
     return message instanceof Propose<?> propose
         ? withReplyOverNetwork(to, propose)
@@ -76,14 +75,14 @@ final class PeersOnNetwork {
   }
 
   private <R> Propose<R> withReplyOverNetwork(PeerId to, Propose<R> propose) {
-    return new Propose<>(propose.command(), answeredBy(to, propose.replyTo()));
+    return new Propose<>(propose.command(), replyOverNetwork(to, propose.replyTo()));
   }
 
   private <R> Read<R> withReplyOverNetwork(PeerId to, Read<R> read) {
-    return new Read<>(read.query(), read.consistency(), answeredBy(to, read.replyTo()));
+    return new Read<>(read.query(), read.consistency(), replyOverNetwork(to, read.replyTo()));
   }
 
-  private <A> ActorRef<A> answeredBy(PeerId peer, ActorRef<A> replyTo) {
+  private <A> ActorRef<A> replyOverNetwork(PeerId peer, ActorRef<A> replyTo) {
     return StubActorRef.of(
         node,
         reply ->

@@ -36,14 +36,14 @@ final class PersistentState {
   private Optional<Incarnation> incarnation = Optional.empty();
 
   /**
-   * @param founders the configuration of a disk without a configuration of its own
+   * @param founders the configuration that applies until an event on the disk sets another one
    */
   PersistentState(Configuration founders) {
     configurations.put(LogIndex.ZERO, founders);
   }
 
   /**
-   * The state on an empty disk that replaced a lost one. The group does not know its incarnation.
+   * The state of an empty disk that has replaced a lost disk. Its incarnation is one that the group does not know.
    */
   static PersistentState ofEmptyDisk() {
     var state = new PersistentState(Configuration.NONE);
@@ -79,13 +79,13 @@ final class PersistentState {
       for (var index = truncated.first(); last().isAtLeast(index); index = index.next()) {
         removed.add(new LogPosition(termAt(index), index));
       }
-      entries.subList(slot(truncated.first()), entries.size()).clear();
+      entries.subList(offsetOf(truncated.first()), entries.size()).clear();
       configurations.tailMap(truncated.first(), true).clear();
     } else if (event instanceof StoreEvent.Compacted compacted) {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var position = compacted.snapshot().position().index();
-      // An installed snapshot may replace conflicting entries, whose configurations must go.
+      // An installed snapshot may replace conflicting entries, so remove their configurations.
       configurations.headMap(position, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }
@@ -126,8 +126,7 @@ final class PersistentState {
   }
 
   /**
-   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the
-   * configuration names no incarnation, or if that of the disk is unknown.
+   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the configuration names no incarnation for the peer, or if the disk's incarnation is unknown.
    */
   boolean isKnownTo(Configuration configuration, PeerId peer) {
     var named = configuration.incarnationOf(peer);
@@ -135,15 +134,15 @@ final class PersistentState {
   }
 
   private void compact(LogPosition through) {
-    var gone = Math.min(entries.size(), slot(through.index()) + 1);
-    for (var i = 0; i < gone; i++) {
+    var discarded = Math.min(entries.size(), offsetOf(through.index()) + 1);
+    for (var i = 0; i < discarded; i++) {
       removed.add(new LogPosition(entries.get(i).term(), base.index().plus(i + 1L)));
     }
-    entries.subList(0, gone).clear();
+    entries.subList(0, discarded).clear();
     base = through;
   }
 
-  private int slot(LogIndex index) {
+  private int offsetOf(LogIndex index) {
     return (int) (index.value() - base.index().value() - 1);
   }
 
@@ -151,7 +150,7 @@ final class PersistentState {
     return term;
   }
 
-  /** Whether the vote is on disk; the write that contains it may contain a newer term as well. */
+  /** Whether this vote was ever written to the disk. Votes of older terms count, because one write may contain both a vote and a newer term. */
   boolean holdsVote(Term inTerm, PeerId candidate) {
     return candidate.equals(votes.get(inTerm));
   }
@@ -169,8 +168,7 @@ final class PersistentState {
   }
 
   /**
-   * Whether the position is in the log, or in the snapshot before it, which holds only committed
-   * entries.
+   * Whether the position is in the log or in the snapshot. For an index within the snapshot, the term is not compared, because a snapshot holds only committed entries.
    */
   boolean holds(LogPosition position) {
     return base.index().isAfter(position.index())
@@ -178,6 +176,6 @@ final class PersistentState {
   }
 
   Term termAt(LogIndex index) {
-    return index.equals(base.index()) ? base.term() : entries.get(slot(index)).term();
+    return index.equals(base.index()) ? base.term() : entries.get(offsetOf(index)).term();
   }
 }

@@ -97,16 +97,16 @@ final class Processes {
     record(node, "boots");
     var observedStateMachine =
         new ObservedStateMachine<>(
-            id, machine.get(), oracles, () -> node.takes(handlerNanos.getOrDefault(id, 0L)));
+            id, machine.get(), oracles, () -> node.addTaskTime(handlerNanos.getOrDefault(id, 0L)));
     machines.put(id, observedStateMachine);
     var peerRandom = random.split();
     boot(node, guardian(node, observedStateMachine, peerRandom));
-    application.ifPresent(starts -> world.as(node, () -> starts.accept(node)));
+    application.ifPresent(start -> world.as(node, () -> start.accept(node)));
   }
 
-  /** From its next start on, each process also runs an application. */
-  void alsoRun(Consumer<Node> started) {
-    application = Optional.of(started);
+  /** Sets an application that each process starts next to its peer, from the process's next start on. */
+  void alsoRun(Consumer<Node> startApplication) {
+    application = Optional.of(startApplication);
   }
 
   <T> ActorSystem<T> boot(Node node, Behavior<T> guardian) {
@@ -119,7 +119,7 @@ final class Processes {
                     guardian,
                     "sim",
                     ActorSystemSetup.create(
-                        BootstrapSetup.create(NodeConfig.WHOLE).withClassloader(loader),
+                        BootstrapSetup.create(NodeConfig.COMPLETE).withClassloader(loader),
                         MAPPERS))));
     node.system(booted.get());
     return booted.get();
@@ -135,7 +135,7 @@ final class Processes {
     return RaftSettings.create(changes.withFallback(settings));
   }
 
-  /** Sets the time that each command takes at this peer. */
+  /** Sets the virtual time that this peer's command handler takes for each command. */
   void slowHandler(PeerId id, Duration duration) {
     handlerNanos.put(id, duration.toNanos());
   }
@@ -223,17 +223,19 @@ final class Processes {
   }
 
   void kill(PeerId id) {
-    end(id, disks.get(id)::kill);
+    crash(id, disks.get(id)::kill);
   }
 
   void losePower(PeerId id) {
-    end(id, disks.get(id)::losePower);
+    crash(id, disks.get(id)::losePower);
   }
 
   /**
-   * @param dropWrites returns the number of lost writes
+   * Kills the process if it runs, and in any case drops the writes that the crash loses.
+   *
+   * @param dropWrites drops the writes, and returns their number
    */
-  private void end(PeerId id, Supplier<Integer> dropWrites) {
+  private void crash(PeerId id, Supplier<Integer> dropWrites) {
     if (isRunning(id)) {
       nodes.get(id).kill();
       record(nodes.get(id), "crashes and loses " + dropWrites.get() + " writes");
@@ -247,12 +249,12 @@ final class Processes {
       return;
     }
     var node = nodes.get(id);
-    node.pause(world.now() + duration.toNanos());
+    node.pauseUntil(world.now() + duration.toNanos());
     record(node, "is paused for " + duration.toMillis() + " ms");
     world.after(
         duration.toNanos(),
         () -> {
-          if (node.isAlive() && node.mayContinue(world.now())) {
+          if (node.isAlive() && node.havePausesEnded(world.now())) {
             record(node, "continues");
             node.resume();
           }
@@ -262,7 +264,7 @@ final class Processes {
   void busy(PeerId id, Duration duration) {
     if (isRunning(id)) {
       record(nodes.get(id), "is busy for " + duration.toMillis() + " ms");
-      nodes.get(id).busy(world.now() + duration.toNanos());
+      nodes.get(id).keepBusyUntil(world.now() + duration.toNanos());
     }
   }
 
@@ -277,7 +279,7 @@ final class Processes {
     return nodes.containsKey(id) && nodes.get(id).isAlive();
   }
 
-  /** The process of a peer if it runs and its actor has started. */
+  /** The process of a peer, if the process runs and the peer's actor has started. */
   Optional<Node> reachable(PeerId id) {
     return Optional.ofNullable(nodes.get(id))
         .filter(node -> node.isAlive() && network.reference(node) != null);
@@ -292,7 +294,7 @@ final class Processes {
   }
 
   void compareState(PeerId id) {
-    machines.get(id).compare();
+    machines.get(id).compareFinalState();
   }
 
   List<Command<?>> applied(PeerId id) {

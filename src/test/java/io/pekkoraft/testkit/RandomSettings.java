@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.RaftSettings;
 import java.util.random.RandomGenerator;
 
-/** Random settings of peers, often with limits so low that a run reaches them. */
+/** Generates random settings for peers, as HOCON text. The limits are often so low that a simulated run reaches them. */
 final class RandomSettings {
   private RandomSettings() {}
 
@@ -18,12 +18,11 @@ final class RandomSettings {
   }
 
   /**
-   * Settings that may differ from those of the other peers, as during a rolling restart with new
-   * settings.
+   * Random timeouts, lease and quiescence settings for one peer. They may differ from the other peers' {@code settings}, as they do during a rolling restart with new settings.
    */
   static String differentFrom(RaftSettings settings, RandomGenerator random) {
-    var heartbeat = settings.heartbeatInterval().toNanos();
-    var min = (long) (settings.electionTimeout().min().toNanos() * (1 + 3 * random.nextDouble()));
+    var heartbeatNanos = settings.heartbeatInterval().toNanos();
+    var minElectionNanos = (long) (settings.electionTimeout().min().toNanos() * (1 + 3 * random.nextDouble()));
     return """
     heartbeat-interval = %d ns
     election-timeout { min = %d ns, max = %d ns }
@@ -31,12 +30,12 @@ final class RandomSettings {
     quiescence { after = %s, heartbeat-interval = %d ns }
     """
         .formatted(
-            heartbeat / (1 + random.nextInt(2)),
-            min,
-            2 * min,
+            heartbeatNanos / (1 + random.nextInt(2)),
+            minElectionNanos,
+            2 * minElectionNanos,
             random.nextBoolean() ? "on" : "off",
             random.nextBoolean() ? "off" : "10 ms",
-            10 * min);
+            10 * minElectionNanos);
   }
 
   private static String quiescence(RandomGenerator random) {
@@ -61,32 +60,32 @@ final class RandomSettings {
 
   /** Timeouts close to the latency of messages and writes, so that leaders change often. */
   private static String shortTimeouts(RandomGenerator random) {
-    var heartbeat = 2 + random.nextInt(20);
+    var heartbeatMillis = 2 + random.nextInt(20);
     return """
     heartbeat-interval = %d ms
     election-timeout { min = %d ms, max = %d ms }
     """
-        .formatted(heartbeat, 3 * heartbeat, 6 * heartbeat);
+        .formatted(heartbeatMillis, 3 * heartbeatMillis, 6 * heartbeatMillis);
   }
 
   private static String snapshots(RandomGenerator random) {
-    var least = 1 + random.nextInt(20);
-    var bytes = 500 + random.nextInt(10_000);
-    var chunk = 16 + random.nextInt(2000);
+    var minEntries = 1 + random.nextInt(20);
+    var maxSnapshotBytes = 500 + random.nextInt(10_000);
+    var chunkBytes = 16 + random.nextInt(2000);
     return """
     snapshots { min-entries = %d, max-entries = %d, keep-entries = %d }
     snapshots { max-size = %d, max-log-size = %d, retry-after = %d ms }
     snapshots { chunk-size = %d, window-size = %d, resend-after-heartbeats = %d }
     """
         .formatted(
-            least,
-            least + random.nextInt(100),
+            minEntries,
+            minEntries + random.nextInt(100),
             random.nextInt(3) == 0 ? 0 : random.nextInt(50),
-            bytes,
-            bytes + random.nextInt(5000),
+            maxSnapshotBytes,
+            maxSnapshotBytes + random.nextInt(5000),
             1 + random.nextInt(1000),
-            chunk,
-            chunk * (1 + random.nextInt(5)),
+            chunkBytes,
+            chunkBytes * (1 + random.nextInt(5)),
             1 + random.nextInt(10));
   }
 

@@ -16,8 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks histories of {@link Registers} in which no value is written twice to a key. Each result
- * then identifies the write before it, so the check needs no search (Gibbons and Korach, Testing
+ * Checks the linearizability of histories of {@link Registers} in which no value is written twice to a key. Each result then identifies the write that it observed, so the check needs no search (Gibbons and Korach, Testing
  * Shared Memories, 1997).
  */
 final class RegisterOrder {
@@ -47,25 +46,25 @@ final class RegisterOrder {
   private static final class Version {
     private final String value;
     private Operation write;
-    private String before;
-    private Span found = Span.NONE;
+    private String previousValue;
+    private Span reads = Span.NONE;
 
     private Version(String value) {
       this.value = value;
     }
 
-    private boolean isCertain() {
+    private boolean certainlyExisted() {
       return value.equals(INITIAL_VALUE)
-          || found != Span.NONE
+          || reads != Span.NONE
           || (write != null && !write.isUnknown());
     }
 
     private Span span() {
-      return write == null ? found : Span.of(write).and(found);
+      return write == null ? reads : Span.of(write).union(reads);
     }
   }
 
-  /** The operation that was called last and the one that returned first, of a set of operations. */
+  /** Summarizes a set of operations by the operation that was called last and the operation that returned first. */
   private record Span(Operation lastCalled, Operation firstReturned) {
     private static final Span NONE = new Span(null, null);
 
@@ -73,7 +72,7 @@ final class RegisterOrder {
       return new Span(operation, operation);
     }
 
-    private Span and(Span other) {
+    private Span union(Span other) {
       if (this == NONE || other == NONE) {
         return this == NONE ? other : this;
       }
@@ -84,7 +83,7 @@ final class RegisterOrder {
               : other.firstReturned);
     }
 
-    /** Whether all operations of this span were called before any of {@code later} returned. */
+    /** Whether every operation of this span was called before the first operation of {@code later} returned. */
     private boolean mayPrecede(Span later) {
       return this == NONE || later == NONE || later.firstReturned.returned() >= lastCalled.called();
     }
@@ -96,8 +95,8 @@ final class RegisterOrder {
     var successors = successors();
     var chains = new ArrayList<Span>();
     var first = chain(versions.get(INITIAL_VALUE), successors);
-    for (var version : certain()) {
-      if (version.before == null && !version.value.equals(INITIAL_VALUE)) {
+    for (var version : certainVersions()) {
+      if (version.previousValue == null && !version.value.equals(INITIAL_VALUE)) {
         var chain = chain(version, successors);
         requireOrder(first, chain);
         chains.add(chain);
@@ -116,43 +115,43 @@ final class RegisterOrder {
   private void add(Operation operation) {
     var command = operation.request();
     if (command instanceof Put put) {
-      write(operation, put.value(), (String) operation.result().orElse(null));
+      addWrite(operation, put.value(), (String) operation.result().orElse(null));
     } else if (command instanceof CompareAndSet cas) {
       if (operation.result().map(cas.expected()::equals).orElse(true)) {
-        write(operation, cas.value(), cas.expected());
+        addWrite(operation, cas.value(), cas.expected());
       } else {
-        found(operation);
+        addRead(operation);
       }
     } else if (command instanceof Get && !operation.isUnknown()) {
-      found(operation);
+      addRead(operation);
     }
   }
 
-  private void write(Operation operation, String value, String before) {
+  private void addWrite(Operation operation, String value, String previousValue) {
     var version = version(value);
     if (version.write != null || value.equals(INITIAL_VALUE)) {
       throw new IllegalArgumentException(
           "Each write to key " + key + " needs a new value that is not empty: " + operation);
     }
     version.write = operation;
-    version.before = before;
+    version.previousValue = previousValue;
   }
 
-  private void found(Operation operation) {
+  private void addRead(Operation operation) {
     var version = version((String) operation.result().orElseThrow());
-    version.found = version.found.and(Span.of(operation));
+    version.reads = version.reads.union(Span.of(operation));
   }
 
   /**
    * The values that the register certainly had. A write without a reply whose value was never read
    * does not count.
    */
-  private List<Version> certain() {
-    var all = new ArrayList<>(versions.values().stream().filter(Version::isCertain).toList());
+  private List<Version> certainVersions() {
+    var all = new ArrayList<>(versions.values().stream().filter(Version::certainlyExisted).toList());
     for (var i = 0; i < all.size(); i++) {
-      var before = all.get(i).before;
-      if (before != null && !all.contains(version(before))) {
-        all.add(version(before));
+      var previousValue = all.get(i).previousValue;
+      if (previousValue != null && !all.contains(version(previousValue))) {
+        all.add(version(previousValue));
       }
     }
     return all;
@@ -160,16 +159,16 @@ final class RegisterOrder {
 
   private Map<String, Version> successors() {
     var successors = new HashMap<String, Version>();
-    for (var version : certain()) {
+    for (var version : certainVersions()) {
       if (version.write == null && !version.value.equals(INITIAL_VALUE)) {
         throw violation(
-            "a value was read that was never written: \"" + version.value + "\": " + version.found);
+            "a value was read that was never written: \"" + version.value + "\": " + version.reads);
       }
-      if (version.before != null) {
-        var other = successors.put(version.before, version);
+      if (version.previousValue != null) {
+        var other = successors.put(version.previousValue, version);
         if (other != null) {
           throw violation(
-              "two values follow the same one: " + other.write + " and " + version.write);
+              "two writes have overwritten the same value: " + other.write + " and " + version.write);
         }
       }
     }
@@ -177,17 +176,16 @@ final class RegisterOrder {
   }
 
   /**
-   * Follows the chain of values that begins at {@code head}, checks their order, and removes them
-   * from {@code successors}. Returns the span of all their operations.
+   * Follows the chain of values that begins at {@code head}, in which each value has overwritten the previous one. Checks that the operations on these values can be in that order, and removes the values from {@code successors}. Returns the span of all their operations.
    */
   private Span chain(Version head, Map<String, Version> successors) {
     var all = Span.NONE;
     for (var version = head; version != null; version = successors.remove(version.value)) {
       if (version.write != null) {
-        requireOrder(Span.of(version.write), version.found);
+        requireOrder(Span.of(version.write), version.reads);
       }
       requireOrder(all, version.span());
-      all = all.and(version.span());
+      all = all.union(version.span());
     }
     return all;
   }

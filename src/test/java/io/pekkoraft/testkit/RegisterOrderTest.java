@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 class RegisterOrderTest {
   private final History history = new History();
 
-  private void done(OnKey command, String answer) {
-    history.called("c", command).returned(answer);
+  private void completed(OnKey command, String result) {
+    history.called("c", command).returned(result);
   }
 
   private void requireLinearizable() {
@@ -30,54 +30,54 @@ class RegisterOrderTest {
   @Test
   @DisplayName("a stale read is reported")
   void staleRead() {
-    done(new Put("k", "a"), "");
-    done(new Put("k", "b"), "a");
-    done(new Get("k"), "a");
+    completed(new Put("k", "a"), "");
+    completed(new Put("k", "b"), "a");
+    completed(new Get("k"), "a");
     assertThatThrownBy(this::requireLinearizable).hasMessageContaining("had returned before");
   }
 
   @Test
-  @DisplayName("a lost write is reported: two writes follow the same value")
+  @DisplayName("a lost write is reported: two writes overwrite the same value")
   void lostWrite() {
-    done(new Put("k", "a"), "");
-    done(new Put("k", "b"), "");
-    assertThatThrownBy(this::requireLinearizable).hasMessageContaining("two values follow");
+    completed(new Put("k", "a"), "");
+    completed(new Put("k", "b"), "");
+    assertThatThrownBy(this::requireLinearizable).hasMessageContaining("overwritten the same value");
   }
 
   @Test
   @DisplayName("a write that took effect twice is reported")
-  void twice() {
+  void appliedTwice() {
     history.called("c", new Put("k", "a")).unknown();
-    done(new Get("k"), "a");
-    done(new Put("k", "b"), "a");
-    done(new Put("k", "c"), "a");
-    assertThatThrownBy(this::requireLinearizable).hasMessageContaining("two values follow");
+    completed(new Get("k"), "a");
+    completed(new Put("k", "b"), "a");
+    completed(new Put("k", "c"), "a");
+    assertThatThrownBy(this::requireLinearizable).hasMessageContaining("overwritten the same value");
   }
 
   @Test
   @DisplayName("a value that was never written is reported")
   void neverWritten() {
-    done(new Get("k"), "a");
+    completed(new Get("k"), "a");
     assertThatThrownBy(this::requireLinearizable).hasMessageContaining("never written");
   }
 
   @Test
-  @DisplayName("a history may have a thousand writes whose outcome is unknown")
+  @DisplayName("a linearizable history with a thousand writes of unknown outcome is accepted")
   void manyUnknown() {
     for (var i = 0; i < 1000; i++) {
       history.called("c", new Put("k", "u" + i)).unknown();
     }
     for (var i = 999; i >= 0; i--) {
-      done(new Get("k"), "u" + i);
+      completed(new Get("k"), "u" + i);
     }
     assertThatCode(this::requireLinearizable).doesNotThrowAnyException();
   }
 
   @Test
   @DisplayName("a history in which a value is written twice is refused")
-  void notDistinct() {
-    done(new Put("k", "a"), "");
-    done(new Put("k", "a"), "a");
+  void valueWrittenTwice() {
+    completed(new Put("k", "a"), "");
+    completed(new Put("k", "a"), "a");
     assertThatThrownBy(this::requireLinearizable).isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -89,45 +89,45 @@ class RegisterOrderTest {
     var linearizable = 0;
     var histories = 4000;
     for (var seed = 0; seed < histories; seed++) {
-      var some = new RandomHistory(seed).history();
-      var expected = Linearizability.of(new Registers()).check(some);
+      var randomHistory = new RandomHistory(seed).history();
+      var expected = Linearizability.of(new Registers()).check(randomHistory);
       assertThat(expected).as("seed %d", seed).isNotInstanceOf(Verdict.Undecided.class);
       var isLinearizable = expected instanceof Verdict.Linearizable;
       if (isLinearizable) {
         linearizable++;
-        assertThatCode(() -> RegisterOrder.requireLinearizable(some))
-            .as("seed %d: %s", seed, some.operations())
+        assertThatCode(() -> RegisterOrder.requireLinearizable(randomHistory))
+            .as("seed %d: %s", seed, randomHistory.operations())
             .doesNotThrowAnyException();
       } else {
         assertThatThrownBy(
-                () -> RegisterOrder.requireLinearizable(some),
+                () -> RegisterOrder.requireLinearizable(randomHistory),
                 "seed %d: %s",
                 seed,
-                some.operations())
+                randomHistory.operations())
             .isInstanceOf(AssertionError.class);
       }
     }
     assertThat(linearizable).isBetween(histories / 4, histories * 3 / 4);
   }
 
-  /** A few clients of one register; some replies are lost, and some results are stale. */
+  /** Generates a history of a few clients on one register. Some replies are lost, and some results are stale. */
   private static final class RandomHistory {
     private final SplittableRandom random;
     private final History history = new History();
-    private final ArrayList<String> past = new ArrayList<>();
+    private final ArrayList<String> pastValues = new ArrayList<>();
     private final ArrayList<OnKey> unanswered = new ArrayList<>();
     private String value = "";
     private int written;
 
     private RandomHistory(long seed) {
       random = new SplittableRandom(seed);
-      past.add("");
+      pastValues.add("");
     }
 
-    private record Open(History.Call call, OnKey command, String answer) {}
+    private record PendingCall(History.Call call, OnKey command, String result) {}
 
     private History history() {
-      var open = new ArrayList<Open>();
+      var pending = new ArrayList<PendingCall>();
       for (var i = 0; i < 12; i++) {
         var command = command();
         var call = history.called("c" + i, command);
@@ -135,37 +135,37 @@ class RegisterOrderTest {
           call.unknown();
           unanswered.add(command);
         } else {
-          open.add(new Open(call, command, null));
+          pending.add(new PendingCall(call, command, null));
         }
-        while (open.size() > 3 || (!open.isEmpty() && random.nextBoolean())) {
-          step(open);
+        while (pending.size() > 3 || (!pending.isEmpty() && random.nextBoolean())) {
+          step(pending);
         }
       }
-      while (!open.isEmpty()) {
-        step(open);
+      while (!pending.isEmpty()) {
+        step(pending);
       }
       return history;
     }
 
-    private void step(ArrayList<Open> open) {
+    private void step(ArrayList<PendingCall> pending) {
       if (!unanswered.isEmpty() && random.nextInt(3) == 0) {
         apply(unanswered.remove(random.nextInt(unanswered.size())));
         return;
       }
-      var one = open.remove(random.nextInt(open.size()));
-      if (one.answer() == null) {
-        var answer =
-            random.nextInt(12) == 0 ? past.get(random.nextInt(past.size())) : apply(one.command());
-        open.add(new Open(one.call(), one.command(), answer));
+      var chosen = pending.remove(random.nextInt(pending.size()));
+      if (chosen.result() == null) {
+        var result =
+            random.nextInt(12) == 0 ? pastValues.get(random.nextInt(pastValues.size())) : apply(chosen.command());
+        pending.add(new PendingCall(chosen.call(), chosen.command(), result));
       } else {
-        one.call().returned(one.answer());
+        chosen.call().returned(chosen.result());
       }
     }
 
     private OnKey command() {
       return switch (random.nextInt(4)) {
         case 0 -> new Get("k");
-        case 1 -> new CompareAndSet("k", past.get(random.nextInt(past.size())), "v" + ++written);
+        case 1 -> new CompareAndSet("k", pastValues.get(random.nextInt(pastValues.size())), "v" + ++written);
         default -> new Put("k", "v" + ++written);
       };
     }
@@ -182,7 +182,7 @@ class RegisterOrderTest {
 
     private void set(String next) {
       value = next;
-      past.add(next);
+      pastValues.add(next);
     }
   }
 }

@@ -13,8 +13,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A few keys with text values, for tests of linearizability. The result of each command is the
- * previous value, from which the check can derive the order.
+ * A key-value state machine with string values, for tests of linearizability. Each command returns the key's previous value, so a checker can derive the order of the writes.
  */
 public final class Registers extends StateMachine<Registers.Contents> {
   /** A command or query that concerns one key. */
@@ -25,11 +24,11 @@ public final class Registers extends StateMachine<Registers.Contents> {
   /** Sets the value, and returns the previous one. */
   public record Put(String key, String value) implements OnKey, Command<String> {}
 
-  /** Sets the value if it is the expected one, and returns the previous one. */
+  /** Sets the value if the current value equals {@code expected}. Returns the previous value in either case. */
   public record CompareAndSet(String key, String expected, String value)
       implements OnKey, Command<String> {}
 
-  /** Returns the value, or an empty text if there is none. */
+  /** Returns the value, or the empty string if the key has no value. */
   public record Get(String key) implements OnKey, Query<String> {}
 
   /** The values of all keys that were ever written. */
@@ -81,13 +80,13 @@ public final class Registers extends StateMachine<Registers.Contents> {
     private int sessionClients;
     private int groupClients;
 
-    /** Adds this number of clients with sessions, and returns this workload. */
+    /** Sets the number of clients with sessions, and returns this workload. */
     public Workload withSessionClients(int count) {
       sessionClients = count;
       return this;
     }
 
-    /** Adds this number of processes that use a {@code RaftGroup}, and returns this workload. */
+    /** Sets the number of client processes that use a {@code RaftGroup}, and returns this workload. */
     public Workload withGroupClients(int count) {
       groupClients = count;
       return this;

@@ -18,8 +18,7 @@ public final class Request<R> {
   private StatusReply<R> reply;
 
   /**
-   * @param process the process that received the request from the test. If it ends before the
-   *     reply, the outcome is unknown. Null if the peer can't be reached.
+   * @param process the process to which the test handed the request, or null if the peer can't be reached. If the process ends before the reply, the outcome is unknown.
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;
@@ -29,6 +28,7 @@ public final class Request<R> {
 
   /** The outcome of a request, as the client knows it. */
   public enum Outcome {
+    /** No reply has arrived yet. */
     PENDING,
     /** The result has arrived. */
     DONE,

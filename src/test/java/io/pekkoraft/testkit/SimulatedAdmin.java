@@ -37,26 +37,26 @@ public final class SimulatedAdmin {
   public void transfer(PeerId from, Optional<PeerId> to) {
     cluster
         .<StatusReply<PeerId>>ask(
-            from, replyTo -> new TransferLeadership(to, replyTo), reply -> replied(from, reply))
+            from, replyTo -> new TransferLeadership(to, replyTo), reply -> recordReply(from, reply))
         .ifPresent(node -> shared.record(from, "is asked to transfer leadership"));
   }
 
-  private void replied(PeerId peer, StatusReply<?> reply) {
+  private void recordReply(PeerId peer, StatusReply<?> reply) {
     shared.record(peer, reply.toString());
   }
 
   /**
-   * Asks a leader to skip its first committed entry that is not applied, if any, and does not wait.
+   * Asks the peer to skip the first committed entry that it has not applied, and does not wait. Does nothing unless the peer is the leader and has such an entry.
    */
-  public void skipEntry(PeerId at) {
+  public void skipEntry(PeerId peer) {
     cluster.<RaftStatus>ask(
-        at,
+        peer,
         GetStatus::new,
-        found -> {
-          if (found.isLeader() && found.commitIndex().isAfter(found.lastApplied())) {
-            var stopped = found.lastApplied().next();
+        status -> {
+          if (status.isLeader() && status.commitIndex().isAfter(status.lastApplied())) {
+            var firstUnapplied = status.lastApplied().next();
             cluster.<StatusReply<LogPosition>>ask(
-                at, replyTo -> new SkipEntry(stopped, replyTo), reply -> replied(at, reply));
+                peer, replyTo -> new SkipEntry(firstUnapplied, replyTo), reply -> recordReply(peer, reply));
           }
         });
   }
@@ -68,24 +68,24 @@ public final class SimulatedAdmin {
    *     the peer has stopped before it replied.
    */
   public Supplier<Optional<StatusReply<VersionedConfiguration>>> change(
-      PeerId at, MembershipChange change) {
-    var answer = new ArrayList<StatusReply<VersionedConfiguration>>();
+      PeerId peer, MembershipChange change) {
+    var replies = new ArrayList<StatusReply<VersionedConfiguration>>();
     var node =
         cluster.<StatusReply<VersionedConfiguration>>ask(
-            at,
+            peer,
             replyTo -> new ChangeMembership(change, replyTo),
             reply -> {
-              answer.add(reply);
-              replied(at, reply);
+              replies.add(reply);
+              recordReply(peer, reply);
             });
     if (node.isPresent()) {
       shared.oracles().changeRequested();
-      shared.record(at, "is asked for " + change);
+      shared.record(peer, "is asked for " + change);
     }
     return () ->
-        answer.isEmpty() && node.filter(Node::isAlive).isEmpty()
-            ? Optional.of(StatusReply.error(new OutcomeUnknown(at + " stopped before it replied.")))
-            : answer.stream().findFirst();
+        replies.isEmpty() && node.filter(Node::isAlive).isEmpty()
+            ? Optional.of(StatusReply.error(new OutcomeUnknown(peer + " stopped before it replied.")))
+            : replies.stream().findFirst();
   }
 
   /**
@@ -97,9 +97,9 @@ public final class SimulatedAdmin {
    * @param learners the peers that become learners
    */
   public void changeMembership(Set<PeerId> add, Set<PeerId> remove, Set<PeerId> learners) {
-    var asked = new TreeMap<Term, Supplier<Optional<StatusReply<VersionedConfiguration>>>>();
+    var requestsByTerm = new TreeMap<Term, Supplier<Optional<StatusReply<VersionedConfiguration>>>>();
     cluster.await(
-        "the change +" + add + " -" + remove + " learners " + learners,
+        "the change is committed (add %s, remove %s, learners %s)".formatted(add, remove, learners),
         Duration.ofMinutes(1),
         () -> {
           var leader = cluster.leaderStatus();
@@ -107,13 +107,13 @@ public final class SimulatedAdmin {
               leader.filter(status -> isChanged(status, add, remove, learners)).isPresent();
           if (leader.isPresent() && !isDone) {
             var status = leader.get();
-            var last = asked.get(status.term());
+            var last = requestsByTerm.get(status.term());
             if (last == null || last.get().isPresent()) {
               var version = status.configuration().version();
               var change =
                   new MembershipChange(
                       PeerId.sorted(add), PeerId.sorted(remove), PeerId.sorted(learners), version);
-              asked.put(status.term(), change(status.id(), change));
+              requestsByTerm.put(status.term(), change(status.id(), change));
             }
           }
           return isDone;

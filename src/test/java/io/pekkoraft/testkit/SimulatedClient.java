@@ -23,7 +23,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
-/** A client process with the production {@link RaftClientActor}. */
+/** A simulated client process that runs the production {@link RaftClientActor}. */
 public final class SimulatedClient {
   private final Shared shared;
   private final History sessionReads = new History();
@@ -33,7 +33,7 @@ public final class SimulatedClient {
   private final ActorSystem<RaftClientRequest> client;
 
   /** The index up to which this client has seen all writes. */
-  private long seen;
+  private long seenIndex;
 
   private boolean dropsReplies;
   private boolean dropsRequests;
@@ -83,7 +83,7 @@ public final class SimulatedClient {
           Duration timeout,
           Consumer<StatusReply<A>> onReply) {
         ActorRef<StatusReply<A>> replyTo =
-            StubActorRef.of(node, reply -> answeredBy(to, onReply, reply));
+            StubActorRef.of(node, reply -> carryReply(to, onReply, reply));
         var message = request.apply(replyTo);
         if (!dropsRequests) {
           shared.network().carry(node.peer(), to, () -> deliver(to, message));
@@ -108,7 +108,7 @@ public final class SimulatedClient {
     shared.world().as(peer, () -> shared.processes().reference(peer).tell(message));
   }
 
-  private <A> void answeredBy(PeerId peer, Consumer<StatusReply<A>> onReply, StatusReply<A> reply) {
+  private <A> void carryReply(PeerId peer, Consumer<StatusReply<A>> onReply, StatusReply<A> reply) {
     if (reply.isError()) {
       count(reply.getError().getClass().getSimpleName());
     }
@@ -139,16 +139,16 @@ public final class SimulatedClient {
         : message.getClass().getSimpleName();
   }
 
-  /** Sends a command and does not wait. */
+  /** Sends a command and does not wait for the reply. */
   public <R> Request<R> propose(Command<R> command) {
     var request = new Request<R>(command, node, shared.history().called(node.peer(), command));
     return ask(
         request,
         replyTo -> new RaftClientRequest.Propose<>(command, replyTo),
-        () -> seen = Math.max(seen, shared.monotonicReads().indexOf(command)));
+        () -> seenIndex = Math.max(seenIndex, shared.monotonicReads().indexOf(command)));
   }
 
-  /** Sends a linearizable query and does not wait. */
+  /** Sends a linearizable query and does not wait for the reply. */
   public <R> Request<R> read(Query<R> query) {
     var request = new Request<R>(query, node, shared.history().called(node.peer(), query));
     return ask(
@@ -158,16 +158,16 @@ public final class SimulatedClient {
   }
 
   /**
-   * Sends a query with session consistency, and does not wait. Its result reflects at least the
+   * Sends a query with session consistency and does not wait for the reply. The result reflects at least the
    * earlier writes and session reads of this client.
    */
   public <R> Request<R> readInSession(Query<R> query) {
     var request = new Request<R>(query, node, sessionReads.called(node.peer(), query));
-    var before = seen;
+    var before = seenIndex;
     return ask(
         request,
         replyTo -> new RaftClientRequest.Read<>(query, ReadConsistency.session(), replyTo),
-        () -> seen = Math.max(seen, shared.monotonicReads().explain(before, request)));
+        () -> seenIndex = Math.max(seenIndex, shared.monotonicReads().check(before, request)));
   }
 
   private <R> Request<R> ask(
@@ -191,7 +191,7 @@ public final class SimulatedClient {
         whenDone.run();
       }
     } catch (AssertionError e) {
-      shared.world().fail(e); // An error thrown here would only stop the client.
+      shared.world().fail(e); // Throwing here would stop the client's actor, but not fail the run.
     }
   }
 

@@ -16,7 +16,7 @@ final class SimulatedFailureDetector {
 
   private final World world;
   private final Network network;
-  private final Map<PeerId, View> views = new TreeMap<>();
+  private final Map<PeerId, NodeDetector> detectors = new TreeMap<>();
 
   SimulatedFailureDetector(World world, Network network) {
     this.world = world;
@@ -24,38 +24,39 @@ final class SimulatedFailureDetector {
   }
 
   PeerFailureDetector of(Node node) {
-    var view = new View(node);
-    views.put(node.peer(), view);
-    sendHeartbeats(view);
-    return view;
+    var detector = new NodeDetector(node);
+    detectors.put(node.peer(), detector);
+    sendHeartbeats(detector);
+    return detector;
   }
 
-  private void sendHeartbeats(View view) {
-    if (!view.node.isAlive()) {
+  private void sendHeartbeats(NodeDetector detector) {
+    if (!detector.node.isAlive()) {
       return;
     }
-    if (!view.node.isPaused()) {
-      var from = view.node.peer();
-      for (var to : List.copyOf(views.keySet())) {
+    if (!detector.node.isPaused()) {
+      var from = detector.node.peer();
+      for (var to : List.copyOf(detectors.keySet())) {
         if (!to.equals(from)) {
-          network.heartbeat(from, to, () -> views.get(to).receive(from, view.node.uid()));
+          network.carryHeartbeat(from, to, () -> detectors.get(to).receive(from, detector.node.uid()));
         }
       }
-      view.notifyWatcher();
+      detector.notifyWatcher();
     }
-    world.after(INTERVAL_NANOS, () -> sendHeartbeats(view));
+    world.after(INTERVAL_NANOS, () -> sendHeartbeats(detector));
   }
 
-  private record Heartbeat(long uid, long at) {}
+  private record Heartbeat(long uid, long receivedAt) {}
 
-  private final class View implements PeerFailureDetector {
+  /** The failure detector of one process. */
+  private final class NodeDetector implements PeerFailureDetector {
     private final Node node;
     private final Map<PeerId, Heartbeat> heartbeats = new TreeMap<>();
     private final Map<PeerId, Long> watched = new TreeMap<>();
     private final Map<PeerId, PeerDown> reported = new TreeMap<>();
     private ActorRef<? super PeerDown> watcher;
 
-    private View(Node node) {
+    private NodeDetector(Node node) {
       this.node = node;
     }
 
@@ -83,19 +84,20 @@ final class SimulatedFailureDetector {
 
     private boolean hasEnded(PeerId peer, long uid) {
       var last = heartbeats.get(peer);
-      var other = views.get(peer).node;
-      // Half of the crashes leave the machine running. Its refusal of connections proves the crash.
-      var isRefused =
+      var other = detectors.get(peer).node;
+      // In half of the crashes the machine keeps running and refuses connections, which proves that
+      // the process has ended.
+      var refusesConnections =
           !other.isAlive()
               && (other.uid() + peer.hashCode()) % 2 == 0
               && network.isConnected(node.peer(), peer);
-      return last != null && last.uid() > uid || other.uid() == uid && isRefused;
+      return last != null && last.uid() > uid || other.uid() == uid && refusesConnections;
     }
 
     @Override
     public OptionalLong uid(PeerId peer) {
       var last = heartbeats.get(peer);
-      return last == null || world.now() - last.at() > TIMEOUT_NANOS
+      return last == null || world.now() - last.receivedAt() > TIMEOUT_NANOS
           ? OptionalLong.empty()
           : OptionalLong.of(last.uid());
     }

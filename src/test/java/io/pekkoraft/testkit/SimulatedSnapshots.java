@@ -19,31 +19,29 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The snapshots on a simulated disk. A committed snapshot survives a power loss, one that is being
- * received survives a crash of the process, and one that is being written survives neither.
+ * The snapshots on a simulated disk. A committed snapshot survives a power loss. A partly received snapshot survives a crash of the process. A partly written snapshot survives neither.
  */
 final class SimulatedSnapshots implements SnapshotStore {
   private final BooleanSupplier isFull;
-  private final TreeMap<SnapshotId, Whole> whole = new TreeMap<>();
-  private Optional<Part> part = Optional.empty();
+  private final TreeMap<SnapshotId, Committed> committed = new TreeMap<>();
+  private Optional<Partial> partial = Optional.empty();
 
-  /** A committed snapshot. */
-  private record Whole(SnapshotMeta meta, byte[] content) {}
+  private record Committed(SnapshotMeta meta, byte[] content) {}
 
   /** A snapshot that is being received. */
-  private record Part(SnapshotMeta meta, ByteArrayOutputStream content) {}
+  private record Partial(SnapshotMeta meta, ByteArrayOutputStream content) {}
 
   SimulatedSnapshots(BooleanSupplier isFull) {
     this.isFull = isFull;
   }
 
-  /** The machine loses power; of a snapshot that is being received, a prefix may remain. */
+  /** Simulates a power loss: truncates a partly received snapshot to a random length. */
   void losePower(RandomGenerator random) {
-    part.ifPresent(
-        cut -> {
-          var content = cut.content().toByteArray();
-          cut.content().reset();
-          cut.content().write(content, 0, random.nextInt(content.length + 1));
+    partial.ifPresent(
+        interrupted -> {
+          var content = interrupted.content().toByteArray();
+          interrupted.content().reset();
+          interrupted.content().write(content, 0, random.nextInt(content.length + 1));
         });
   }
 
@@ -55,12 +53,12 @@ final class SimulatedSnapshots implements SnapshotStore {
 
   private SnapshotMeta commit(SnapshotMeta meta, byte[] content) {
     requireSpace();
-    whole.put(meta.id(), new Whole(meta, content));
+    committed.put(meta.id(), new Committed(meta, content));
     return meta;
   }
 
-  private Whole find(SnapshotId id) {
-    var found = whole.get(id);
+  private Committed find(SnapshotId id) {
+    var found = committed.get(id);
     if (found == null) {
       throw new SnapshotException("There is no snapshot " + id + ".");
     }
@@ -92,10 +90,10 @@ final class SimulatedSnapshots implements SnapshotStore {
 
   @Override
   public Receiving receive(SnapshotMeta meta) {
-    if (part.isEmpty() || !part.get().meta().equals(meta)) {
-      part = Optional.of(new Part(meta, new ByteArrayOutputStream()));
+    if (partial.isEmpty() || !partial.get().meta().equals(meta)) {
+      partial = Optional.of(new Partial(meta, new ByteArrayOutputStream()));
     }
-    var received = part.get().content();
+    var received = partial.get().content();
     return new Receiving() {
       @Override
       public long next() {
@@ -106,7 +104,7 @@ final class SimulatedSnapshots implements SnapshotStore {
       public void append(long offset, Bytes content) {
         if (offset != next() || offset + content.size() > meta.length()) {
           throw new IllegalArgumentException(
-              "The next chunk of %s begins at byte %d, but this one at %d and has %d bytes"
+              "The next chunk of %s must begin at byte %d and fit the snapshot, but it begins at byte %d and has %d bytes"
                   .formatted(meta, next(), offset, content.size()));
         }
         requireSpace();
@@ -116,7 +114,7 @@ final class SimulatedSnapshots implements SnapshotStore {
       @Override
       public SnapshotMeta commit() {
         var bytes = received.toByteArray();
-        part = Optional.empty();
+        partial = Optional.empty();
         if (bytes.length != meta.length() || Checksum.of(Bytes.wrap(bytes)) != meta.checksum()) {
           throw new SnapshotException(
               "The %d received bytes do not have the announced length and checksum: %s"
@@ -147,12 +145,12 @@ final class SimulatedSnapshots implements SnapshotStore {
   }
 
   List<SnapshotMeta> committed() {
-    return new ArrayList<>(whole.descendingMap().values().stream().map(Whole::meta).toList());
+    return new ArrayList<>(committed.descendingMap().values().stream().map(Committed::meta).toList());
   }
 
   @Override
   public void retain(Collection<SnapshotId> ids) {
-    whole.keySet().retainAll(new TreeSet<>(ids));
+    committed.keySet().retainAll(new TreeSet<>(ids));
   }
 
   @Override

@@ -16,8 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Runs a test on a simulated cluster. The seed determines everything that happens. Immutable: each
- * setting returns a changed copy.
+ * Runs a test on a simulated cluster. The seed determines everything that happens. Instances are immutable: each method that configures the simulation returns a changed copy.
  *
  * <p>A run that fails is repeated with the same seed, to record its last events for the error
  * message.
@@ -102,17 +101,16 @@ public final class Simulation {
    * specification. The state machine's results must not depend on log positions.
    *
    * @param type the common type of all commands and queries
-   * @param key returns the key of a command or query. A request must not read or change other keys
-   *     than its own.
+   * @param key returns the key of a command or query. A request must not read or change any key but its own.
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
     return checkHistory(Linearizability.of(machine.get()).perKey(type, key)::requireLinearizable);
   }
 
   /**
-   * Sets the check at the end of the run. It replaces the previous one.
+   * Sets the check of the history at the end of the run, replacing any check that was set before.
    *
-   * @param check throws an exception if the history of all clients is invalid
+   * @param check receives the history of all clients, and throws if it is invalid
    */
   Simulation checkHistory(Consumer<History> check) {
     return with(copy -> copy.historyCheck = check);
@@ -142,7 +140,7 @@ public final class Simulation {
   }
 
   /**
-   * Runs the test, and requires that all peers recover and agree after it.
+   * Runs the test, and then requires that all peers recover and reach the same state.
    *
    * @throws AssertionError if the test or a check fails
    */
@@ -200,7 +198,7 @@ public final class Simulation {
             .formatted(
                 seed,
                 cause.getMessage() == null ? cause : cause.getMessage(),
-                trace.lastMoment(),
+                trace.lastStepTime(),
                 String.join("\n", trace.lines())),
         cause);
   }

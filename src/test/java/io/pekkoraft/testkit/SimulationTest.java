@@ -25,7 +25,7 @@ class SimulationTest {
         .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(10), n -> new Mark("c" + n)));
   }
 
-  /** Runs in a separate process, started by the test. */
+  /** Prints the hash of one run. {@link #deterministicOverProcesses} runs this in a separate process. */
   public static void main(String[] args) {
     System.out.println("hash " + story(7).hash());
   }
@@ -58,7 +58,7 @@ class SimulationTest {
   @Test
   @DisplayName(
       "a failure message has the seed, the command that repeats the run, and the last events")
-  void failure() {
+  void failureMessage() {
     assertThatThrownBy(
             () ->
                 Simulation.of(CountingStateMachine::new)
@@ -77,15 +77,15 @@ class SimulationTest {
 
   @Test
   @DisplayName(
-      "a failure that does not occur again is reported as a simulation that is not deterministic")
+      "a failure that does not recur in the second run is reported as nondeterminism")
   void notDeterministic() {
-    var tries = new AtomicInteger();
+    var runs = new AtomicInteger();
     assertThatThrownBy(
             () ->
                 Simulation.of(CountingStateMachine::new)
                     .run(
                         cluster -> {
-                          if (tries.incrementAndGet() == 1) {
+                          if (runs.incrementAndGet() == 1) {
                             throw new AssertionError("once");
                           }
                         }))
@@ -94,16 +94,15 @@ class SimulationTest {
 
   @Test
   @DisplayName(
-      "a failure that differs in the second run is reported as a simulation that is not"
-          + " deterministic")
+      "a failure that differs in the second run is reported as nondeterminism")
   void differentFailure() {
-    var tries = new AtomicInteger();
+    var runs = new AtomicInteger();
     assertThatThrownBy(
             () ->
                 Simulation.of(CountingStateMachine::new)
                     .run(
                         cluster -> {
-                          throw new AssertionError("try " + tries.incrementAndGet());
+                          throw new AssertionError("try " + runs.incrementAndGet());
                         }))
         .hasMessageContaining("not deterministic")
         .hasMessageContaining("try 1");
@@ -125,7 +124,7 @@ class SimulationTest {
                               .join();
                           cluster.runFor(Duration.ofSeconds(1));
                         }))
-        .hasMessageContaining("left its thread");
+        .hasMessageContaining("A thread outside the simulation");
   }
 
   private static void startAndJoin(Runnable task) {
@@ -141,7 +140,7 @@ class SimulationTest {
   @Test
   @DisplayName(
       "a read sees the writes that were acknowledged before it, and is not counted as a command")
-  void read() {
+  void readSeesWrites() {
     Simulation.of(CountingStateMachine::new)
         .run(
             cluster -> {
@@ -156,9 +155,9 @@ class SimulationTest {
 
   @Test
   @DisplayName(
-      "five peers without faults: at least 200 virtual seconds per second of processor time")
-  void steadyState() {
-    // This thread does all the work; other load on the machine does not count.
+      "five peers without faults simulate at least 200 virtual seconds per second of CPU time")
+  void simulationSpeed() {
+    // The simulation runs on this thread, whose CPU time excludes other load on the machine.
     var thread = ManagementFactory.getThreadMXBean();
     var best = 0.0;
     for (var round = 1; round <= 5; round++) {
@@ -176,12 +175,12 @@ class SimulationTest {
           Math.max(best, run.virtualSeconds() * 1e9 / (thread.getCurrentThreadCpuTime() - began));
     }
     System.out.printf("steady state of five peers: %.0f virtual seconds per second%n", best);
-    assertThat(best).as("virtual seconds per second of processor time").isGreaterThan(200);
+    assertThat(best).as("virtual seconds per second of CPU time").isGreaterThan(200);
   }
 
   @Test
   @DisplayName("each oracle reports a violation of its rule, and accepts a legal truncation")
-  void oracles() {
+  void oraclesReportViolations() {
     OracleTrials.all().forEach((rule, trial) -> assertThat(trial.get()).as(rule).contains(rule));
     assertThat(OracleTrials.legalTruncation().get()).isEmpty();
   }

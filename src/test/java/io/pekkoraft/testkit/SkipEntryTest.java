@@ -19,9 +19,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class SkipEntryTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 5);
   private static final int COMMANDS_PER_FAILURE = 30;
-  private static final Duration OPERATOR_INTERVAL = Duration.ofMillis(50);
+  private static final Duration SKIP_INTERVAL = Duration.ofMillis(50);
 
-  private static final class Overflowing extends StateMachine<Integer> {
+  /** Counts commands, and throws a {@link StackOverflowError} for each command whose text begins with "overflow". */
+  private static final class OverflowOnCommand extends StateMachine<Integer> {
     @Override
     public Integer emptyState() {
       return 0;
@@ -38,12 +39,12 @@ class SkipEntryTest {
     }
   }
 
-  /** Overflows the stack at random commands. */
-  private static final class Unreliable extends StateMachine<Registers.Contents> {
+  /** {@link Registers} that throw a {@link StackOverflowError} at random commands. */
+  private static final class OverflowAtRandom extends StateMachine<Registers.Contents> {
     private final Registers registers = new Registers();
     private final SplittableRandom random;
 
-    Unreliable(long seed) {
+    OverflowAtRandom(long seed) {
       this.random = new SplittableRandom(seed);
     }
 
@@ -67,22 +68,23 @@ class SkipEntryTest {
     public QueryHandler<Registers.Contents> queryHandler() {
       var handler = registers.queryHandler();
       return (state, query) -> {
-        random.nextInt(); // Queries reach only some peers, so the peers fail at different commands.
+        // Only some peers answer a query, so this draw makes the peers fail at different commands.
+        random.nextInt();
         return handler.answer(state, query);
       };
     }
   }
 
-  /** Asks the leader again and again to skip the entry that it can't apply, if any. */
-  private static void operate(Cluster cluster) {
+  /** Acts like an operator who periodically asks the leader to skip any entry that it can't apply. */
+  private static void keepSkippingFailedEntries(Cluster cluster) {
     cluster.lastLeader().ifPresent(cluster.admin()::skipEntry);
-    cluster.later(OPERATOR_INTERVAL, () -> operate(cluster));
+    cluster.later(SKIP_INTERVAL, () -> keepSkippingFailedEntries(cluster));
   }
 
   @Test
   @DisplayName("a group stops at a command that no peer can apply, until the entry is skipped")
   void stopsUntilSkipped() {
-    Simulation.of(Overflowing::new)
+    Simulation.of(OverflowOnCommand::new)
         .peers(3)
         .overSeeds(
             SEEDS,
@@ -93,7 +95,7 @@ class SkipEntryTest {
               var refused = cluster.propose(cluster.awaitLeader(), new Mark("refused"));
               cluster.runFor(Duration.ofSeconds(1));
               assertThat(refused.outcome()).isEqualTo(Request.Outcome.REFUSED);
-              operate(cluster);
+              keepSkippingFailedEntries(cluster);
               cluster.replicate(new Mark("after"), 3);
               cluster
                   .peers()
@@ -106,16 +108,16 @@ class SkipEntryTest {
 
   @Test
   @DisplayName(
-      "under random faults, no peer applies an entry that another one skips, and nothing else is"
-          + " lost")
+      "under random faults, no peer applies an entry that another one skips, and no other entry"
+          + " is lost")
   void underChaos() {
-    Simulation.of(Overflowing::new)
+    Simulation.of(OverflowOnCommand::new)
         .peers(3)
         .settings("snapshots { min-entries = 5, max-entries = 10, keep-entries = 0 }")
         .overSeeds(
             SEEDS,
             cluster -> {
-              operate(cluster);
+              keepSkippingFailedEntries(cluster);
               Chaos.run(
                   cluster,
                   Duration.ofSeconds(10),
@@ -124,11 +126,11 @@ class SkipEntryTest {
   }
 
   @Test
-  @DisplayName("handlers that sometimes fail on single peers cause no wrong reply")
+  @DisplayName("handlers that sometimes fail on individual peers cause no wrong reply")
   void unreliableHandlers() {
     for (var each = 1; each <= SEEDS; each++) {
       long seed = each;
-      Simulation.of(() -> new Unreliable(seed))
+      Simulation.of(() -> new OverflowAtRandom(seed))
           .peers(3 + (int) (seed % 3))
           .seed(seed)
           .settings(Chaos.settings(seed) + "group.restart-backoff { min = 5ms, max = 50ms }")

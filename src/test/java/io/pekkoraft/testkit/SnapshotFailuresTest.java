@@ -18,8 +18,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(WithoutLogging.class)
 class SnapshotFailuresTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 10);
-  private static final int INTERVAL = 10;
-  private static final String OFTEN =
+  private static final int ENTRIES_PER_SNAPSHOT = 10;
+  private static final String SNAPSHOT_SETTINGS =
       """
       snapshots {
         min-entries = %d
@@ -28,13 +28,13 @@ class SnapshotFailuresTest {
         resend-after-heartbeats = 4
       }
       """
-          .formatted(INTERVAL, INTERVAL);
+          .formatted(ENTRIES_PER_SNAPSHOT, ENTRIES_PER_SNAPSHOT);
 
   private static List<Simulation.Run> overSeeds(
       int peers, String settings, Consumer<Cluster> story) {
     return Simulation.of(CountingStateMachine::new)
         .peers(peers)
-        .settings(OFTEN)
+        .settings(SNAPSHOT_SETTINGS)
         .settings(settings)
         .overSeeds(SEEDS, story);
   }
@@ -49,21 +49,21 @@ class SnapshotFailuresTest {
     }
   }
 
-  private static long logSize(Cluster cluster, PeerId id) {
+  private static long entriesInLog(Cluster cluster, PeerId id) {
     var status = cluster.status(id).orElseThrow();
     return status.lastIndex().value() - status.firstIndex().value() + 1;
   }
 
   @Test
-  @DisplayName("while a follower is away, the logs of the others stay short")
-  void memoryIsBounded() {
+  @DisplayName("while a follower is isolated, the logs of the other peers stay short")
+  void logsStayShort() {
     overSeeds(
         3,
         "",
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          var away = follower(cluster);
-          cluster.isolate(away);
+          var isolated = follower(cluster);
+          cluster.isolate(isolated);
           for (var i = 0; i < 150; i++) {
             cluster.replicate(new Mark("c" + i), 2);
             if (i > 50) {
@@ -71,12 +71,12 @@ class SnapshotFailuresTest {
                   .connected()
                   .forEach(
                       id ->
-                          assertThat(logSize(cluster, id))
+                          assertThat(entriesInLog(cluster, id))
                               .as("entries in the log of %s", id)
-                              .isLessThan(5 * INTERVAL));
+                              .isLessThan(5 * ENTRIES_PER_SNAPSHOT));
             }
           }
-          cluster.heal(away);
+          cluster.heal(isolated);
           cluster.replicate(new Mark("after"), 3);
         });
   }
@@ -96,9 +96,9 @@ class SnapshotFailuresTest {
           var rest = cluster.others(removed);
           cluster.await(
               "the peer is removed", () -> rest.stream().allMatch(id -> hasVoters(cluster, id, 3)));
-          commit(cluster, "one", 2 * INTERVAL, 3);
+          commit(cluster, "one", 2 * ENTRIES_PER_SNAPSHOT, 3);
           rest.forEach(cluster::restart);
-          commit(cluster, "two", 2 * INTERVAL, 3);
+          commit(cluster, "two", 2 * ENTRIES_PER_SNAPSHOT, 3);
           rest.forEach(cluster::restart);
           cluster.replicate(new Mark("end"), 3);
           rest.forEach(
@@ -123,7 +123,7 @@ class SnapshotFailuresTest {
   }
 
   @Test
-  @DisplayName("state and applied index stay consistent at whatever moment a peer crashes")
+  @DisplayName("state and applied index stay consistent when a peer crashes at a random moment")
   void crashAtAnyMoment() {
     overSeeds(
         3,
@@ -158,7 +158,7 @@ class SnapshotFailuresTest {
           for (var i = 0; i < 40; i++) {
             cluster.propose(old, new Mark("lost" + i));
           }
-          commit(cluster, "kept", 2 * INTERVAL, 2);
+          commit(cluster, "kept", 2 * ENTRIES_PER_SNAPSHOT, 2);
           cluster.heal(old);
           cluster.replicate(new Mark("after"), 3);
           assertThat(cluster.applied(old))
@@ -167,25 +167,25 @@ class SnapshotFailuresTest {
   }
 
   @Test
-  @DisplayName("a snapshot is installed while entries arrive and the peer crashes at any step")
-  void installRaces() {
+  @DisplayName("a follower catches up although it crashes at a random step of installing a snapshot under load")
+  void crashDuringInstall() {
     overSeeds(
         3,
         "snapshots { chunk-size = 8, window-size = 16 }, store.max-write-size = 1",
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
           for (var round = 0; round < 8; round++) {
-            var away = follower(cluster);
-            cluster.isolate(away);
-            commit(cluster, "away" + round + "-", 2 * INTERVAL, 2);
-            cluster.heal(away);
-            crashSoon(cluster, away);
+            var isolated = follower(cluster);
+            cluster.isolate(isolated);
+            commit(cluster, "away" + round + "-", 2 * ENTRIES_PER_SNAPSHOT, 2);
+            cluster.heal(isolated);
+            crashSoon(cluster, isolated);
             for (var i = 0; i < 15; i++) {
               var command = "r" + round + "-" + i;
               cluster.lastLeader().ifPresent(leader -> cluster.propose(leader, new Mark(command)));
               cluster.runFor(Duration.ofMillis(2));
             }
-            cluster.start(away);
+            cluster.start(isolated);
             cluster.replicate(new Mark("round" + round), 3);
           }
         });
@@ -193,27 +193,28 @@ class SnapshotFailuresTest {
 
   @Test
   @DisplayName("under load, a follower catches up with at most two snapshots")
-  void fewInstalls() {
+  void atMostTwoSnapshots() {
     var runs =
         overSeeds(
             3,
-            // The log keeps entries that are in flight, but fewer than arrive during a transfer.
+            // keep-entries covers the entries in flight, but not all the entries that are appended
+            // during a snapshot transfer.
             "snapshots { chunk-size = 8, window-size = 8, keep-entries = 30 }",
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
               var leader = cluster.awaitLeader();
-              var away = follower(cluster);
-              cluster.isolate(away);
-              commit(cluster, "away", 9 * INTERVAL, 2);
-              cluster.heal(away);
-              cluster.network().slow(leader, away, Duration.ofMillis(10));
+              var isolated = follower(cluster);
+              cluster.isolate(isolated);
+              commit(cluster, "away", 9 * ENTRIES_PER_SNAPSHOT, 2);
+              cluster.heal(isolated);
+              cluster.network().slow(leader, isolated, Duration.ofMillis(10));
               for (var i = 0; i < 400; i++) {
                 cluster.propose(leader, new Mark("load" + i));
                 cluster.runFor(Duration.ofMillis(1));
               }
               cluster.await(
                   "the follower has caught up",
-                  () -> cluster.applied(away).size() > 9 * INTERVAL + 300);
+                  () -> cluster.applied(isolated).size() > 9 * ENTRIES_PER_SNAPSHOT + 300);
             });
     for (var run : runs) {
       assertThat(run.coverage().of(Coverage.Kind.SNAPSHOT).get("sent"))
@@ -231,36 +232,36 @@ class SnapshotFailuresTest {
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
           var leader = cluster.awaitLeader();
-          var away = follower(cluster);
-          cluster.isolate(away);
-          commit(cluster, "x".repeat(200), 3 * INTERVAL, 2);
-          cluster.heal(away);
-          cluster.network().slow(leader, away, Duration.ofMillis(40));
-          cluster.network().slow(away, leader, Duration.ofMillis(40));
+          var isolated = follower(cluster);
+          cluster.isolate(isolated);
+          commit(cluster, "x".repeat(200), 3 * ENTRIES_PER_SNAPSHOT, 2);
+          cluster.heal(isolated);
+          cluster.network().slow(leader, isolated, Duration.ofMillis(40));
+          cluster.network().slow(isolated, leader, Duration.ofMillis(40));
           cluster.slowDisks(Duration.ofMillis(5));
           var term = cluster.newestTerm();
           cluster.await(
               "the follower has caught up",
               Duration.ofSeconds(20),
-              () -> cluster.applied(away).size() > 3 * INTERVAL);
+              () -> cluster.applied(isolated).size() > 3 * ENTRIES_PER_SNAPSHOT);
           assertThat(cluster.newestTerm()).isEqualTo(term);
           assertThat(cluster.leader()).contains(leader);
         });
   }
 
   @Test
-  @DisplayName("a follower that never comes back does not fill the leader's log")
+  @DisplayName("the leader compacts its log although a crashed follower never restarts")
   void lostFollower() {
     overSeeds(
         3,
         "snapshots { max-size = 500, max-log-size = 500 }",
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          var gone = follower(cluster);
-          cluster.crash(gone);
-          commit(cluster, "c", 20 * INTERVAL, 2);
+          var crashed = follower(cluster);
+          cluster.crash(crashed);
+          commit(cluster, "c", 20 * ENTRIES_PER_SNAPSHOT, 2);
           assertThat(cluster.status(cluster.awaitLeader()).orElseThrow().firstIndex())
-              .isGreaterThan(LogIndex.of(10 * INTERVAL));
+              .isGreaterThan(LogIndex.of(10 * ENTRIES_PER_SNAPSHOT));
         });
   }
 }

@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-/** The same commands led to different states, or a snapshot was read as another state. */
+/** Reports that the same commands led to different states, or that the state read from a snapshot differs from the state that was written. */
 final class StateDivergence extends AssertionError {
   private static final long serialVersionUID = 1L;
 

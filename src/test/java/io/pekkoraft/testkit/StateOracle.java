@@ -4,7 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.testkit.ObservedStateMachine.Seen;
+import io.pekkoraft.testkit.ObservedStateMachine.ObservedState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -14,54 +14,56 @@ import java.util.function.Consumer;
 
 /** Checks that peers which applied the same commands hold equal states. */
 final class StateOracle {
-  private static final int INDEX_INTERVAL = 16;
+  private static final int ENTRIES_PER_COMPARISON = 16;
   private static final long MAX_STATE_BYTES = 64 << 20;
   private static final int MAX_SHOWN_CHARACTERS = 200;
 
-  private final boolean afterEach;
-  private final Consumer<AssertionError> violation;
-  private final Map<LogIndex, Held> held = new HashMap<>();
-  private final Map<LogIndex, Object> written = new HashMap<>();
+  private final boolean afterEachCommand;
+  private final Consumer<AssertionError> onViolation;
+  private final Map<LogIndex, FirstState> firstStates = new HashMap<>();
+  private final Map<LogIndex, Object> snapshotStates = new HashMap<>();
 
   /**
+   * The state of the first peer that reached an index.
+   *
    * @param size the number of commands that led to the state
    */
-  private record Held(PeerId peer, Object state, int size) {}
+  private record FirstState(PeerId peer, Object state, int size) {}
 
   /**
-   * @param afterEach whether to compare after each command, so that the error can name the first
+   * @param afterEachCommand whether to compare after each command, so that the error can name the first
    *     command after which the states differ
    */
-  StateOracle(boolean afterEach, Consumer<AssertionError> violation) {
-    this.afterEach = afterEach;
-    this.violation = violation;
+  StateOracle(boolean afterEachCommand, Consumer<AssertionError> onViolation) {
+    this.afterEachCommand = afterEachCommand;
+    this.onViolation = onViolation;
   }
 
   /** Compares the state of a peer after the command at {@code index} with that of other peers. */
   <S> void applied(
-      PeerId peer, LogIndex index, Command<?> command, Seen<S> seen, SnapshotFormat<S> format) {
-    if (afterEach) {
-      compare(peer, index, seen, format, "They differ since " + command + " at index " + index);
-    } else if (index.value() % INDEX_INTERVAL == 0) {
+      PeerId peer, LogIndex index, Command<?> command, ObservedState<S> observed, SnapshotFormat<S> format) {
+    if (afterEachCommand) {
+      compare(peer, index, observed, format, "The states first differ after " + command + " at index " + index);
+    } else if (index.value() % ENTRIES_PER_COMPARISON == 0) {
       compare(
           peer,
           index,
-          seen,
+          observed,
           format,
-          "They differ at index " + index + ", and may have diverged earlier");
+          "The states differ at index " + index + ", and may have diverged earlier");
     }
   }
 
   /** Compares the state of a peer at the end of the run with that of other peers. */
-  <S> void inTheEnd(PeerId peer, Seen<S> seen, SnapshotFormat<S> format) {
-    compare(peer, seen.commandHistory().lastIndex(), seen, format, "They differ at the end of the run");
+  <S> void compareFinalState(PeerId peer, ObservedState<S> observed, SnapshotFormat<S> format) {
+    compare(peer, observed.commandHistory().lastIndex(), observed, format, "The states differ at the end of the run");
   }
 
   private <S> void compare(
-      PeerId peer, LogIndex index, Seen<S> seen, SnapshotFormat<S> format, String since) {
-    var size = seen.commandHistory().size();
-    var other = held.putIfAbsent(index, new Held(peer, seen.state(), size));
-    if (other == null || areEqual(other.state(), seen.state(), format)) {
+      PeerId peer, LogIndex index, ObservedState<S> observed, SnapshotFormat<S> format, String when) {
+    var size = observed.commandHistory().size();
+    var other = firstStates.putIfAbsent(index, new FirstState(peer, observed.state(), size));
+    if (other == null || areEqual(other.state(), observed.state(), format)) {
       return;
     }
     var commands =
@@ -69,24 +71,24 @@ final class StateOracle {
             ? "the same commands, for some of which the handler threw in only one of the two"
                 + " executions,"
             : size == 1 ? "the same command" : "the same " + size + " commands";
-    var shown = difference(other.state(), seen.state());
+    var shown = difference(other.state(), observed.state());
     var what =
         other.peer().equals(peer)
             ? "%s applied %s before and after a restart, and reached the states %s and %s"
                 .formatted(peer, commands, shown[0], shown[1])
             : "%s and %s applied %s and hold %s and %s"
                 .formatted(other.peer(), peer, commands, shown[0], shown[1]);
-    violation.accept(
+    onViolation.accept(
         new StateDivergence(
             what
                 + ": the handler is not deterministic. "
-                + since
+                + when
                 + ". A handler must not read a clock, draw random numbers, do I/O, or depend on the"
                 + " order of an unordered collection."));
   }
 
   /** Checks at the start of a run that a snapshot of the empty state can be written. */
-  <S> void begins(S empty, SnapshotFormat<S> format) {
+  <S> void requireWritable(S empty, SnapshotFormat<S> format) {
     try {
       bytes(empty, format);
     } catch (IOException | RuntimeException e) {
@@ -95,7 +97,7 @@ final class StateOracle {
   }
 
   private void reportUnwritable(Object state, Exception reason) {
-    violation.accept(
+    onViolation.accept(
         new AssertionError(
             "A snapshot of the state can't be written ("
                 + reason
@@ -107,24 +109,24 @@ final class StateOracle {
   }
 
   /** Records the state that a peer writes to a snapshot. */
-  void wrote(LogIndex last, Object state) {
-    written.putIfAbsent(last, state);
+  void snapshotWritten(LogIndex last, Object state) {
+    snapshotStates.putIfAbsent(last, state);
   }
 
   /** Checks that the state that a peer has read from a snapshot equals the one that was written. */
-  <S> void read(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
-    var before = written.get(last);
+  <S> void snapshotRead(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
+    var before = snapshotStates.get(last);
     if (before != null && !areEqual(before, state, format)) {
       var shown = difference(before, state);
-      violation.accept(
+      onViolation.accept(
           new StateDivergence(
-              "The snapshot after index %s was written from %s, and %s read %s from it: %s"
+              "The snapshot at index %s was written from the state %s, but %s read it as %s: %s"
                   .formatted(
                       last,
                       shown[0],
                       peer,
                       shown[1],
-                      "a state must come back from its snapshot as it was written.")));
+                      "reading a snapshot must return the state that was written.")));
     }
   }
 
@@ -158,8 +160,8 @@ final class StateOracle {
   private static String[] difference(Object one, Object other) {
     var a = String.valueOf(one);
     var b = String.valueOf(other);
-    var differ = Arrays.mismatch(a.toCharArray(), b.toCharArray());
-    var from = Math.max(0, differ - MAX_SHOWN_CHARACTERS / 2);
+    var firstDifference = Arrays.mismatch(a.toCharArray(), b.toCharArray());
+    var from = Math.max(0, firstDifference - MAX_SHOWN_CHARACTERS / 2);
     return new String[] {shortened(a, from), shortened(b, from)};
   }
 

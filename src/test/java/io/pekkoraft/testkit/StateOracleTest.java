@@ -22,15 +22,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Peers with different states fail the run, and the message explains the reason. */
+/** A run fails if its peers hold different states, and the failure message explains why. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class StateOracleTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** Applies {@code next} to the state; its replies never differ. */
-  private record Machine<S>(S empty, Function<S, S> next) {
-    StateMachine<S> make() {
+  /** Creates state machines that apply {@code next} to the state for each command. They always reply 0, so only their states can differ. */
+  private record MachineFactory<S>(S empty, Function<S, S> next) {
+    StateMachine<S> create() {
       return new StateMachine<>() {
         @Override
         public S emptyState() {
@@ -46,18 +46,18 @@ class StateOracleTest {
   }
 
   private static <S> ThrowingCallable runWithChaos(S empty, Function<S, S> next) {
-    var machine = new Machine<>(empty, next);
+    var machine = new MachineFactory<>(empty, next);
     return () ->
-        Simulation.of(machine::make)
+        Simulation.of(machine::create)
             .run(
                 cluster ->
                     Chaos.run(cluster, SECOND.multipliedBy(10), n -> new Mark("command " + n)));
   }
 
-  private static <S> ThrowingCallable threeCommands(S empty, Function<S, S> next) {
-    var machine = new Machine<>(empty, next);
+  private static <S> ThrowingCallable runThreeCommands(S empty, Function<S, S> next) {
+    var machine = new MachineFactory<>(empty, next);
     return () ->
-        Simulation.of(machine::make)
+        Simulation.of(machine::create)
             .run(
                 cluster -> {
                   for (var command : new String[] {"one", "two", "three"}) {
@@ -69,18 +69,18 @@ class StateOracleTest {
   @Test
   @DisplayName(
       "a handler that draws random numbers is reported, with both states and the first command")
-  void random() {
-    assertThatThrownBy(threeCommands(0L, sum -> sum + (long) (Math.random() * 1e9)))
+  void randomNumbers() {
+    assertThatThrownBy(runThreeCommands(0L, sum -> sum + (long) (Math.random() * 1e9)))
         .hasMessageContaining("applied the same command and hold")
         .hasMessageContaining("the handler is not deterministic")
-        .hasMessageContaining("They differ since one at index");
+        .hasMessageContaining("The states first differ after one at index");
     assertThatThrownBy(runWithChaos(0L, sum -> sum + (long) (Math.random() * 1e9)))
         .hasMessageContaining("the handler is not deterministic");
   }
 
   @Test
   @DisplayName("a handler that reads the clock is reported")
-  void clock() {
+  void readsClock() {
     assertThatThrownBy(runWithChaos(0L, sum -> sum + System.nanoTime()))
         .hasMessageContaining("the handler is not deterministic");
   }
@@ -90,54 +90,52 @@ class StateOracleTest {
    */
   private record Names(Set<String> names, Map<String, Integer> sizes) implements CborSerializable {}
 
-  private static int turns;
+  private static int calls;
 
   @Test
   @DisplayName(
-      "sets and maps with another iteration order are equal, even in a class without equals")
-  void order() throws Throwable {
-    BinaryOperator<String> swap = (a, b) -> turns++ % 2 == 0 ? a : b;
-    threeCommands(
-            new Unequal(new Names(Set.of(), Map.of())),
+      "states that differ only in iteration order count as equal, even without an equals method")
+  void iterationOrder() throws Throwable {
+    BinaryOperator<String> alternate = (a, b) -> calls++ % 2 == 0 ? a : b;
+    runThreeCommands(
+            new StateWithoutEquals(new Names(Set.of(), Map.of())),
             state -> {
-              var first = swap.apply("a", "b");
+              var first = alternate.apply("a", "b");
               var names = new LinkedHashSet<String>();
               names.add(first);
               names.add("a");
               names.add("b");
               var sizes = new HashMap<String, Integer>();
               names.forEach(name -> sizes.put(name, name.length()));
-              return new Unequal(new Names(names, sizes));
+              return new StateWithoutEquals(new Names(names, sizes));
             })
         .call();
   }
 
-  /** Has no equals. */
-  private static final class Unequal implements CborSerializable {
+  private static final class StateWithoutEquals implements CborSerializable {
     public final Names names;
 
     @JsonCreator
-    Unequal(@JsonProperty("names") Names names) {
+    StateWithoutEquals(@JsonProperty("names") Names names) {
       this.names = names;
     }
   }
 
-  /** No serializer accepts it. */
-  private record Opaque(int number) {}
+  private record NotSerializable(int number) {}
 
   @Test
   @DisplayName("a state that can't be written to a snapshot is reported when the group starts")
   void notSerializable() {
-    assertThatThrownBy(runWithChaos(new Opaque(0), state -> new Opaque(state.number() + 1)))
+    assertThatThrownBy(runWithChaos(new NotSerializable(0), state -> new NotSerializable(state.number() + 1)))
         .hasMessageContaining("A snapshot of the state can't be written")
         .hasMessageContaining("a record that implements CborSerializable");
   }
 
-  /** Is read as another value than was written. */
-  private record Growing(int number) implements CborSerializable {
+  /** A state whose deserialization is faulty: it adds 1 to the number. */
+  private record IncrementedOnRead(int number) implements CborSerializable {
     @JsonCreator
-    static Growing read(@JsonProperty("number") int number) {
-      return new Growing(number + 1);
+    static IncrementedOnRead read(@JsonProperty("number") int number) {
+      return new IncrementedOnRead(number + 1);
     }
   }
 
@@ -147,8 +145,8 @@ class StateOracleTest {
     assertThatThrownBy(
             () ->
                 Simulation.of(
-                        new Machine<>(new Growing(0), state -> new Growing(state.number() + 1))
-                            ::make)
+                        new MachineFactory<>(new IncrementedOnRead(0), state -> new IncrementedOnRead(state.number() + 1))
+                            ::create)
                     .settings("snapshots { min-entries = 2, max-entries = 2, keep-entries = 0 }")
                     .run(
                         cluster -> {
@@ -158,6 +156,6 @@ class StateOracleTest {
                           cluster.restart(cluster.awaitLeader());
                           cluster.runFor(SECOND);
                         }))
-        .hasMessageContaining("a state must come back from its snapshot as it was written");
+        .hasMessageContaining("reading a snapshot must return the state that was written");
   }
 }

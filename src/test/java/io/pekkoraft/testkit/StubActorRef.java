@@ -8,11 +8,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import scala.runtime.BoxedUnit;
 
-/** Creates an actor reference that calls a function at once for each message. */
+/** Creates an actor reference without an actor: each message is passed to a function at once, on the sender's thread. */
 final class StubActorRef {
   private StubActorRef() {}
 
-  @SuppressWarnings("unchecked") // Senders received the reference with this type.
+  @SuppressWarnings("unchecked") // The reference is typed, so every message is a T.
   static <T> ActorRef<T> of(Node node, Consumer<T> listener) {
     var system = (ExtendedActorSystem) Adapter.toClassic(node.system());
     var provider = system.provider();

@@ -7,27 +7,27 @@ import java.util.Locale;
 import java.util.function.Supplier;
 import org.apache.pekko.dispatch.Mailbox;
 
-/** Records the events of a run as a hash. On request, keeps the last events as text. */
+/** Hashes all events of a simulated run, so that two runs can be compared. Optionally keeps the last events as text, for a failure message. */
 final class Trace {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
   private static final long FNV_PRIME = 0x100000001b3L;
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final int keep;
+  private final int maxLines;
   private final Deque<String> lines = new ArrayDeque<>();
   private long hash = FNV_OFFSET;
   private long steps;
-  private long last;
+  private long lastStepNanos;
 
   /**
-   * @param keep the number of lines to keep; 0 to compute only the hash
+   * @param maxLines the number of lines to keep; 0 to compute only the hash
    */
-  Trace(int keep) {
-    this.keep = keep;
+  Trace(int maxLines) {
+    this.maxLines = maxLines;
   }
 
   boolean isKept() {
-    return keep > 0;
+    return maxLines > 0;
   }
 
   long hash() {
@@ -40,8 +40,8 @@ final class Trace {
   }
 
   /** The virtual time of the last step, as a line of an error message. */
-  String lastMoment() {
-    return String.format(Locale.ROOT, "%nat %.6f s of virtual time", last / NANOS_PER_SECOND);
+  String lastStepTime() {
+    return String.format(Locale.ROOT, "%nat %.6f s of virtual time", lastStepNanos / NANOS_PER_SECOND);
   }
 
   List<String> lines() {
@@ -51,7 +51,7 @@ final class Trace {
   /** Records that a node executes a task. */
   void step(long now, Node node, Runnable body) {
     steps++;
-    last = now;
+    lastStepNanos = now;
     mix(now);
     mix(node.peer().value());
     mix(node.uid());
@@ -71,33 +71,33 @@ final class Trace {
   }
 
   /** Records an event whose text is part of the hash. */
-  void record(long now, Object source, String what) {
+  void record(long now, Object source, String event) {
     mix(now);
     mix(source.toString());
-    mix(what);
-    keep(now, source, () -> what);
+    mix(event);
+    keepLine(now, source, () -> event);
   }
 
   /**
    * Records a frequent event, whose text is created only if it is kept.
    *
-   * @param code identifies the event in the hash
+   * @param eventHash identifies the event in the hash
    */
-  void record(long now, Object source, long code, Supplier<String> what) {
+  void record(long now, Object source, long eventHash, Supplier<String> event) {
     mix(now);
     mix(source.toString());
-    mix(code);
-    keep(now, source, what);
+    mix(eventHash);
+    keepLine(now, source, event);
   }
 
-  private void keep(long now, Object source, Supplier<String> what) {
-    if (keep > 0) {
-      if (lines.size() == keep) {
+  private void keepLine(long now, Object source, Supplier<String> event) {
+    if (maxLines > 0) {
+      if (lines.size() == maxLines) {
         lines.removeFirst();
       }
       lines.addLast(
           String.format(
-              Locale.ROOT, "%11.6f s  %-8s %s", now / NANOS_PER_SECOND, source, what.get()));
+              Locale.ROOT, "%11.6f s  %-8s %s", now / NANOS_PER_SECOND, source, event.get()));
     }
   }
 

@@ -9,9 +9,9 @@ import org.apache.pekko.event.LoggingAdapter;
 import scala.concurrent.ExecutionContext;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Pekko's scheduler in virtual time, by the clock of its node. */
+/** A Pekko scheduler that runs in virtual time. Delays are measured on the node's own clock, which may drift. */
 public final class VirtualScheduler extends AbstractScheduler {
-  private static final double MAX_FREQUENCY = 1e6;
+  private static final double MAX_FREQUENCY_HZ = 1e6;
 
   private final Node node;
 
@@ -36,6 +36,6 @@ public final class VirtualScheduler extends AbstractScheduler {
 
   @Override
   public double maxFrequency() {
-    return MAX_FREQUENCY;
+    return MAX_FREQUENCY_HZ;
   }
 }

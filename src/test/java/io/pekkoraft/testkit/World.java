@@ -15,35 +15,35 @@ import scala.concurrent.CanAwait;
 import scala.concurrent.ExecutionContext;
 
 /**
- * The event loop of a simulation on one thread. The seed determines which of the runnable tasks is
+ * The single-threaded event loop of a simulation. The seed determines which of the runnable tasks is
  * next. Virtual time advances only when no task can run, so a task takes no time unless {@link
- * Node#takes} adds some.
+ * Node#addTaskTime} is called.
  */
 final class World {
   private static final int MAX_MAILBOX_SIZE = 10_000;
-  private static final int STEPS_PER_CHECK = 64;
+  private static final int STEPS_PER_MAILBOX_CHECK = 64;
 
   /** The node whose code runs, or is booted, on this thread. */
   private static final ThreadLocal<Node> CURRENT = new ThreadLocal<>();
 
   private final Thread thread = Thread.currentThread();
   private final SplittableRandom seeds;
-  private final SplittableRandom order;
+  private final SplittableRandom taskOrder;
   private final Trace trace;
   private final List<Task> runnable = new ArrayList<>();
   private final PriorityQueue<Event> events =
       new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
   private long now;
-  private long numbers;
-  private int depth;
+  private long nextEventNumber;
+  private int runningTasks;
   private Throwable failure;
-  private volatile Throwable foreignTask;
+  private volatile Throwable foreignThreadError;
 
   private record Task(Node node, Runnable body) {}
 
   World(long seed, Trace trace) {
     this.seeds = new SplittableRandom(seed);
-    this.order = seeds.split();
+    this.taskOrder = seeds.split();
     this.trace = trace;
     DeterministicJdk.seedThreadLocalRandom(seeds.nextLong());
   }
@@ -81,9 +81,9 @@ final class World {
 
   /** Schedules a timer of a node; its action runs on {@code executor}. */
   Cancellable schedule(
-      Node node, long nanos, long period, Runnable action, ExecutionContext executor) {
+      Node node, long nanos, long periodNanos, Runnable action, ExecutionContext executor) {
     requireOwnThread("a timer");
-    var event = new Event(node, now + Math.max(0, nanos), numbers++, period, action, executor);
+    var event = new Event(node, now + Math.max(0, nanos), nextEventNumber++, periodNanos, action, executor);
     events.add(event);
     return event;
   }
@@ -101,11 +101,11 @@ final class World {
    */
   private void requireOwnThread(String what) {
     if (Thread.currentThread() != thread) {
-      var leak =
+      var error =
           new IllegalStateException(
               "The thread " + Thread.currentThread().getName() + " has scheduled " + what + ".");
-      foreignTask = leak;
-      throw leak;
+      foreignThreadError = error;
+      throw error;
     }
   }
 
@@ -118,19 +118,19 @@ final class World {
     private final Node node;
     private final long at;
     private final long number;
-    private final long period;
+    private final long periodNanos;
     private final Runnable action;
     private final ExecutionContext executor;
-    private boolean over;
+    private boolean done;
     private boolean cancelled;
     private Cancellable next;
 
     private Event(
-        Node node, long at, long number, long period, Runnable action, ExecutionContext executor) {
+        Node node, long at, long number, long periodNanos, Runnable action, ExecutionContext executor) {
       this.node = node;
       this.at = at;
       this.number = number;
-      this.period = period;
+      this.periodNanos = periodNanos;
       this.action = action;
       this.executor = executor;
     }
@@ -143,19 +143,19 @@ final class World {
       return number;
     }
 
-    private void happen() {
-      if (over || (node != null && !node.isAlive())) {
+    private void fire() {
+      if (done || (node != null && !node.isAlive())) {
         return;
       }
-      if (node != null && node.park(this::happen)) {
+      if (node != null && node.park(this::fire)) {
         return; // The scheduler of a paused node is stopped as well, and continues later.
       }
-      over = true;
+      done = true;
       if (node == null) {
         action.run();
         return;
       }
-      as(node, () -> executor.execute(period > 0 ? this::repeat : action));
+      as(node, () -> executor.execute(periodNanos > 0 ? this::repeat : action));
     }
 
     /**
@@ -165,7 +165,7 @@ final class World {
     private void repeat() {
       action.run();
       if (!cancelled) {
-        next = schedule(node, period, period, action, executor);
+        next = schedule(node, periodNanos, periodNanos, action, executor);
       }
     }
 
@@ -175,9 +175,9 @@ final class World {
       if (next != null) {
         return next.cancel();
       }
-      var inTime = !over;
-      over = true;
-      return inTime;
+      var wasPending = !done;
+      done = true;
+      return wasPending;
     }
 
     @Override
@@ -208,16 +208,16 @@ final class World {
             }
             events.poll();
             now = Math.max(now, next.at());
-            next.happen();
+            next.fire();
           }
         });
   }
 
   private void throwFailure() {
-    if (foreignTask != null) {
+    if (foreignThreadError != null) {
       throw new IllegalStateException(
-          "The simulation left its thread. A test must not start threads or use thread pools.",
-          foreignTask);
+          "A thread outside the simulation has scheduled work. A test must not start threads or use thread pools.",
+          foreignThreadError);
     }
     if (failure instanceof RuntimeException e) {
       throw e;
@@ -233,7 +233,7 @@ final class World {
   private void drain() {
     while (!runnable.isEmpty() && failure == null) {
       var last = runnable.size() - 1;
-      var chosen = last == 0 ? 0 : order.nextInt(last + 1);
+      var chosen = last == 0 ? 0 : taskOrder.nextInt(last + 1);
       var task = runnable.get(chosen);
       var moved = runnable.remove(last);
       if (chosen != last) {
@@ -248,17 +248,17 @@ final class World {
       return;
     }
     trace.step(now, task.node(), task.body());
-    requireBound(task);
-    depth++;
+    requireBoundedMailbox(task);
+    runningTasks++;
     try {
       as(task.node(), task.body());
-      task.node().ran();
+      task.node().taskEnded();
     } catch (RuntimeException | AssertionError e) {
       fail(e);
     } catch (Throwable e) {
       fail(new AssertionError(task.node() + " was ended by " + e, e));
     } finally {
-      depth--;
+      runningTasks--;
     }
   }
 
@@ -266,18 +266,18 @@ final class World {
    * Fails the run if a mailbox exceeds {@link #MAX_MAILBOX_SIZE}. Most tasks take no virtual time,
    * so only a mailbox that grows without a limit gets that long.
    */
-  private void requireBound(Task task) {
-    if (trace.steps() % STEPS_PER_CHECK == 0
+  private void requireBoundedMailbox(Task task) {
+    if (trace.steps() % STEPS_PER_MAILBOX_CHECK == 0
         && task.body() instanceof Mailbox mailbox
-        && mailbox.numberOfMessages() > MAX_MAILBOX_SIZE + task.node().replayed()) {
+        && mailbox.numberOfMessages() > MAX_MAILBOX_SIZE + task.node().replayedEvents()) {
       fail(
           new AssertionError(
-              "%s has a mailbox with %d messages, which grows without a limit"
+              "%s has a mailbox with %d messages; it seems to grow without limit"
                   .formatted(task.node(), mailbox.numberOfMessages())));
     }
   }
 
-  /** Runs {@code body} as code of this node. */
+  /** Runs {@code body} with {@code node} as the {@link #currentNode}. */
   void as(Node node, Runnable body) {
     var before = CURRENT.get();
     CURRENT.set(node);
@@ -297,18 +297,18 @@ final class World {
             return null;
           });
     } catch (RuntimeException | Error e) {
-      throwFailure(); // A recorded failure is the cause; e may be only its consequence.
+      throwFailure(); // Prefer a recorded failure, because e may be only its consequence.
       throw e;
     }
   }
 
-  /** Runs other tasks while {@code body} blocks the only thread. */
+  /** Runs {@code body}. Whenever it waits for a future, runs the queued tasks first, because the simulation has no other thread that could complete the future. */
   private <T> T runOthersDuring(Supplier<T> body) {
     var runningOthers =
         new BlockContext() {
           @Override
           public <R> R blockOn(Function0<R> awaited, CanAwait permission) {
-            if (depth > 0) {
+            if (runningTasks > 0) {
               fail(
                   new IllegalStateException(
                       "An actor of "

@@ -7,34 +7,35 @@ import java.util.List;
 import org.pcollections.PMap;
 
 /**
- * The definition of linearizability: tries all orders of the operations.
+ * Decides linearizability by trying all orders of the operations. The tests use it as the reference for {@link Search}.
  *
- * @param until operations that returned later may be left out
+ * @param remaining the operations that are not yet in the order
+ * @param state the state after the operations that are in the order
+ * @param until a position in the history; operations that returned after it may be left out
  */
-record ExhaustiveSearch(List<Operation> left, PMap<String, Integer> state, long until) {
-  static boolean explains(List<Operation> operations, long until) {
-    return new ExhaustiveSearch(operations, new Registers().emptyState(), until).isPossible();
+record ExhaustiveSearch(List<Operation> remaining, PMap<String, Integer> state, long until) {
+  static boolean isLinearizable(List<Operation> operations, long until) {
+    return new ExhaustiveSearch(operations, new Registers().emptyState(), until).canComplete();
   }
 
-  private boolean isPossible() {
-    return left.stream().allMatch(operation -> operation.returned() > until)
-        || left.stream().filter(this::mayComeNext).anyMatch(this::isPossibleAfter);
+  private boolean canComplete() {
+    return remaining.stream().allMatch(operation -> operation.returned() > until)
+        || remaining.stream().filter(this::mayComeNext).anyMatch(this::canCompleteAfter);
   }
 
   private boolean mayComeNext(Operation operation) {
-    return left.stream().noneMatch(other -> other.returned() < operation.called());
+    return remaining.stream().noneMatch(other -> other.returned() < operation.called());
   }
 
-  private boolean isPossibleAfter(Operation operation) {
+  private boolean canCompleteAfter(Operation operation) {
     var next = after(state, operation);
-    var others = new ArrayList<>(left);
+    var others = new ArrayList<>(remaining);
     others.remove(operation);
-    return next != null && new ExhaustiveSearch(others, next, until).isPossible();
+    return next != null && new ExhaustiveSearch(others, next, until).canComplete();
   }
 
   /**
-   * The state after the operation, or null if the operation gives another result in {@code state}
-   * than the recorded one.
+   * The state after the operation, or null if the operation gives a result in {@code state} that differs from the recorded result.
    */
   static PMap<String, Integer> after(PMap<String, Integer> state, Operation operation) {
     var effect = new Registers().handle(state, (OnKey) operation.request());

@@ -5,7 +5,7 @@ import java.util.StringJoiner;
 
 /** Explains in text why a {@link Prefix} of a linearization can't be extended. */
 final class Explanation<S> {
-  private static final int LINES = 10;
+  private static final int MAX_LISTED_OPERATIONS = 10;
 
   private final Model<S> model;
   private final Prefix<S> prefix;
@@ -18,27 +18,27 @@ final class Explanation<S> {
   String of(Object key) {
     var lines = new StringJoiner("\n  ");
     lines.add(
-        ": key " + key + ", " + prefix.length() + " operations explained, but not the return of");
+        "key " + key + ": " + prefix.length() + " operations were linearized, but not this one:");
     lines.add(prefix.pending().first().toString());
-    lines.add("The furthest explanation ends with");
+    lines.add("The best partial linearization ends with these operations:");
     var operations = prefix.operations();
     operations.stream()
-        .skip(Math.max(0, operations.size() - LINES))
+        .skip(Math.max(0, operations.size() - MAX_LISTED_OPERATIONS))
         .forEach(operation -> lines.add("  " + operation));
-    lines.add("in the state " + prefix.state() + ", in which");
+    lines.add("The state is then " + prefix.state() + ". The candidates for the next operation are:");
     prefix.pending().stream()
-        .limit(LINES)
-        .forEach(operation -> lines.add("  " + inState(operation)));
+        .limit(MAX_LISTED_OPERATIONS)
+        .forEach(operation -> lines.add("  " + withExpectedResult(operation)));
     return lines.toString();
   }
 
-  private String inState(Operation operation) {
+  private String withExpectedResult(Operation operation) {
     return operation
         + model
             .effect(prefix.state(), operation.request())
             .map(Effect::result)
             .map(
-                result -> operation.result().get().equals(result) ? " fits" : " would be " + result)
-            .orElse(" would fail");
+                result -> operation.result().get().equals(result) ? ", as expected" : ", but the result would be " + result)
+            .orElse(", but the handler would throw");
   }
 }

@@ -24,8 +24,7 @@ import java.util.function.Function;
  * so that the same history gets the same verdict on any machine.
  *
  * <p>Results, states and commands are compared by {@code equals}. A history does not contain log
- * positions, so the context of a handler has index 0 and term 0. Use a state machine whose results
- * do not depend on them.
+ * positions, so each handler is called with index 0 and term 0 in its context. Use a state machine whose results depend on neither.
  */
 public final class Linearizability {
   private static final long DEFAULT_STEPS = 1_000_000;
@@ -58,14 +57,15 @@ public final class Linearizability {
   }
 
   /**
-   * Limits the search for each key; by default to a million steps. A search that reaches the limit
-   * is undecided.
+   * Sets the maximum number of search steps for each key; one million by default. If a search reaches the limit, its verdict is {@link Verdict.Undecided}.
    */
   public Linearizability maxSteps(long steps) {
     return new Linearizability(machine, key, steps);
   }
 
   /**
+   * Checks a history, and throws unless it is linearizable.
+   *
    * @throws AssertionError if the history is not linearizable, or if the search is undecided
    */
   public void requireLinearizable(History history) {
@@ -93,13 +93,13 @@ public final class Linearizability {
       if (search.found()) {
         continue;
       }
-      var culprit = search.furthest().pending().first();
+      var firstUnexplained = search.furthest().pending().first();
       var explanation = new Explanation<>(model, search.furthest()).of(part.getKey());
       if (search.exhausted()) {
-        return new Verdict.NotLinearizable(part.getKey(), culprit, explanation, steps);
+        return new Verdict.NotLinearizable(part.getKey(), firstUnexplained, explanation, steps);
       }
       if (undecided == null) {
-        undecided = new Verdict.Undecided(part.getKey(), culprit, explanation, search.steps());
+        undecided = new Verdict.Undecided(part.getKey(), firstUnexplained, explanation, search.steps());
       }
     }
     return undecided == null ? new Verdict.Linearizable(steps) : undecided;

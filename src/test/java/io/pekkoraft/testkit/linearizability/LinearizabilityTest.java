@@ -26,7 +26,7 @@ class LinearizabilityTest {
     return history.called("client", request);
   }
 
-  private void done(OnKey request, int result) {
+  private void completed(OnKey request, int result) {
     called(request).returned(result);
   }
 
@@ -34,11 +34,11 @@ class LinearizabilityTest {
     assertThat(REGISTERS.check(history)).isInstanceOf(Linearizable.class);
   }
 
-  private void assertNotExplained(OnKey culprit) {
+  private void assertNotExplained(OnKey request) {
     assertThat(REGISTERS.check(history))
         .isInstanceOfSatisfying(
             NotLinearizable.class,
-            verdict -> assertThat(verdict.culprit().request()).isEqualTo(culprit));
+            verdict -> assertThat(verdict.firstUnexplained().request()).isEqualTo(request));
   }
 
   @Test
@@ -48,12 +48,12 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("reads that overlap a write may see it or not, in the order of their own calls")
-  void concurrent() {
+  @DisplayName("of two concurrent reads that overlap a write, one may see the write and the other not")
+  void concurrentReads() {
     var write = called(new Put("x", 1));
-    done(new Get("x"), 0);
+    completed(new Get("x"), 0);
     var read = called(new Get("x"));
-    done(new Get("x"), 1);
+    completed(new Get("x"), 1);
     read.returned(0);
     write.returned(0);
     assertLinearizable();
@@ -62,9 +62,9 @@ class LinearizabilityTest {
   @Test
   @DisplayName("a read after a write must see it: no stale reads")
   void staleRead() {
-    done(new Put("x", 1), 0);
-    done(new Put("x", 2), 0);
-    done(new Get("x"), 1);
+    completed(new Put("x", 1), 0);
+    completed(new Put("x", 2), 0);
+    completed(new Get("x"), 1);
     assertNotExplained(new Get("x"));
   }
 
@@ -72,15 +72,15 @@ class LinearizabilityTest {
   @DisplayName(
       "after one read has seen a write, a later read must see it, although the write is still"
           + " pending")
-  void goesBack() {
+  void nonMonotonicReads() {
     called(new Put("x", 1));
-    done(new Get("x"), 1);
-    done(new Get("x"), 0);
+    completed(new Get("x"), 1);
+    completed(new Get("x"), 0);
     assertNotExplained(new Get("x"));
   }
 
   @Test
-  @DisplayName("a lost update of two additions is reported")
+  @DisplayName("a lost update is reported: two additions return the same sum")
   void lostUpdate() {
     var one = called(new Add("x", 1));
     var other = called(new Add("x", 1));
@@ -90,19 +90,19 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("a value that was never written is reported")
+  @DisplayName("a read of a value that was never written is reported")
   void neverWritten() {
-    done(new Put("x", 1), 0);
+    completed(new Put("x", 1), 0);
     called(new Put("x", 2)).unknown();
-    done(new Get("x"), 3);
+    completed(new Get("x"), 3);
     assertNotExplained(new Get("x"));
   }
 
   @Test
-  @DisplayName("a value whose write was refused is reported")
+  @DisplayName("a read of a value whose write was refused is reported")
   void refused() {
     called(new Put("x", 1)).refused();
-    done(new Get("x"), 1);
+    completed(new Get("x"), 1);
     assertNotExplained(new Get("x"));
   }
 
@@ -110,9 +110,9 @@ class LinearizabilityTest {
   @DisplayName("a write with an unknown outcome may take effect late, even after later writes")
   void unknownLate() {
     called(new Put("x", 1)).unknown();
-    done(new Put("x", 2), 0);
-    done(new Get("x"), 2);
-    done(new Get("x"), 1);
+    completed(new Put("x", 2), 0);
+    completed(new Get("x"), 2);
+    completed(new Get("x"), 1);
     assertLinearizable();
   }
 
@@ -121,8 +121,8 @@ class LinearizabilityTest {
   void unknownNever() {
     called(new Put("x", 1)).unknown();
     called(new Put("x", 2));
-    done(new Get("x"), 0);
-    done(new Get("x"), 0);
+    completed(new Get("x"), 0);
+    completed(new Get("x"), 0);
     assertLinearizable();
   }
 
@@ -130,16 +130,16 @@ class LinearizabilityTest {
   @DisplayName("a write with an unknown outcome can't take effect twice")
   void unknownTwice() {
     called(new Put("x", 1)).unknown();
-    done(new Get("x"), 1);
-    done(new Put("x", 2), 0);
-    done(new Get("x"), 1);
+    completed(new Get("x"), 1);
+    completed(new Put("x", 2), 0);
+    completed(new Get("x"), 1);
     assertNotExplained(new Get("x"));
   }
 
   @Test
   @DisplayName("a write with an unknown outcome can't take effect before it is called")
   void unknownTooEarly() {
-    done(new Get("x"), 1);
+    completed(new Get("x"), 1);
     called(new Put("x", 1)).unknown();
     assertNotExplained(new Get("x"));
   }
@@ -149,21 +149,21 @@ class LinearizabilityTest {
   void equalUnknown() {
     called(new Add("x", 1)).unknown();
     called(new Add("x", 1)).unknown();
-    done(new Get("x"), 2);
+    completed(new Get("x"), 2);
     assertLinearizable();
-    done(new Get("x"), 3);
+    completed(new Get("x"), 3);
     assertNotExplained(new Get("x"));
   }
 
   @Test
   @DisplayName("each key is checked separately, and the verdict names the key")
-  void keys() {
-    done(new Put("x", 1), 0);
-    done(new Put("y", 2), 0);
-    done(new Get("x"), 1);
-    done(new Get("y"), 2);
+  void checksEachKey() {
+    completed(new Put("x", 1), 0);
+    completed(new Put("y", 2), 0);
+    completed(new Get("x"), 1);
+    completed(new Get("y"), 2);
     assertLinearizable();
-    done(new Get("y"), 0);
+    completed(new Get("y"), 0);
     assertThat(REGISTERS.check(history))
         .isInstanceOfSatisfying(
             NotLinearizable.class, verdict -> assertThat(verdict.key()).isEqualTo("y"));
@@ -171,15 +171,15 @@ class LinearizabilityTest {
 
   @Test
   @DisplayName(
-      "a failure message has the operation that can't be explained, and the result that would fit")
+      "a failure message has the operation that can't be explained, and its expected result")
   void explanation() {
-    done(new Put("x", 1), 0);
-    done(new Get("x"), 5);
+    completed(new Put("x", 1), 0);
+    completed(new Get("x"), 5);
     assertThatThrownBy(() -> REGISTERS.requireLinearizable(history))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("key x")
-        .hasMessageContaining("client: Put[key=x, value=1] -> 0 (1 to 2)")
-        .hasMessageContaining("client: Get[key=x] -> 5 (3 to 4) would be 1");
+        .hasMessageContaining("client: Put[key=x, value=1] -> 0 (called at 1, returned at 2)")
+        .hasMessageContaining("client: Get[key=x] -> 5 (called at 3, returned at 4), but the result would be 1");
   }
 
   @Test
@@ -187,15 +187,15 @@ class LinearizabilityTest {
   void unknownRead() {
     called(new Get("x")).unknown();
     called(new Put("x", 1)).unknown();
-    done(new Get("x"), 1);
+    completed(new Get("x"), 1);
     assertLinearizable();
   }
 
   @Test
-  @DisplayName("a search that exceeds its steps is undecided, and fails the test")
+  @DisplayName("a search that exceeds its step limit is undecided, and fails the test")
   void undecided() {
-    done(new Put("x", 1), 0);
-    done(new Get("x"), 1);
+    completed(new Put("x", 1), 0);
+    completed(new Get("x"), 1);
     assertThat(REGISTERS.maxSteps(1).check(history)).isInstanceOf(Undecided.class);
     assertThatThrownBy(() -> REGISTERS.maxSteps(1).requireLinearizable(history))
         .isInstanceOf(AssertionError.class)
@@ -213,24 +213,24 @@ class LinearizabilityTest {
 
   @Test
   @DisplayName("on small histories, the verdict is the same as after trying every order")
-  void agrees() {
+  void sameAsExhaustiveSearch() {
     var linearizable = 0;
     for (var seed = 0; seed < 10_000; seed++) {
       var load = new Load(4 + seed % 5, 2 + seed % 3, 1, 1 + seed % 3, 0.3, seed % 2 * 0.7);
       var small = RegisterTestbed.history(load, seed);
-      var expected = ExhaustiveSearch.explains(small.operations(), NEVER - 1);
+      var expected = ExhaustiveSearch.isLinearizable(small.operations(), NEVER - 1);
       var verdict = REGISTERS.check(small);
       assertThat(verdict instanceof Linearizable).as("seed " + seed).isEqualTo(expected);
-      if (verdict instanceof NotLinearizable wrong) {
-        var until = wrong.culprit().returned();
-        assertThat(ExhaustiveSearch.explains(small.operations(), until))
+      if (verdict instanceof NotLinearizable notLinearizable) {
+        var until = notLinearizable.firstUnexplained().returned();
+        assertThat(ExhaustiveSearch.isLinearizable(small.operations(), until))
             .as("seed " + seed)
             .isFalse();
-        assertThat(ExhaustiveSearch.explains(small.operations(), until - 1))
+        assertThat(ExhaustiveSearch.isLinearizable(small.operations(), until - 1))
             .as("seed " + seed)
             .isTrue();
       }
-      assertThat(expected || load.wrong() > 0).as("seed " + seed).isTrue();
+      assertThat(expected || load.faultyFraction() > 0).as("seed " + seed).isTrue();
       linearizable += expected ? 1 : 0;
     }
     assertThat(linearizable).isBetween(5_000, 9_000);
@@ -262,8 +262,8 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("15 000 operations with hundreds of unknown outcomes are decided in few steps")
-  void large() {
+  @DisplayName("15,000 operations with hundreds of unknown outcomes are decided in few steps")
+  void largeHistory() {
     var verdict =
         REGISTERS.check(RegisterTestbed.history(new Load(15_000, 20, 10, 50, 0.05, 0), 1));
     assertThat(verdict).isInstanceOf(Linearizable.class);

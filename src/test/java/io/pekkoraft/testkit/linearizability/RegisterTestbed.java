@@ -12,7 +12,7 @@ import java.util.Random;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
-/** Registers of numbers, and random clients whose replies may be lost. */
+/** Generates random histories for the tests of the checker: simulated clients use integer registers, and some replies are lost. */
 final class RegisterTestbed {
   private final Registers registers = new Registers();
   private final History history = new History();
@@ -24,28 +24,30 @@ final class RegisterTestbed {
   private PMap<String, Integer> stale = state;
 
   /**
-   * @param values the number of different values and amounts
-   * @param lost the fraction of operations with an unknown outcome
-   * @param wrong the fraction of faulty operations: a stale read, or a command that takes effect
+   * The size and the faults of a history.
+   *
+   * @param values the number of different values that are written or added
+   * @param lostFraction the fraction of operations with an unknown outcome
+   * @param faultyFraction the fraction of faulty operations: a stale read, or a command that takes effect
    *     twice
    */
-  record Load(int operations, int clients, int keys, int values, double lost, double wrong) {}
+  record Load(int operations, int clients, int keys, int values, double lostFraction, double faultyFraction) {}
 
   sealed interface OnKey {
     String key();
   }
 
-  /** Returns 0. */
+  /** Sets the value, and always returns 0. */
   record Put(String key, int value) implements OnKey, Command<Integer> {}
 
   /** Returns the value, or 0 if there is none. */
   record Get(String key) implements OnKey, Query<Integer> {}
 
-  /** Returns the sum. */
+  /** Adds to the value, and returns the sum. */
   record Add(String key, int amount) implements OnKey, Command<Integer> {}
 
   /** Returns 1 if the value was the expected one and has been replaced, otherwise 0. */
-  record Swap(String key, int expected, int value) implements OnKey, Command<Integer> {}
+  record CompareAndSet(String key, int expected, int value) implements OnKey, Command<Integer> {}
 
   static final class Registers extends StateMachine<PMap<String, Integer>> {
     @Override
@@ -70,9 +72,9 @@ final class RegisterTestbed {
       } else if (request instanceof Add add) {
         var sum = value + add.amount();
         return Effect().persist(state.plus(add.key(), sum)).thenReply(sum);
-      } else if (request instanceof Swap swap) {
-        return value == swap.expected()
-            ? Effect().persist(state.plus(swap.key(), swap.value())).thenReply(1)
+      } else if (request instanceof CompareAndSet cas) {
+        return value == cas.expected()
+            ? Effect().persist(state.plus(cas.key(), cas.value())).thenReply(1)
             : Effect().reply(0);
       }
       return Effect().reply(value);
@@ -98,7 +100,7 @@ final class RegisterTestbed {
     }
   }
 
-  /** A random history, determined by the seed. It is linearizable if {@code wrong} is 0. */
+  /** A random history, determined by the seed. It is linearizable if {@code faultyFraction} is 0. */
   static History history(Load load, long seed) {
     return new RegisterTestbed(load, seed).run();
   }
@@ -111,7 +113,7 @@ final class RegisterTestbed {
         client.request = request("k" + random.nextInt(load.keys()));
         client.call = history.called(client.name, client.request);
         called++;
-      } else if (client.result == null && random.nextDouble() < load.lost()) {
+      } else if (client.result == null && random.nextDouble() < load.lostFraction()) {
         unanswered.add(client.request);
         client.call.unknown();
         client.call = null;
@@ -132,13 +134,13 @@ final class RegisterTestbed {
     return switch (random.nextInt(6)) {
       case 0, 1 -> new Put(key, value);
       case 2 -> new Add(key, value);
-      case 3 -> new Swap(key, 1 + random.nextInt(load.values()), value);
+      case 3 -> new CompareAndSet(key, 1 + random.nextInt(load.values()), value);
       default -> new Get(key);
     };
   }
 
   private int takeEffect(OnKey request) {
-    if (random.nextDouble() < load.wrong()) {
+    if (random.nextDouble() < load.faultyFraction()) {
       if (request instanceof Get) {
         return registers.handle(stale, request).result();
       }

@@ -13,10 +13,7 @@ import java.util.TreeSet;
  * Searches for a linearization, best first: it prefers long prefixes, and those that assume the
  * effects of few operations with an unknown outcome ("unknown operations").
  *
- * <p>Two prefixes with the same remaining operations and the same state are at the same position,
- * and the search needs to extend only one of them (Lowe's memoization). They may have used up
- * different unknown operations, however. So a prefix is dropped only if it has used all the unknown
- * operations of an earlier prefix at the same position.
+ * <p>Two prefixes with the same remaining operations and the same state have the same {@link Prefix.MemoKey}, and the search needs to extend only one of them (Lowe's memoization). They may contain different unknown operations, however. So a prefix is dropped only if it contains all the unknown operations of an earlier prefix with the same key.
  */
 final class Search<S> {
   /**
@@ -29,24 +26,24 @@ final class Search<S> {
       Comparator.comparingLong(Operation::returned);
 
   private final Model<S> model;
-  private final List<Operation> done;
+  private final List<Operation> known;
   private final List<Operation> unknown;
 
   /** For each unknown operation, the previous one with an equal command, or null. */
   private final Map<Operation, Operation> previousEqual = new HashMap<>();
 
-  /** For each position, the sets of unknown operations with which the search has reached it. */
-  private final Map<Prefix.Position<S>, List<Set<Operation>>> reached = new HashMap<>();
+  /** For each key, the sets of unknown operations with which the search has reached it. */
+  private final Map<Prefix.MemoKey<S>, List<Set<Operation>>> reached = new HashMap<>();
 
   private final PriorityQueue<Task<S>> tasks = new PriorityQueue<>();
   private Prefix<S> furthest;
-  private long tasksMade;
+  private long tasksCreated;
   private long steps;
 
   /**
    * A prefix to be extended, by an operation that has returned or by an unknown one.
    *
-   * @param number counts the tasks; of equally good ones, the newest is first, so that the search
+   * @param number the sequence number of the task. Among tasks with equal scores the newest runs first, so that the search
    *     is depth-first
    */
   private record Task<S>(Prefix<S> prefix, boolean byUnknown, long number)
@@ -68,16 +65,16 @@ final class Search<S> {
    */
   Search(Model<S> model, List<Operation> operations) {
     this.model = model;
-    this.done = operations.stream().filter(each -> !each.isUnknown()).toList();
+    this.known = operations.stream().filter(each -> !each.isUnknown()).toList();
     this.unknown = operations.stream().filter(each -> each.isUnknown() && !each.isRead()).toList();
     linkEqualCommands();
-    var nothing =
+    var empty =
         new Prefix<S>(null, null, model.emptyState(), new TreeSet<>(BY_RETURN), 0, Set.of(), 0);
-    this.furthest = nothing.opening(done);
+    this.furthest = empty.withNewPending(known);
     reach(furthest);
   }
 
-  /** Of unknown operations with equal commands, only one order is tried. */
+  /** Fills {@link #previousEqual}. Unknown operations with equal commands are interchangeable, so the search tries them only in the order of their calls. */
   private void linkEqualCommands() {
     var newest = new HashMap<Object, Operation>();
     for (var operation : unknown) {
@@ -91,8 +88,8 @@ final class Search<S> {
       if (task.byUnknown) {
         extendByUnknown(task.prefix);
       } else if (!extendByRead(task.prefix)) {
-        extendByAny(task.prefix);
-        tasks.add(new Task<>(task.prefix, true, ++tasksMade));
+        extendByCommands(task.prefix);
+        tasks.add(new Task<>(task.prefix, true, ++tasksCreated));
       }
     }
   }
@@ -123,7 +120,7 @@ final class Search<S> {
     return prefix.pending().stream().anyMatch(next -> next.isRead() && extendBy(next, prefix));
   }
 
-  private void extendByAny(Prefix<S> prefix) {
+  private void extendByCommands(Prefix<S> prefix) {
     // The operation that returned first is added last, so the search extends it first.
     for (var next : prefix.pending().descendingSet()) {
       if (!next.isRead()) {
@@ -135,7 +132,7 @@ final class Search<S> {
   private boolean extendBy(Operation next, Prefix<S> prefix) {
     steps++;
     var state = model.after(prefix.state(), next);
-    state.ifPresent(after -> reach(prefix.with(next, after, done)));
+    state.ifPresent(after -> reach(prefix.with(next, after, known)));
     return state.isPresent();
   }
 
@@ -160,13 +157,13 @@ final class Search<S> {
   }
 
   private void reach(Prefix<S> prefix) {
-    var assumed = reached.computeIfAbsent(prefix.position(), position -> new ArrayList<>(1));
+    var assumed = reached.computeIfAbsent(prefix.memoKey(), key -> new ArrayList<>(1));
     steps += assumed.size();
     if (assumed.stream().anyMatch(prefix.unknown()::containsAll)) {
       return;
     }
     assumed.add(prefix.unknown());
-    tasks.add(new Task<>(prefix, false, ++tasksMade));
+    tasks.add(new Task<>(prefix, false, ++tasksCreated));
     if (prefix.deadline() > furthest.deadline()) {
       furthest = prefix;
     }

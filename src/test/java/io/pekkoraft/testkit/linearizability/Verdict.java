@@ -7,37 +7,37 @@ public sealed interface Verdict {
    */
   long steps();
 
-  /** An order of the operations explains all results. */
+  /** Some order of the operations explains all results: in that order, the state machine returns them. */
   record Linearizable(long steps) implements Verdict {}
 
   /**
    * No order explains the results.
    *
-   * @param culprit the first operation, in the order of returns, that can't be explained: some
+   * @param firstUnexplained the first operation, in the order of returns, that can't be explained: some
    *     order explains the results of all operations that returned earlier, but none explains this
    *     result as well
    */
-  record NotLinearizable(Object key, Operation culprit, String explanation, long steps)
+  record NotLinearizable(Object key, Operation firstUnexplained, String explanation, long steps)
       implements Verdict {
     @Override
     public String toString() {
-      return "Not linearizable" + explanation;
+      return "Not linearizable: " + explanation;
     }
   }
 
   /**
    * The search reached its limit of steps.
    *
-   * @param culprit the first operation, in the order of returns, that the search had not explained
+   * @param firstUnexplained the first operation, in the order of returns, that the search had not explained
    *     when it stopped
    */
-  record Undecided(Object key, Operation culprit, String explanation, long steps)
+  record Undecided(Object key, Operation firstUnexplained, String explanation, long steps)
       implements Verdict {
     @Override
     public String toString() {
       return "Undecided after "
           + steps
-          + " steps (perKey or a higher maxSteps may decide it)"
+          + " steps (perKey or a higher maxSteps may decide it): "
           + explanation;
     }
   }
