@@ -14,7 +14,8 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Creates the behavior of a single peer, for applications that spawn and supervise peers themselves. {@link RaftGroup} spawns and supervises peers for the application.
+ * Creates the behavior of a single peer, for applications that spawn and supervise peers
+ * themselves. {@link RaftGroup} spawns and supervises peers for the application.
  *
  * <pre>{@code
  * var peers = PeerId.setOf("p1", "p2", "p3");
@@ -23,7 +24,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * }</pre>
  *
  * <p>The initial peers of a group are its founders. They are {@linkplain #create created} with the
- * same set of peers, and form the group once all of them are running. The set is then stored in their journals. From then on, {@link ClientMessage.ChangeMembership} changes the members (§6). Peers that are added later are created with {@link #join}.
+ * same set of peers, and form the group once all of them are running. The set is then stored in
+ * their journals. From then on, {@link ClientMessage.ChangeMembership} changes the members (§6).
+ * Peers that are added later are created with {@link #join}.
  */
 public final class Raft {
   private Raft() {}
@@ -67,6 +70,7 @@ public final class Raft {
    * Creates a peer that joins an existing group. It is passive until a leader adds it to the group
    * with {@link ClientMessage.ChangeMembership} and sends it the log. Once it belongs to the group,
    * it may be started with this method or with {@link #create}.
+   *
    * @param group the name of the group; together with {@code id} it names the journal
    * @param id an id that no other peer of the group has
    * @param machine creates the state machine

@@ -49,7 +49,9 @@ import org.jspecify.annotations.Nullable;
  * Administers a group: its members and leader, the status and snapshots of its peers, and the peers
  * that run in this actor system. {@link RaftGroup#admin} returns it. Thread-safe.
  *
- * <p>The returned futures fail with a {@link RaftException}, whose type tells whether the request may have taken effect. The names of settings, such as {@code client.timeout}, are relative to {@code pekko-raft}.
+ * <p>The returned futures fail with a {@link RaftException}, whose type tells whether the request
+ * may have taken effect. The names of settings, such as {@code client.timeout}, are relative to
+ * {@code pekko-raft}.
  */
 public final class RaftAdmin {
   private final GroupPeers peers;
@@ -85,7 +87,10 @@ public final class RaftAdmin {
 
   // Members.
 
-  /** Asks the leader for the group's configuration and its version. A {@link MembershipChange} must be based on this version. */
+  /**
+   * Asks the leader for the group's configuration and its version. A {@link MembershipChange} must
+   * be based on this version.
+   */
   public CompletionStage<VersionedConfiguration> members() {
     return router.ask(Retry.IDEMPOTENT, GetMembers::new);
   }
@@ -117,7 +122,10 @@ public final class RaftAdmin {
 
   // Leadership.
 
-  /** The status of the leader; empty if no leader answers. If several peers claim to lead, the one with the highest term is returned. */
+  /**
+   * The status of the leader; empty if no leader answers. If several peers claim to lead, the one
+   * with the highest term is returned.
+   */
   public CompletionStage<Optional<RaftStatus>> leader() {
     return status()
         .thenApply(
@@ -177,7 +185,8 @@ public final class RaftAdmin {
 
   /**
    * Explains why each peer makes no progress or only slow progress, as far as the peer itself can
-   * tell. If a peer does not run, or does not answer within {@code client.timeout}, its explanation reports that.
+   * tell. If a peer does not run, or does not answer within {@code client.timeout}, its explanation
+   * reports that.
    */
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
     return new ExplanationCollector(
@@ -191,7 +200,8 @@ public final class RaftAdmin {
    * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
    * @param timeout how long to wait for the reply
    * @return empty if the peer does not run in this actor system or does not answer in time
-   * @throws IllegalArgumentException if the peer runs in this actor system and {@code entries} is out of range
+   * @throws IllegalArgumentException if the peer runs in this actor system and {@code entries} is
+   *     out of range
    */
   public CompletionStage<Optional<PeerDetails>> inspect(
       PeerId peer, int entries, Duration timeout) {
@@ -204,7 +214,8 @@ public final class RaftAdmin {
 
   /**
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
-   * includes (§7). Peers do this automatically; call this method if you need a current snapshot, for example before a backup.
+   * includes (§7). Peers do this automatically; call this method if you need a current snapshot,
+   * for example before a backup.
    *
    * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write
    *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk
@@ -260,7 +271,8 @@ public final class RaftAdmin {
               + " whether it has applied the entry at index "
               + index
               + " and acknowledged the command. Start the peer, or wait until it has started. If"
-              + " the peer or its disk is permanently lost, repeat the request and list the peer as lost.");
+              + " the peer or its disk is permanently lost, repeat the request and list the peer as"
+              + " lost.");
     }
     if (status.lastApplied().isAtLeast(index)) {
       throw new ChangeRefused(
@@ -297,7 +309,8 @@ public final class RaftAdmin {
    * tries to transfer leadership, so that clients do not have to wait for an election timeout. This
    * may take up to {@code leadership.transfer-timeout}.
    *
-   * @return completes when the peer has stopped; fails if the stop takes longer than {@code client.timeout}
+   * @return completes when the peer has stopped; fails if the stop takes longer than {@code
+   *     client.timeout}
    * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
    * @throws IllegalArgumentException if that {@link RaftGroup} has not spawned {@code peer}
    */
@@ -310,7 +323,8 @@ public final class RaftAdmin {
   /**
    * Starts a peer that was stopped, or that has failed and is waiting to be restarted.
    *
-   * @return completes when the peer has caught up with the leader; fails if this takes longer than {@code client.timeout}
+   * @return completes when the peer has caught up with the leader; fails if this takes longer than
+   *     {@code client.timeout}
    * @throws IllegalStateException if the {@link RaftGroup} of this object has spawned no peers
    * @throws IllegalArgumentException if that {@link RaftGroup} has not spawned {@code peer}
    */

@@ -32,15 +32,15 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that sends requests to a group and retries them safely. Each command takes effect at most once, because the
- * client uses a session of the group (thesis §6.3). The client finds the leader, waits while there
- * is none, limits the requests in flight, opens a session with its first command, keeps the session
- * alive, and opens a new session if the old one has expired.
+ * A client that sends requests to a group and retries them safely. Each command takes effect at
+ * most once, because the client uses a session of the group (thesis §6.3). The client finds the
+ * leader, waits while there is none, limits the requests in flight, opens a session with its first
+ * command, keeps the session alive, and opens a new session if the old one has expired.
  *
- * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells whether the command
- * had no effect ({@link RaftException.NotLeader}, {@link RaftException.Overloaded}) or may have
- * taken effect ({@link RaftException.OutcomeUnknown}). The client does not send the command again
- * after that.
+ * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells
+ * whether the command had no effect ({@link RaftException.NotLeader}, {@link
+ * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
+ * client does not send the command again after that.
  *
  * <p>The at-most-once guarantee holds only within one client: a new client does not know which
  * commands the previous one has sent.
@@ -128,7 +128,8 @@ public final class RaftClient {
   /**
    * Replicates a command. It takes effect at most once, even if it has to be sent several times.
    *
-   * @return the result of the state machine, when the command is applied. Fails with a {@link RaftException}, or with an {@link IllegalStateException} if the client is closed
+   * @return the result of the state machine, when the command is applied. Fails with a {@link
+   *     RaftException}, or with an {@link IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     Objects.requireNonNull(command, "command must not be null");
@@ -139,7 +140,8 @@ public final class RaftClient {
    * Answers a query from a state that includes every write acknowledged before this call
    * (linearizable).
    *
-   * @return the result of the query. Fails with a {@link RaftException}, or with an {@link IllegalStateException} if the client is closed
+   * @return the result of the query. Fails with a {@link RaftException}, or with an {@link
+   *     IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
     return read(query, ReadConsistency.linearizable());

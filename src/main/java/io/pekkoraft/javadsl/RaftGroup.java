@@ -44,7 +44,9 @@ import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A Raft group whose peers run in this actor system or on other nodes. Commands and queries are sent through this class; {@link #admin} provides membership changes, leadership transfers and status. Thread-safe.
+ * A Raft group whose peers run in this actor system or on other nodes. Commands and queries are
+ * sent through this class; {@link #admin} provides membership changes, leadership transfers and
+ * status. Thread-safe.
  *
  * <p>Requests fail with a {@link RaftException}, whose type tells whether they may have taken
  * effect. This class does not repeat a command that may have taken effect; {@link RaftClient} does
@@ -122,7 +124,8 @@ public final class RaftGroup {
    *
    * @param name the name of the group; together with a peer's id it names the peer's journal
    * @param self the peer that runs on this node
-   * @param nodes the node address of each founder (initial peer) of the group; every node must be given the same map
+   * @param nodes the node address of each founder (initial peer) of the group; every node must be
+   *     given the same map
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founders or belongs to another node, the actor system has no remoting, the data
@@ -159,7 +162,10 @@ public final class RaftGroup {
    * on.
    *
    * @param nodes the node address of each peer of the group, including {@code self}
-   * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing from {@code nodes} or belongs to another node, the actor system has no remoting, the data directory belongs to another peer of the group, or the machine's state cannot be written to a snapshot
+   * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing
+   *     from {@code nodes} or belongs to another node, the actor system has no remoting, the data
+   *     directory belongs to another peer of the group, or the machine's state cannot be written to
+   *     a snapshot
    * @throws IllegalStateException if the peer is running already
    * @throws JournalException if the embedded journal cannot be opened
    */
@@ -327,7 +333,8 @@ public final class RaftGroup {
   /**
    * Replicates a command.
    *
-   * @return the result of the state machine, when the leader has applied the command. Fails with a {@link RaftException}
+   * @return the result of the state machine, when the leader has applied the command. Fails with a
+   *     {@link RaftException}
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     requireNonNull(command, "command must not be null");
@@ -366,8 +373,9 @@ public final class RaftGroup {
    * Stops all peers that this object has spawned. If the group has other peers, leaders first try
    * to transfer leadership.
    *
-   * @return completes when all peers have stopped; fails with {@link RaftException.OutcomeUnknown} if they do not stop within {@code pekko-raft.client.timeout}, in which case this
-   *     method can be called again
+   * @return completes when all peers have stopped; fails with {@link RaftException.OutcomeUnknown}
+   *     if they do not stop within {@code pekko-raft.client.timeout}, in which case this method can
+   *     be called again
    */
   public CompletionStage<Done> stop() {
     return admin.stop();

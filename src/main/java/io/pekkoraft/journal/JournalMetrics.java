@@ -9,7 +9,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * methods throws, neither is called again until the journal is opened again. Durations are in
  * nanoseconds.
  *
- * <p>To use an implementation, set {@code pekko-raft.journal.metrics} to the class name of its {@link Factory}.
+ * <p>To use an implementation, set {@code pekko-raft.journal.metrics} to the class name of its
+ * {@link Factory}.
  */
 public interface JournalMetrics {
   /** Ignores all measurements. */

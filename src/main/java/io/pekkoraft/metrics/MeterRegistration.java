@@ -27,7 +27,10 @@ import java.util.function.ToLongFunction;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** Sets up the meter registry of an actor system, registers the meters of the node, and decides which groups get meters of their own. */
+/**
+ * Sets up the meter registry of an actor system, registers the meters of the node, and decides
+ * which groups get meters of their own.
+ */
 final class MeterRegistration implements Extension {
   private static final ExtensionKey<MeterRegistration> ID =
       new ExtensionKey<>(MeterRegistration::new);
@@ -91,7 +94,8 @@ final class MeterRegistration implements Extension {
     return ID.apply(system);
   }
 
-  private static DoubleSupplier droppedCount(ActorSystem<?> system, ToLongFunction<NodeCounters> count) {
+  private static DoubleSupplier droppedCount(
+      ActorSystem<?> system, ToLongFunction<NodeCounters> count) {
     return () -> RaftNode.find(system).map(node -> count.applyAsLong(node.counters())).orElse(0L);
   }
 
@@ -115,7 +119,10 @@ final class MeterRegistration implements Extension {
     return exposition.map(Supplier::get);
   }
 
-  /** Gives the group meters of its own unless {@code max-groups} is reached, and returns whether the group has its own meters. */
+  /**
+   * Gives the group meters of its own unless {@code max-groups} is reached, and returns whether the
+   * group has its own meters.
+   */
   boolean admit(String group) {
     return groupLimit.admit(group);
   }

@@ -25,7 +25,10 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
-/** An actor that counts the warnings and snapshots of the peers on this node, and polls their status to update the gauges. */
+/**
+ * An actor that counts the warnings and snapshots of the peers on this node, and polls their status
+ * to update the gauges.
+ */
 final class MetricsCollector {
   private final ActorContext<Message> context;
   private final TimerScheduler<Message> timers;
@@ -98,8 +101,8 @@ final class MetricsCollector {
   }
 
   /**
-   * Asks the peers for their status. The next poll is scheduled only when the current poll has ended, so
-   * that polls can't accumulate.
+   * Asks the peers for their status. The next poll is scheduled only when the current poll has
+   * ended, so that polls can't accumulate.
    */
   private Behavior<Message> poll() {
     context.pipeToSelf(
@@ -146,8 +149,10 @@ final class MetricsCollector {
 
     void update(List<LocalPeerStatus.PeerReport> reports) {
       var statuses = reports.stream().flatMap(report -> report.status().stream()).toList();
-      peers.register(Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList(), true);
-      var admittedStatuses = statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
+      peers.register(
+          Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList(), true);
+      var admittedStatuses =
+          statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
       gauges.forEach(
           (meter, gauge) ->
               gauge.register(
@@ -155,7 +160,8 @@ final class MetricsCollector {
                       .map(status -> Row.of(tags(status), VALUES.get(meter).applyAsLong(status)))
                       .toList(),
                   true));
-      lag.register(admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList(), true);
+      lag.register(
+          admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList(), true);
     }
 
     private static Row<Number> peersInRole(Role role, List<RaftStatus> statuses) {

@@ -8,7 +8,8 @@ import java.time.Duration;
 /**
  * The settings in {@code pekko-raft.metrics}; {@code reference.conf} has their defaults.
  *
- * @param prometheus whether to use a Prometheus registry; if false, Micrometer's global registry is used
+ * @param prometheus whether to use a Prometheus registry; if false, Micrometer's global registry is
+ *     used
  * @param maxGroups the maximum number of groups that have meters of their own; at least 0
  * @param interval the time between two status requests to the peers; at least 100 ms
  */

@@ -10,7 +10,10 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
-/** Records journal metrics with Micrometer. To use it, set {@code pekko-raft.journal.metrics} to the name of this class. */
+/**
+ * Records journal metrics with Micrometer. To use it, set {@code pekko-raft.journal.metrics} to the
+ * name of this class.
+ */
 public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
   /**
    * @throws IllegalStateException if Micrometer is not on the class path

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Records Raft metrics with Micrometer. To use it, set {@code pekko-raft.monitoring.metrics} to the name of this class. */
+/**
+ * Records Raft metrics with Micrometer. To use it, set {@code pekko-raft.monitoring.metrics} to the
+ * name of this class.
+ */
 public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   /**
    * @throws IllegalStateException if Micrometer is not on the class path
@@ -37,7 +40,10 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
         meterRegistration.registry(), meterRegistration.tags(group, peer.value()));
   }
 
-  /** Records the measurements of one peer. The constructor registers all meters, so each is exported even before its first measurement. */
+  /**
+   * Records the measurements of one peer. The constructor registers all meters, so each is exported
+   * even before its first measurement.
+   */
   static final class PeerMeters implements RaftMetrics {
     private final Counter commands;
     private final Counter commandBytes;
@@ -63,7 +69,8 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
       electionDuration = RaftMeter.ELECTION.timer(registry, tags);
       for (var reason : Reason.values()) {
         refusals.put(
-            reason, RaftMeter.REFUSALS.counter(registry, tags.and("reason", lowerCase(reason.name()))));
+            reason,
+            RaftMeter.REFUSALS.counter(registry, tags.and("reason", lowerCase(reason.name()))));
       }
       for (var kind : List.of(ReadConsistency.class.getPermittedSubclasses())) {
         reads.put(

@@ -3,7 +3,10 @@ package io.pekkoraft.metrics;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Exports the metrics of an actor system in Prometheus's text format. This class needs Micrometer only if metrics are enabled. */
+/**
+ * Exports the metrics of an actor system in Prometheus's text format. This class needs Micrometer
+ * only if metrics are enabled.
+ */
 public final class PrometheusExposition {
   /** The content type of Prometheus's text format. */
   public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";

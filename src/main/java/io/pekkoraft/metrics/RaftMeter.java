@@ -15,8 +15,9 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters that the library registers with Micrometer, with their names, tags and descriptions. In Prometheus, names have underscores instead of dots,
- * counters end in {@code _total}, and timers are histograms in seconds.
+ * The meters that the library registers with Micrometer, with their names, tags and descriptions.
+ * In Prometheus, names have underscores instead of dots, counters end in {@code _total}, and timers
+ * are histograms in seconds.
  */
 public enum RaftMeter {
   COMMANDS(
@@ -75,12 +76,14 @@ public enum RaftMeter {
       "memory",
       Kind.NODE_GAUGE,
       Unit.BYTES,
-      "Memory that the peers on this node use for their logs and for writes that wait for the disk."),
+      "Memory that the peers on this node use for their logs and for writes that wait for the"
+          + " disk."),
   MEMORY_MAX(
       "memory.max",
       Kind.NODE_GAUGE,
       Unit.BYTES,
-      "Maximum memory that the peers on this node may use for their logs and for writes that wait for the disk."),
+      "Maximum memory that the peers on this node may use for their logs and for writes that wait"
+          + " for the disk."),
   DROPPED(
       "dropped",
       Kind.NODE_COUNTER,
@@ -131,7 +134,10 @@ public enum RaftMeter {
 
   private static final String PREFIX = "pekko.raft.";
 
-  /** The upper bounds of a timer's buckets. There are only a few buckets, because each is a time series. */
+  /**
+   * The upper bounds of a timer's buckets. There are only a few buckets, because each is a time
+   * series.
+   */
   private static final Duration[] BUCKETS =
       List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 4096.0)
           .stream()
@@ -201,7 +207,8 @@ public enum RaftMeter {
   }
 
   /**
-   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep the earlier meter and ignore the new one.
+   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep
+   * the earlier meter and ignore the new one.
    */
   private static void removeEarlier(MeterRegistry registry, @Nullable Meter earlier) {
     if (earlier != null) {

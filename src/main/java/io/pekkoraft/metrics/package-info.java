@@ -4,8 +4,9 @@
  *
  * <p>Micrometer is an optional dependency, which no other package uses.
  *
- * <p>May depend on the value types in {@code io.pekkoraft}, and on {@code io.pekkoraft.journal}, {@code internal.runtime}, {@code
- * internal.storage}, {@code internal.transport} and {@code internal.util}.
+ * <p>May depend on the value types in {@code io.pekkoraft}, and on {@code io.pekkoraft.journal},
+ * {@code internal.runtime}, {@code internal.storage}, {@code internal.transport} and {@code
+ * internal.util}.
  */
 @NullMarked
 package io.pekkoraft.metrics;

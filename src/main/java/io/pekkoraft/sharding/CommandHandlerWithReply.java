@@ -4,7 +4,8 @@ package io.pekkoraft.sharding;
 @FunctionalInterface
 public interface CommandHandlerWithReply<Command, Event, State> {
   /**
-   * Returns the effect of a command: the events to persist and the reply. If this method throws an exception, nothing is persisted and the command fails with {@link
+   * Returns the effect of a command: the events to persist and the reply. If this method throws an
+   * exception, nothing is persisted and the command fails with {@link
    * io.pekkoraft.RaftException.CommandFailed}.
    *
    * @param state the state after the events of all earlier commands, including uncommitted events

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Builds an entity's command handler from individual handlers, each for certain states and commands, like the class of the same name in Pekko Persistence. If several handlers match, the first that was added is used.
+ * Builds an entity's command handler from individual handlers, each for certain states and
+ * commands, like the class of the same name in Pekko Persistence. If several handlers match, the
+ * first that was added is used.
  */
 public final class CommandHandlerWithReplyBuilder<Command, Event, State> {
   private final List<CommandHandlerWithReplyBuilderByState<Command, Event, ?, State>> builders =

@@ -6,7 +6,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Collects the command handlers for the states that were selected with a method of {@link CommandHandlerWithReplyBuilder}, such as {@code forStateType}.
+ * Collects the command handlers for the states that were selected with a method of {@link
+ * CommandHandlerWithReplyBuilder}, such as {@code forStateType}.
  *
  * @param <S> the type of these states
  */

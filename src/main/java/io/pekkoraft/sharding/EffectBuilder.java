@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** An effect that has its events but no reply yet. Complete it with {@link #thenReply} or {@link #thenNoReply()}. */
+/**
+ * An effect that has its events but no reply yet. Complete it with {@link #thenReply} or {@link
+ * #thenNoReply()}.
+ */
 public final class EffectBuilder<Event, State> {
   private final List<Event> events;
 

@@ -22,7 +22,10 @@ public final class EffectFactories<Event, State> {
     return new EffectBuilder<>(List.of());
   }
 
-  /** Persists nothing, and replies after a quorum has confirmed that the handler's state is current (a linearizable read). */
+  /**
+   * Persists nothing, and replies after a quorum has confirmed that the handler's state is current
+   * (a linearizable read).
+   */
   public <Reply> ReplyEffect<Event, State> reply(ActorRef<Reply> replyTo, Reply reply) {
     return none().thenReply(replyTo, state -> reply);
   }

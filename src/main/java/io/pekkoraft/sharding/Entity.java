@@ -7,7 +7,8 @@ import java.util.function.Function;
 /**
  * Defines a type of entities, for {@link RaftSharding#init}.
  *
- * @param create creates the {@link RaftEntity} for an entity id. The function must be cheap, because it is called again whenever the entity's handlers are no longer cached
+ * @param create creates the {@link RaftEntity} for an entity id. The function must be cheap,
+ *     because it is called again whenever the entity's handlers are no longer cached
  */
 public record Entity<Command>(
     EntityTypeKey<Command> typeKey,

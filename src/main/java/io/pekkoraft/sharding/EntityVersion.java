@@ -3,7 +3,11 @@ package io.pekkoraft.sharding;
 /**
  * Identifies a state of an entity by the writes that led to it.
  *
- * <p>A write is applied only if the entity still has the version that the write is based on. The number of writes alone cannot ensure this. The writer (the entity's instance on the leader's node) handles commands with a state that includes uncommitted events. After a leader change, another writer's events can replace those events, so that two different histories have the same number of writes. The writer epoch tells these histories apart.
+ * <p>A write is applied only if the entity still has the version that the write is based on. The
+ * number of writes alone cannot ensure this. The writer (the entity's instance on the leader's
+ * node) handles commands with a state that includes uncommitted events. After a leader change,
+ * another writer's events can replace those events, so that two different histories have the same
+ * number of writes. The writer epoch tells these histories apart.
  *
  * @param number the number of writes; an operator's replacement of the entity counts as a write
  * @param writerEpoch identifies the last writer

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Builds an entity's event handler from individual handlers, each for certain states and events, like the class of the same name in Pekko Persistence. If several handlers match, the first that was added is used.
+ * Builds an entity's event handler from individual handlers, each for certain states and events,
+ * like the class of the same name in Pekko Persistence. If several handlers match, the first that
+ * was added is used.
  */
 public final class EventHandlerBuilder<State, Event> {
   private final List<EventHandlerBuilderByState<?, State, Event>> builders = new ArrayList<>();

@@ -5,7 +5,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Collects the event handlers for the states that were selected with a method of {@link EventHandlerBuilder}, such as {@code forStateType}.
+ * Collects the event handlers for the states that were selected with a method of {@link
+ * EventHandlerBuilder}, such as {@code forStateType}.
  *
  * @param <S> the type of these states
  */

@@ -2,7 +2,10 @@ package io.pekkoraft.sharding;
 
 import org.apache.pekko.annotation.InternalApi;
 
-/** Signals that {@code pekko-raft.sharding.groups} differs from the number of groups with which an entity type was first started. */
+/**
+ * Signals that {@code pekko-raft.sharding.groups} differs from the number of groups with which an
+ * entity type was first started.
+ */
 public final class GroupCountMismatchException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 

@@ -6,7 +6,9 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * An ordered list of handlers, shared by the builders of command handlers and event handlers. Each handler has one condition on the state and one on the message (a command or an event). The first handler whose conditions both hold is used.
+ * An ordered list of handlers, shared by the builders of command handlers and event handlers. Each
+ * handler has one condition on the state and one on the message (a command or an event). The first
+ * handler whose conditions both hold is used.
  */
 final class HandlerCases<State, Message, Result> {
   /** The condition on the state for handlers that {@link #add} appends. */
@@ -31,7 +33,8 @@ final class HandlerCases<State, Message, Result> {
   void add(
       Predicate<? super Message> messageCondition,
       BiFunction<? extends State, ? extends Message, Result> handler) {
-    cases.add(new Case<>(stateCondition, messageCondition, (BiFunction<State, Message, Result>) handler));
+    cases.add(
+        new Case<>(stateCondition, messageCondition, (BiFunction<State, Message, Result>) handler));
   }
 
   HandlerCases<State, Message, Result> orElse(HandlerCases<State, Message, Result> other) {

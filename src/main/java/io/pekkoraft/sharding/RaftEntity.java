@@ -4,10 +4,12 @@ package io.pekkoraft.sharding;
  * An event-sourced entity whose events are replicated by a Raft group. Applications extend this
  * class, similar to Pekko's {@code EventSourcedBehaviorWithEnforcedReplies}.
  *
- * <p>The command handler runs on the node that leads the group. The state that it receives may include uncommitted events of earlier commands. If these events are lost, the handler may be called again for the same command with another state. The handler must therefore have no side effects: no I/O, and no messages
- * except the reply of its effect. The reply is sent when the events are committed. The reply of an
- * effect without events is sent when a quorum has confirmed that the state is current (a
- * linearizable read).
+ * <p>The command handler runs on the node that leads the group. The state that it receives may
+ * include uncommitted events of earlier commands. If these events are lost, the handler may be
+ * called again for the same command with another state. The handler must therefore have no side
+ * effects: no I/O, and no messages except the reply of its effect. The reply is sent when the
+ * events are committed. The reply of an effect without events is sent when a quorum has confirmed
+ * that the state is current (a linearizable read).
  *
  * <p>The event handler runs for each new event, and may run again when the entity is loaded. It
  * must be deterministic: no clock, no randomness, no I/O. States and events must be immutable, and

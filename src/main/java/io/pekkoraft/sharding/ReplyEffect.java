@@ -5,10 +5,12 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The result of a command handler: the events to persist atomically, and the reply. {@link RaftEntity#Effect()} creates it.
+ * The result of a command handler: the events to persist atomically, and the reply. {@link
+ * RaftEntity#Effect()} creates it.
  *
  * @param events empty if the command changes nothing
- * @param reply sends the reply. It is called when the events are committed, with the resulting state
+ * @param reply sends the reply. It is called when the events are committed, with the resulting
+ *     state
  */
 public record ReplyEffect<Event, State>(List<Event> events, Consumer<State> reply) {
   public ReplyEffect {

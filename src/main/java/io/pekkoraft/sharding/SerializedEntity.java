@@ -5,14 +5,17 @@ import java.util.List;
 
 /**
  * The serialized content of an entity, for an operator who repairs it. {@link
- * RaftSharding#serializedEntity} exports the content, and {@link RaftSharding#replaceEntity} writes the corrected content back.
+ * RaftSharding#serializedEntity} exports the content, and {@link RaftSharding#replaceEntity} writes
+ * the corrected content back.
  *
- * @param version the entity's version at the time of the export. A replacement fails if the entity has changed since
- *     then
+ * @param version the entity's version at the time of the export. A replacement fails if the entity
+ *     has changed since then
  * @param state the serialized state: the serializer's id (4 bytes), the length of the manifest (2
- *     bytes), the manifest, and the serializer's output; an empty array for the entity's empty state
+ *     bytes), the manifest, and the serializer's output; an empty array for the entity's empty
+ *     state
  * @param events the events after that state, serialized in the same way
- * @param setAside the reason why the entity cannot be loaded, or an empty string if it can be loaded
+ * @param setAside the reason why the entity cannot be loaded, or an empty string if it can be
+ *     loaded
  */
 public record SerializedEntity(
     String entityId, EntityVersion version, byte[] state, List<byte[]> events, String setAside) {

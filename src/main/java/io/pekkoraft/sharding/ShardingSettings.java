@@ -14,12 +14,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param groups the number of Raft groups into which the entities of a type are hashed, from 1 to
  *     10000
  * @param replicas the number of peers of each group, from 1 to 9
- * @param maxActiveEntities the maximum number of active entities of a group, at least 1. The state of an active entity is kept in memory as an object; other entities are kept serialized
+ * @param maxActiveEntities the maximum number of active entities of a group, at least 1. The state
+ *     of an active entity is kept in memory as an object; other entities are kept serialized
  * @param passivateIdleAfter the time without a command after which the node that leads the group
  *     passivates an entity; positive
- * @param maxInFlight the maximum number of commands of an entity that are processed but not committed, at least 1
- * @param maxWaiting the maximum number of commands of an entity that wait to be processed, at least 1
- * @param maxRetries the maximum number of times that a command is processed again because another node has changed the entity, at least 1. After the last retry, the command is refused
+ * @param maxInFlight the maximum number of commands of an entity that are processed but not
+ *     committed, at least 1
+ * @param maxWaiting the maximum number of commands of an entity that wait to be processed, at least
+ *     1
+ * @param maxRetries the maximum number of times that a command is processed again because another
+ *     node has changed the entity, at least 1. After the last retry, the command is refused
  */
 public record ShardingSettings(
     int groups,

@@ -1,5 +1,7 @@
 /**
- * Value types and base classes of event-sourced entities that Raft groups replicate. An application extends {@code RaftEntity} with its command and event handlers. The API is modeled on Pekko Cluster Sharding and Pekko Persistence.
+ * Value types and base classes of event-sourced entities that Raft groups replicate. An application
+ * extends {@code RaftEntity} with its command and event handlers. The API is modeled on Pekko
+ * Cluster Sharding and Pekko Persistence.
  *
  * <p>The entry points are in {@code io.pekkoraft.sharding.javadsl}.
  *

@@ -13,11 +13,16 @@ public final class ArteryTls {
   private ArteryTls() {}
 
   /**
-   * Adds Artery's TLS settings to the configuration of an actor system. If {@code pekko-raft.tls} names certificate files and {@code between-nodes} is on, Artery's transport becomes {@code tls-tcp}. Otherwise the configuration is returned unchanged.
+   * Adds Artery's TLS settings to the configuration of an actor system. If {@code pekko-raft.tls}
+   * names certificate files and {@code between-nodes} is on, Artery's transport becomes {@code
+   * tls-tcp}. Otherwise the configuration is returned unchanged.
    *
-   * <p>With TLS, another node must present a certificate that a trusted authority has signed. That certificate must share a subject name, the name of the cluster, with this node's certificate. Addresses are not checked, because the address of a node can change.
+   * <p>With TLS, another node must present a certificate that a trusted authority has signed. That
+   * certificate must share a subject name, the name of the cluster, with this node's certificate.
+   * Addresses are not checked, because the address of a node can change.
    *
-   * @throws IllegalArgumentException when the section {@code pekko-raft.tls} or a file that it names is invalid
+   * @throws IllegalArgumentException when the section {@code pekko-raft.tls} or a file that it
+   *     names is invalid
    */
   public static Config configure(Config config) {
     return TlsSettings.of(config)

@@ -17,7 +17,9 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Mutual TLS for the library's own TCP connections between nodes. As with {@link ArteryTls}, the certificates of two nodes must have a subject name in common: the name of the cluster. Addresses are not checked, because the address of a node can change.
+ * Mutual TLS for the library's own TCP connections between nodes. As with {@link ArteryTls}, the
+ * certificates of two nodes must have a subject name in common: the name of the cluster. Addresses
+ * are not checked, because the address of a node can change.
  */
 public final class NodeTls {
   /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */
@@ -30,7 +32,8 @@ public final class NodeTls {
   }
 
   /**
-   * Reads the certificate files that {@code pekko-raft.tls} names. Returns empty if it names none, or if {@code between-nodes} is off.
+   * Reads the certificate files that {@code pekko-raft.tls} names. Returns empty if it names none,
+   * or if {@code between-nodes} is off.
    *
    * @param blocking an executor for blocking I/O, on which the files are reloaded
    * @throws IllegalArgumentException when a file is invalid

@@ -9,8 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the current TLS context for a node's certificate. When {@code pekko-raft.tls.reload-after} has passed, the next new connection triggers a reload of the PEM files, so that certificates can be replaced while the node runs. If the files can't be read, the previous
- * context stays in use and a warning is logged. Thread-safe.
+ * Provides the current TLS context for a node's certificate. When {@code
+ * pekko-raft.tls.reload-after} has passed, the next new connection triggers a reload of the PEM
+ * files, so that certificates can be replaced while the node runs. If the files can't be read, the
+ * previous context stays in use and a warning is logged. Thread-safe.
  */
 public final class TlsContexts {
   private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
@@ -40,11 +42,17 @@ public final class TlsContexts {
    */
   static TlsContexts of(TlsSettings settings, Executor reloadExecutor) {
     return new TlsContexts(
-        settings.files()::context, settings.reloadAfter().toNanos(), System::nanoTime, reloadExecutor);
+        settings.files()::context,
+        settings.reloadAfter().toNanos(),
+        System::nanoTime,
+        reloadExecutor);
   }
 
   TlsContexts(
-      Supplier<SSLContext> loadContext, long reloadAfterNanos, LongSupplier nanoTime, Executor reloadExecutor) {
+      Supplier<SSLContext> loadContext,
+      long reloadAfterNanos,
+      LongSupplier nanoTime,
+      Executor reloadExecutor) {
     this.reloadExecutor = reloadExecutor;
     this.loadContext = loadContext;
     this.reloadAfterNanos = reloadAfterNanos;
@@ -68,7 +76,10 @@ public final class TlsContexts {
     return current;
   }
 
-  /** Returns whether a reload is due, and if so restarts the interval, so that only one caller reloads. */
+  /**
+   * Returns whether a reload is due, and if so restarts the interval, so that only one caller
+   * reloads.
+   */
   private synchronized boolean claimReload(long now) {
     var isDue = now - readAt >= reloadAfterNanos;
     readAt = isDue ? now : readAt;

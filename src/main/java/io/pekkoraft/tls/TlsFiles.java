@@ -32,7 +32,9 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   /** The key stores exist only in memory, so they need no password. */
   private static final char[] NO_PASSWORD = {};
 
-  /** Reads the files, and creates a TLS context that presents the certificate and trusts the authorities.
+  /**
+   * Reads the files, and creates a TLS context that presents the certificate and trusts the
+   * authorities.
    *
    * @throws IllegalArgumentException when a file can't be read or has the wrong content, or the
    *     certificate has expired or is not valid yet; the message does not contain the private key

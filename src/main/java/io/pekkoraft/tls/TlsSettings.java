@@ -35,9 +35,10 @@ public record TlsSettings(
    * Reads the settings. Returns empty if none of the three files is configured.
    *
    * @param config the configuration of the actor system
-   * @throws IllegalArgumentException when only some of the files are configured, a file can't be read,
-   *     or {@code reload-after} is out of range
-   * @throws IllegalStateException when the optional dependency {@code pekko-pki} is not on the class path
+   * @throws IllegalArgumentException when only some of the files are configured, a file can't be
+   *     read, or {@code reload-after} is out of range
+   * @throws IllegalStateException when the optional dependency {@code pekko-pki} is not on the
+   *     class path
    */
   public static Optional<TlsSettings> of(Config config) {
     var tls = config.getConfig(SECTION);

@@ -30,7 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that the public entry points reject null for every argument, as {@code NullMarked} says. */
+/**
+ * Checks that the public entry points reject null for every argument, as {@code NullMarked} says.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NullArgumentsTest {
   private static final Set<PeerId> PEERS = PeerId.setOf("p1");

@@ -53,7 +53,10 @@ class RaftGroupTest {
     return TestSettings.of(kit.system(), overrides);
   }
 
-  /** Waits until the group has a leader. Uses the long default timeouts of these tests instead of the group's short client timeout. */
+  /**
+   * Waits until the group has a leader. Uses the long default timeouts of these tests instead of
+   * the group's short client timeout.
+   */
   private void awaitLeader(RaftGroup group, String name) throws Exception {
     await(RaftGroup.of(kit.system(), name, group.admin().peers()).read(new Get()));
   }
@@ -84,7 +87,8 @@ class RaftGroupTest {
   @DisplayName("a group answers reads with every read consistency except session consistency")
   void consistencies() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "consistencies", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(
+            kit.system(), "consistencies", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(2)));
     var written = await(group.admin().leader()).orElseThrow().lastApplied();
     for (var consistency :
@@ -102,7 +106,8 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("leadership is transferred to the named peer, and a transfer to an unknown peer is refused")
+  @DisplayName(
+      "leadership is transferred to the named peer, and a transfer to an unknown peer is refused")
   void transfer() throws Exception {
     var group =
         RaftGroup.spawn(kit.system(), "transfer", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
@@ -123,7 +128,8 @@ class RaftGroupTest {
   @DisplayName("a leader transfers leadership before it stops, and catches up after its restart")
   void stopAndStart() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "rolling-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(
+            kit.system(), "rolling-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
     var leader = await(group.admin().leader()).orElseThrow();
 
@@ -167,7 +173,8 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("explain gives a reason for each peer that makes no progress, including stopped peers")
+  @DisplayName(
+      "explain gives a reason for each peer that makes no progress, including stopped peers")
   void explain() throws Exception {
     var settings = settings("client.timeout = 5s");
     var group =
@@ -204,7 +211,8 @@ class RaftGroupTest {
       "§6 a group adds peers that were spawned later, and removes others, while it serves requests")
   void membership() throws Exception {
     var group =
-        RaftGroup.spawn(kit.system(), "membership", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+        RaftGroup.spawn(
+            kit.system(), "membership", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(2)));
     await(group.admin().spawnPeer(PeerId.of("p4")));
     var before = await(group.admin().members());
@@ -314,7 +322,8 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("the time that the peers need to start does not count towards the first request's timeout")
+  @DisplayName(
+      "the time that the peers need to start does not count towards the first request's timeout")
   void firstRequestWaitsForStart() throws Exception {
     var group =
         RaftGroup.spawn(
@@ -430,7 +439,8 @@ class RaftGroupTest {
   @DisplayName("a request fails after the actor system has terminated")
   void requestFailsAfterTermination() throws Exception {
     var shortLivedKit = ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-    var group = RaftGroup.spawn(shortLivedKit.system(), "brief", PeerId.setOf("p1"), SumMachine::new);
+    var group =
+        RaftGroup.spawn(shortLivedKit.system(), "brief", PeerId.setOf("p1"), SumMachine::new);
     assertThat(await(group.propose(new Add(1)))).isEqualTo(1);
     shortLivedKit.shutdownTestKit();
     assertThatThrownBy(() -> await(group.propose(new Add(1))))

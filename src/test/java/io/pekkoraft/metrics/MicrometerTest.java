@@ -107,7 +107,8 @@ class MicrometerTest {
 
   @Test
   @DisplayName(
-      "in a registry that outlives an actor system, the meters of the next actor system replace those of the earlier one")
+      "in a registry that outlives an actor system, the meters of the next actor system replace"
+          + " those of the earlier one")
   void replacesMetersAfterRestart() {
     var registry = new SimpleMeterRegistry();
     var dropped = Tags.of("reason", "late");

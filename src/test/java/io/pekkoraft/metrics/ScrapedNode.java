@@ -18,7 +18,10 @@ import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
-/** A test node that runs a group on the embedded journal, and returns its metrics as Prometheus would scrape them. */
+/**
+ * A test node that runs a group on the embedded journal, and returns its metrics as Prometheus
+ * would scrape them.
+ */
 public final class ScrapedNode implements AutoCloseable {
   private static final Pattern SAMPLE =
       Pattern.compile("(?m)^([a-zA-Z_:][a-zA-Z0-9_:]*)(\\{[^}]*})? (\\S+)$");
@@ -63,7 +66,9 @@ public final class ScrapedNode implements AutoCloseable {
     return kit;
   }
 
-  /** Runs commands, reads, snapshots and a refused leadership transfer, so that meters have values. */
+  /**
+   * Runs commands, reads, snapshots and a refused leadership transfer, so that meters have values.
+   */
   public ScrapedNode runWorkload() throws Exception {
     for (var i = 0; i < 10; i++) {
       await(group.propose(new Put("key" + i, new byte[100], List.of())));

@@ -10,7 +10,10 @@ import io.pekkoraft.testkit.Registers;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Stories (simulated test scenarios) of clients that retry commands and read in sessions (thesis §6.3). */
+/**
+ * Stories (simulated test scenarios) of clients that retry commands and read in sessions (thesis
+ * §6.3).
+ */
 final class ClientStories {
   private ClientStories() {}
 
@@ -104,8 +107,8 @@ final class ClientStories {
 
   /**
    * A leader replicates a command and receives no reply, so it steps down and can't tell the client
-   * the outcome. Before the client finds the next leader, the client's session is evicted. The command must
-   * not take effect twice.
+   * the outcome. Before the client finds the next leader, the client's session is evicted. The
+   * command must not take effect twice.
    */
   static void evictedSession(long seed) {
     PaperStories.registers(seed)

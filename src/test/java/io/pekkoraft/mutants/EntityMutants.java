@@ -8,14 +8,16 @@ import java.util.stream.Stream;
 /** Mutants (deliberate mistakes) in the routing and processing of commands to entities. */
 final class EntityMutants {
   private static final String LINEARIZABLE = "entities are linearizable";
-  private static final String COMMAND_ORDER = "commands of one sender to one entity keep their order";
+  private static final String COMMAND_ORDER =
+      "commands of one sender to one entity keep their order";
 
   private EntityMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "a write is applied although the entity no longer has the version that the write is based on",
+            "a write is applied although the entity no longer has the version that the write is"
+                + " based on",
             LINEARIZABLE,
             Story.ENTITIES,
             edit(
@@ -40,12 +42,14 @@ final class EntityMutants {
                 "if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {",
                 "if (false) {")),
         mutant(
-            "a command to an entity overtakes earlier ones that a former leader is still processing",
+            "a command to an entity overtakes earlier ones that a former leader is still"
+                + " processing",
             COMMAND_ORDER,
             Story.ENTITIES,
             edit("internal/sharding/EntityRegion.java", "if (group.isBusy(id)) {", "if (false) {")),
         mutant(
-            "a command to an entity is sent to the new leader before the former leader has returned earlier commands",
+            "a command to an entity is sent to the new leader before the former leader has returned"
+                + " earlier commands",
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(

@@ -5,7 +5,10 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in stepping down and in leadership transfers. The prefix {@code own:} marks a guarantee of this library that is not in the paper or the thesis. */
+/**
+ * Mutants (deliberate mistakes) in stepping down and in leadership transfers. The prefix {@code
+ * own:} marks a guarantee of this library that is not in the paper or the thesis.
+ */
 final class LeadershipMutants {
   private LeadershipMutants() {}
 
@@ -65,7 +68,8 @@ final class LeadershipMutants {
                     + "|| peer.applyRetry().failure().isPresent())",
                 "")),
         mutant(
-            "a peer with a low priority waits too long for peers with higher priorities to become candidates",
+            "a peer with a low priority waits too long for peers with higher priorities to become"
+                + " candidates",
             "own: priorities never leave a group without a leader",
             Story.PREFERRED_LEADER_ISOLATED,
             edit(

@@ -13,11 +13,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
 
-/** Stories (simulated test scenarios) of leader priorities, stalled disks and leadership transfers. */
+/**
+ * Stories (simulated test scenarios) of leader priorities, stalled disks and leadership transfers.
+ */
 final class LeadershipStories {
   private LeadershipStories() {}
 
-  /** The peers have different leader priorities, and each is isolated in turn. The other two must have a leader within 2 s. */
+  /**
+   * The peers have different leader priorities, and each is isolated in turn. The other two must
+   * have a leader within 2 s.
+   */
   static void preferredLeaderIsolated(long seed) {
     simulation(3, seed)
         .settings("leadership.priorities { p1 = 2, p2 = 1 }")

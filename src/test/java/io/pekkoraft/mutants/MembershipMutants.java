@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Mutants (deliberate mistakes) in membership changes. The prefix {@code own:} marks a guarantee of this library that is not in the paper or the thesis.
+ * Mutants (deliberate mistakes) in membership changes. The prefix {@code own:} marks a guarantee of
+ * this library that is not in the paper or the thesis.
  */
 final class MembershipMutants {
   private MembershipMutants() {}

@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.SortedSet;
 
-/** Stories (simulated test scenarios) of peers that are added, removed, or lose their disks (§6, thesis §4). */
+/**
+ * Stories (simulated test scenarios) of peers that are added, removed, or lose their disks (§6,
+ * thesis §4).
+ */
 final class MembershipStories {
   private static final PeerId NEW_PEER = PeerId.of("new");
   private static final SortedSet<PeerId> NO_PEERS = PeerId.setOf();
@@ -89,7 +92,8 @@ final class MembershipStories {
               var oldLeader = cluster.awaitLeader();
               var members = members(cluster, oldLeader);
               cluster.crash(oldLeader);
-              var newLeader = StoryDsl.watchForLeader(cluster, others(cluster, oldLeader), Term.of(1));
+              var newLeader =
+                  StoryDsl.watchForLeader(cluster, others(cluster, oldLeader), Term.of(1));
               var learner = others(cluster, newLeader).get(0);
               for (var i = 0; i < 60; i++) {
                 cluster.admin().change(newLeader, members.change().addLearner(learner));
@@ -98,7 +102,9 @@ final class MembershipStories {
             });
   }
 
-  /** An entry is not committed if only the leader and two learners have stored it (thesis §4.2.1). */
+  /**
+   * An entry is not committed if only the leader and two learners have stored it (thesis §4.2.1).
+   */
   static void learners(long seed) {
     simulation(3, seed)
         .run(
@@ -136,7 +142,8 @@ final class MembershipStories {
   }
 
   /**
-   * A voter that was isolated does not know the new peer that requests its vote. The voter must grant the vote nevertheless (§6).
+   * A voter that was isolated does not know the new peer that requests its vote. The voter must
+   * grant the vote nevertheless (§6).
    */
   static void unknownCandidate(long seed) {
     simulation(3, seed)
@@ -154,7 +161,8 @@ final class MembershipStories {
               cluster.crash(third);
               cluster.restart(NEW_PEER);
               cluster.heal(lagging);
-              cluster.await("the two remaining peers elect a leader", () -> leads(cluster, NEW_PEER));
+              cluster.await(
+                  "the two remaining peers elect a leader", () -> leads(cluster, NEW_PEER));
             });
   }
 
@@ -218,7 +226,8 @@ final class MembershipStories {
   }
 
   /**
-   * A learner that had caught up is to be promoted, but the learner and a voter have just lost their disks. The leader must not rely on the learner's old match index.
+   * A learner that had caught up is to be promoted, but the learner and a voter have just lost
+   * their disks. The leader must not rely on the learner's old match index.
    */
   static void learnerWithoutDisk(long seed) {
     simulation(3, seed)

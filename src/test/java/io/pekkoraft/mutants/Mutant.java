@@ -9,13 +9,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A deliberate mistake in the main source code. It breaks one rule, and a story (a simulated test scenario) must reveal it.
+ * A deliberate mistake in the main source code. It breaks one rule, and a story (a simulated test
+ * scenario) must reveal it.
  *
  * @param name describes the mistake
- * @param brokenRule a section of the paper or the thesis, or a guarantee of this library. The prefix {@code own:} marks such a guarantee
+ * @param brokenRule a section of the paper or the thesis, or a guarantee of this library. The
+ *     prefix {@code own:} marks such a guarantee
  * @param story the story that must fail with this mutant
- * @param firstSeed the first seed to run; for a mutant that few seeds catch, a seed that is known to
- *     catch it
+ * @param firstSeed the first seed to run; for a mutant that few seeds catch, a seed that is known
+ *     to catch it
  * @param edits the changes that make the mistake
  */
 record Mutant(String name, String brokenRule, Story story, long firstSeed, List<Edit> edits) {

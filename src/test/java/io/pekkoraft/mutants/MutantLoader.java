@@ -22,7 +22,10 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** A class loader that compiles a mutant's edited sources in memory. It defines the classes of the changed packages, and of all packages that depend on them. The parent loads all other classes. */
+/**
+ * A class loader that compiles a mutant's edited sources in memory. It defines the classes of the
+ * changed packages, and of all packages that depend on them. The parent loads all other classes.
+ */
 final class MutantLoader extends ClassLoader {
   private static final PackageDependencies PACKAGES =
       PackageDependencies.of(
@@ -61,7 +64,8 @@ final class MutantLoader extends ClassLoader {
 
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (!redefinedPackages.contains(PackageDependencies.packageOf(name)) || name.equals(SHARED_CONFIG_CLASS)) {
+    if (!redefinedPackages.contains(PackageDependencies.packageOf(name))
+        || name.equals(SHARED_CONFIG_CLASS)) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {
@@ -75,7 +79,8 @@ final class MutantLoader extends ClassLoader {
       if (original == null) {
         throw new ClassNotFoundException(name);
       }
-      var bytes = mutatedClasses.containsKey(name) ? mutatedClasses.get(name) : original.readAllBytes();
+      var bytes =
+          mutatedClasses.containsKey(name) ? mutatedClasses.get(name) : original.readAllBytes();
       return defineClass(name, bytes, 0, bytes.length);
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
@@ -86,7 +91,8 @@ final class MutantLoader extends ClassLoader {
   private static Map<String, byte[]> compile(String mutant, Map<String, String> patched) {
     var errors = new StringWriter();
     var classes = new HashMap<String, ByteArrayOutputStream>();
-    var sources = patched.entrySet().stream().map(e -> new InMemorySource(e.getKey(), e.getValue()));
+    var sources =
+        patched.entrySet().stream().map(e -> new InMemorySource(e.getKey(), e.getValue()));
     var options = List.of("-proc:none", "-nowarn", "-parameters", "-g");
     if (!COMPILER
         .getTask(errors, new InMemoryOutput(classes), null, options, null, sources.toList())
@@ -113,7 +119,8 @@ final class MutantLoader extends ClassLoader {
     }
   }
 
-  private static final class InMemoryOutput extends ForwardingJavaFileManager<StandardJavaFileManager> {
+  private static final class InMemoryOutput
+      extends ForwardingJavaFileManager<StandardJavaFileManager> {
     private final Map<String, ByteArrayOutputStream> classes;
 
     private InMemoryOutput(Map<String, ByteArrayOutputStream> classes) {

@@ -29,12 +29,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the broken rule and the seed of each mutant. {@code -Dmutants.from=N} starts with seed N, and {@code
+ * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
+ * broken rule and the seed of each mutant. {@code -Dmutants.from=N} starts with seed N, and {@code
  * -Dmutants.named=REGEX} selects mutants by name.
  */
 @Tag("simulated")
 class MutantTest {
-  private static final Optional<Long> FIRST_SEED = Optional.ofNullable(Long.getLong("mutants.from"));
+  private static final Optional<Long> FIRST_SEED =
+      Optional.ofNullable(Long.getLong("mutants.from"));
   private static final Predicate<String> NAME_FILTER =
       Pattern.compile(System.getProperty("mutants.named", "")).asPredicate();
   private static final Logger ROOT_LOGGER =
@@ -110,7 +112,8 @@ class MutantTest {
   @DisplayName("a mutant whose edits no longer match the source is reported")
   void reportsOutdatedMutant() {
     var outdated =
-        mutant("outdated", "", Story.CHAOS, edit("internal/role/Follower.java", "no such code", ""));
+        mutant(
+            "outdated", "", Story.CHAOS, edit("internal/role/Follower.java", "no such code", ""));
     assertThatThrownBy(() -> new StoryRunner(outdated))
         .hasMessageContaining("\"outdated\" no longer matches")
         .hasStackTraceContaining("role/Follower.java has this code 0 times");

@@ -13,7 +13,8 @@ final class Mutants {
 
   /**
    * Makes a leader probe from the match index after each rejection. This is correct (§5.3), but
-   * slower. Some mutants of the follower need this edit. The unchanged leader searches for the first entry in which the logs differ, and that search would hide the follower's mistake.
+   * slower. Some mutants of the follower need this edit. The unchanged leader searches for the
+   * first entry in which the logs differ, and that search would hide the follower's mistake.
    */
   static final Mutant.Edit PROBE_FROM_MATCH =
       edit(

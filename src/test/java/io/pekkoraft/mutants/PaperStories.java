@@ -22,19 +22,24 @@ final class PaperStories {
   private PaperStories() {}
 
   /**
-   * A peer with a long log that ends in an old term loses an election against a peer with a short log that ends in a newer term (§5.4.1).
+   * A peer with a long log that ends in an old term loses an election against a peer with a short
+   * log that ends in a newer term (§5.4.1).
    */
   static void longLog(long seed) {
     simulation(3, seed).run(cluster -> diverge(cluster, 20, 1));
   }
 
-  /** A follower replaces its log from the first conflicting entry on, and keeps the entries before that entry (§5.3). */
+  /**
+   * A follower replaces its log from the first conflicting entry on, and keeps the entries before
+   * that entry (§5.3).
+   */
   static void staleTail(long seed) {
     simulation(3, seed).settings(LOW_LIMITS).run(cluster -> diverge(cluster, 3, 10));
   }
 
   /**
-   * Isolates a leader with entries that no other peer has. The others commit other entries, and then their leader is isolated and the old leader is reconnected.
+   * Isolates a leader with entries that no other peer has. The others commit other entries, and
+   * then their leader is isolated and the old leader is reconnected.
    *
    * @param stale the number of entries that only the isolated leader has
    * @param committed the number of entries that the others commit
@@ -53,7 +58,10 @@ final class PaperStories {
     pass(cluster, 2_000);
   }
 
-  /** A minority of two out of five peers elects no leader, even if replies arrive more than once (§5.2). */
+  /**
+   * A minority of two out of five peers elects no leader, even if replies arrive more than once
+   * (§5.2).
+   */
   static void minority(long seed) {
     simulation(5, seed)
         .settings(elections(5, 15, 30))
@@ -62,7 +70,9 @@ final class PaperStories {
               cluster.replicate(new Mark("before"), 5);
               var leader = cluster.awaitLeader();
               var minority = others(cluster, leader).subList(0, 2);
-              cluster.network().partition(minority, others(cluster, minority.get(0), minority.get(1)));
+              cluster
+                  .network()
+                  .partition(minority, others(cluster, minority.get(0), minority.get(1)));
               propose(cluster, leader, 1);
               cluster.network().delayReplies(Duration.ofMillis(1), Duration.ofMillis(10));
               pass(cluster, 3_000);
@@ -112,7 +122,9 @@ final class PaperStories {
     cluster.heal(leader);
     cluster.replicate(new Mark("instead"), 5);
     // Only the first leader receives the second leader's last entry, so the first is elected again.
-    cluster.network().partition(List.of(leader, secondLeader), others(cluster, leader, secondLeader));
+    cluster
+        .network()
+        .partition(List.of(leader, secondLeader), others(cluster, leader, secondLeader));
     propose(cluster, secondLeader, 1);
     cluster.heal();
     cluster.isolate(secondLeader);
@@ -141,7 +153,9 @@ final class PaperStories {
               cluster.replicate(new Mark("seen by the late peer"), 4);
               cluster.crash(lagging);
               cluster.heal();
-              cluster.network().partition(List.of(oldLeader, lagging), others(cluster, oldLeader, lagging));
+              cluster
+                  .network()
+                  .partition(List.of(oldLeader, lagging), others(cluster, oldLeader, lagging));
               cluster.start(lagging);
               pass(cluster, 1_000);
             });
@@ -171,7 +185,8 @@ final class PaperStories {
   }
 
   /**
-   * Figure 8: an entry of an older term is not committed merely because a majority has stored it. A peer without the entry may still be elected and overwrite it (§5.4.2).
+   * Figure 8: an entry of an older term is not committed merely because a majority has stored it. A
+   * peer without the entry may still be elected and overwrite it (§5.4.2).
    */
   static void figure8(long seed) {
     simulation(5, seed)

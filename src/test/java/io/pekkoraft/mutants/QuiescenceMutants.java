@@ -6,7 +6,9 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 import java.util.stream.Stream;
 
 /**
- * Mutants (deliberate mistakes) in quiescence, the state of an idle group that sends almost no heartbeats. The prefix {@code own:} marks a guarantee of this library that is not in the paper or the thesis.
+ * Mutants (deliberate mistakes) in quiescence, the state of an idle group that sends almost no
+ * heartbeats. The prefix {@code own:} marks a guarantee of this library that is not in the paper or
+ * the thesis.
  */
 final class QuiescenceMutants {
   private static final String FEW_MESSAGES = "own: an idle group sends hardly any messages";

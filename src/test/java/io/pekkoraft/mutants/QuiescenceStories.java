@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Stories (simulated test scenarios) of quiescent groups. The heartbeat interval of a quiescent leader is long, so that no story
- * succeeds only because of a heartbeat.
+ * Stories (simulated test scenarios) of quiescent groups. The heartbeat interval of a quiescent
+ * leader is long, so that no story succeeds only because of a heartbeat.
  */
 final class QuiescenceStories {
   private static final String QUIESCENCE =
@@ -94,7 +94,8 @@ final class QuiescenceStories {
   }
 
   /**
-   * The leader restarts before a failure detector notices the outage. A leader is elected in a newer term within 2 s.
+   * The leader restarts before a failure detector notices the outage. A leader is elected in a
+   * newer term within 2 s.
    */
   static void restartedLeader(long seed) {
     simulation(3, seed)
@@ -196,7 +197,10 @@ final class QuiescenceStories {
             });
   }
 
-  /** A quiescent leader is isolated, paused or both, and another peer is elected. The former leader must not answer reads from its stale state. */
+  /**
+   * A quiescent leader is isolated, paused or both, and another peer is elected. The former leader
+   * must not answer reads from its stale state.
+   */
   static void replacedLeader(long seed) {
     var put = new Registers.Put("k", "new");
     PaperStories.registers(seed)
@@ -254,7 +258,9 @@ final class QuiescenceStories {
             });
   }
 
-  /** The pre-votes of a peer that does not know of its removal must not wake the quiescent group. */
+  /**
+   * The pre-votes of a peer that does not know of its removal must not wake the quiescent group.
+   */
   static void removedPeer(long seed) {
     simulation(4, seed)
         .settings(QUIESCENCE)
@@ -303,7 +309,10 @@ final class QuiescenceStories {
             });
   }
 
-  /** A quiescent leader must contact a follower that has lost its disk, so that the follower learns of its incarnation mismatch. */
+  /**
+   * A quiescent leader must contact a follower that has lost its disk, so that the follower learns
+   * of its incarnation mismatch.
+   */
   static void lostDisk(long seed) {
     simulation(3, seed)
         .settings(QUIESCENCE)
@@ -352,7 +361,9 @@ final class QuiescenceStories {
             });
   }
 
-  /** A leader that has just left quiescence must not step down because its followers reply slowly. */
+  /**
+   * A leader that has just left quiescence must not step down because its followers reply slowly.
+   */
   static void slowReplies(long seed) {
     simulation(3, seed)
         .settings(QUIESCENCE)

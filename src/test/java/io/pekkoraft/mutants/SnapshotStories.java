@@ -24,7 +24,9 @@ final class SnapshotStories {
 
   private SnapshotStories() {}
 
-  /** Random faults with short logs, so that a peer that was down or isolated may need a snapshot. */
+  /**
+   * Random faults with short logs, so that a peer that was down or isolated may need a snapshot.
+   */
   static void snapshots(long seed) {
     var random = new SplittableRandom(seed);
     var minEntries = 1 + random.nextInt(8);
@@ -45,7 +47,9 @@ final class SnapshotStories {
   }
 
   /**
-   * An isolated leader appends many entries that it cannot commit. The other peers commit different entries at those indexes and compact their logs. A snapshot must then replace the former leader's conflicting entries.
+   * An isolated leader appends many entries that it cannot commit. The other peers commit different
+   * entries at those indexes and compact their logs. A snapshot must then replace the former
+   * leader's conflicting entries.
    */
   static void conflictingTail(long seed) {
     simulation(3, seed)
@@ -66,7 +70,10 @@ final class SnapshotStories {
             });
   }
 
-  /** An isolated follower reconnects to a group under load. It must install a snapshot and then receive the entries that follow the snapshot. */
+  /**
+   * An isolated follower reconnects to a group under load. It must install a snapshot and then
+   * receive the entries that follow the snapshot.
+   */
   static void snapshotUnderLoad(long seed) {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
@@ -90,7 +97,10 @@ final class SnapshotStories {
             });
   }
 
-  /** A follower stays down while the log reaches its size limit. The other peers must compact their logs and continue to accept commands. */
+  /**
+   * A follower stays down while the log reaches its size limit. The other peers must compact their
+   * logs and continue to accept commands.
+   */
   static void lostFollower(long seed) {
     simulation(3, seed)
         .settings("snapshots { min-entries = 50, max-entries = 50, keep-entries = 20 }")
@@ -113,7 +123,8 @@ final class SnapshotStories {
   }
 
   /**
-   * Disk operations may take longer than the leader waits before it resends snapshot chunks. A follower must still install the snapshot.
+   * Disk operations may take longer than the leader waits before it resends snapshot chunks. A
+   * follower must still install the snapshot.
    */
   static void slowDisks(long seed) {
     simulation(3, seed)

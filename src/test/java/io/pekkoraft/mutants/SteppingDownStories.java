@@ -18,7 +18,10 @@ import io.pekkoraft.testkit.Request;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Stories (simulated test scenarios) of leaders that step down or transfer leadership, and of reads that must not return stale state. */
+/**
+ * Stories (simulated test scenarios) of leaders that step down or transfer leadership, and of reads
+ * that must not return stale state.
+ */
 final class SteppingDownStories {
   private static final String LEASES = "reads.lease = on\n";
   private static final Registers.Get GET = new Registers.Get("k");
@@ -84,7 +87,8 @@ final class SteppingDownStories {
   }
 
   /**
-   * A former leader receives late replies to messages that it sent while it still led. These replies must not confirm its leadership for a new read (thesis §6.4).
+   * A former leader receives late replies to messages that it sent while it still led. These
+   * replies must not confirm its leadership for a new read (thesis §6.4).
    */
   static void lateReplies(long seed) {
     registers(seed)
@@ -147,8 +151,9 @@ final class SteppingDownStories {
   }
 
   /**
-   * A follower that no longer hears from its leader grants a pre-vote to another peer. Then the link is restored, and the follower's replies renew the leader's lease. The follower must not vote for the other
-   * peer during that lease (thesis §6.4.1).
+   * A follower that no longer hears from its leader grants a pre-vote to another peer. Then the
+   * link is restored, and the follower's replies renew the leader's lease. The follower must not
+   * vote for the other peer during that lease (thesis §6.4.1).
    */
   static void renewedLease(long seed) {
     registers(seed)
@@ -174,7 +179,8 @@ final class SteppingDownStories {
   }
 
   /**
-   * A leader starts a leadership transfer and receives no messages, so it does not learn that the target was elected. It must no longer answer reads from its lease (thesis §6.4.1).
+   * A leader starts a leadership transfer and receives no messages, so it does not learn that the
+   * target was elected. It must no longer answer reads from its lease (thesis §6.4.1).
    */
   static void leaseDuringTransfer(long seed) {
     registers(seed)

@@ -98,7 +98,10 @@ final class Stories {
             });
   }
 
-  /** A follower that was isolated for a while must not cause an election when it reconnects (thesis §9.6). */
+  /**
+   * A follower that was isolated for a while must not cause an election when it reconnects (thesis
+   * §9.6).
+   */
   static void isolatedFollower(long seed) {
     simulation(3, seed)
         .run(
@@ -146,7 +149,8 @@ final class Stories {
   }
 
   /**
-   * After a follower has answered a probe, the leader must change that follower's progress from {@code PROBE} back to {@code REPLICATE}.
+   * After a follower has answered a probe, the leader must change that follower's progress from
+   * {@code PROBE} back to {@code REPLICATE}.
    */
   static void replicatingAgain(long seed) {
     simulation(3, seed)

@@ -5,9 +5,11 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
- * A test scenario: the events and faults of a simulated cluster. {@link #apply} runs the story with one seed. It returns the message of the violated rule, or null if the story passes.
+ * A test scenario: the events and faults of a simulated cluster. {@link #apply} runs the story with
+ * one seed. It returns the message of the violated rule, or null if the story passes.
  *
- * <p>Each mutant has a class loader that defines its own {@code Story} class. {@link StoryRunner} therefore calls a story through {@link LongFunction}, which all class loaders share.
+ * <p>Each mutant has a class loader that defines its own {@code Story} class. {@link StoryRunner}
+ * therefore calls a story through {@link LongFunction}, which all class loaders share.
  */
 enum Story implements LongFunction<String> {
   CHAOS(200, Stories::chaos),

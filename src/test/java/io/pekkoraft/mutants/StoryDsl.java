@@ -28,14 +28,18 @@ final class StoryDsl {
   }
 
   /**
-   * Settings for the heartbeat interval and the range of the election timeout. The extension of the timeout on busy machines is turned off, because stories depend on the exact values.
+   * Settings for the heartbeat interval and the range of the election timeout. The extension of the
+   * timeout on busy machines is turned off, because stories depend on the exact values.
    */
   static String elections(int heartbeatMillis, int minTimeoutMillis, int maxTimeoutMillis) {
     return "heartbeat-interval = %d ms, election-timeout { min = %d ms, max = %d ms, max-extension-factor = 1 }"
         .formatted(heartbeatMillis, minTimeoutMillis, maxTimeoutMillis);
   }
 
-  /** Waits until a peer in {@code among} leads in a term newer than {@code after}, and returns that peer. */
+  /**
+   * Waits until a peer in {@code among} leads in a term newer than {@code after}, and returns that
+   * peer.
+   */
   static PeerId watchForLeader(Cluster cluster, List<PeerId> among, Term after) {
     var leaders = new ArrayList<PeerId>();
     watch(
@@ -54,7 +58,8 @@ final class StoryDsl {
   }
 
   /**
-   * Waits up to 5 s of virtual time for {@code condition}. Checks it every 20 µs, which is shorter than the usual latency of a message.
+   * Waits up to 5 s of virtual time for {@code condition}. Checks it every 20 µs, which is shorter
+   * than the usual latency of a message.
    *
    * @param description describes the condition, for the error message
    */
@@ -110,6 +115,9 @@ final class StoryDsl {
         newLeader.map(PeerId::toString).orElse("none"));
     var newTerm = term(cluster, leader);
     require(
-        newTerm.equals(term), "the term must stay the same, but changed from %s to %s", term, newTerm);
+        newTerm.equals(term),
+        "the term must stay the same, but changed from %s to %s",
+        term,
+        newTerm);
   }
 }

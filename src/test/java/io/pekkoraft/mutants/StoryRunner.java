@@ -22,7 +22,10 @@ final class StoryRunner {
     }
   }
 
-  /** Runs the story with this seed. Returns the message of the violated rule, or null if the story passes. */
+  /**
+   * Runs the story with this seed. Returns the message of the violated rule, or null if the story
+   * passes.
+   */
   String run(Story story, long seed) {
     var thread = Thread.currentThread();
     var previousLoader = thread.getContextClassLoader();

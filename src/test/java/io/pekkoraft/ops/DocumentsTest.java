@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the pages in docs/operations match the settings, files, metrics and events of the code. */
+/**
+ * Checks that the pages in docs/operations match the settings, files, metrics and events of the
+ * code.
+ */
 class DocumentsTest {
   private static final Path PAGES = Path.of("docs/operations");
   private static final Path MONITORING = PAGES.resolve("monitoring.md");

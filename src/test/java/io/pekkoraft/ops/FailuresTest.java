@@ -26,7 +26,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/operations/failures.md matches the code's messages and the alerts of monitoring.md. */
+/**
+ * Checks that docs/operations/failures.md matches the code's messages and the alerts of
+ * monitoring.md.
+ */
 class FailuresTest {
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final Pattern HEADER = Pattern.compile("\\|[^|]*`/health/ready`");

@@ -217,7 +217,8 @@ class KubernetesTest {
     assertThat(container.at("/lifecycle/preStop/exec/command/1").textValue())
         .isEqualTo("/config/pre-stop.sh");
     assertThat(all)
-        .containsKey("ServiceAccount/" + statefulSet.at("/spec/template/spec/serviceAccountName").asText());
+        .containsKey(
+            "ServiceAccount/" + statefulSet.at("/spec/template/spec/serviceAccountName").asText());
     assertThat(all.get("RoleBinding/shop").at("/roleRef/name").textValue()).isEqualTo("shop");
     var rule = all.get("Role/shop").at("/rules/0");
     assertThat(rule.at("/resources/0").textValue()).isEqualTo("statefulsets/scale");
@@ -226,8 +227,8 @@ class KubernetesTest {
 
   @Test
   @DisplayName(
-      "an application pod receives replicas after a scale-up, and is drained by a scale-down but not"
-          + " by a restart")
+      "an application pod receives replicas after a scale-up, and is drained by a scale-down but"
+          + " not by a restart")
   void scaling(@TempDir Path directory) throws Exception {
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/curl")), "This test needs /usr/bin/curl.");
     try (var pods = new ShopPods(directory, objects("application.yaml").get("ConfigMap/shop"))) {

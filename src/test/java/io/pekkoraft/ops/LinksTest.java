@@ -48,7 +48,10 @@ class LinksTest {
     }
   }
 
-  /** The anchors that GitHub creates for the headings, without the numeric suffixes of repeated headings. */
+  /**
+   * The anchors that GitHub creates for the headings, without the numeric suffixes of repeated
+   * headings.
+   */
   private static List<String> anchors(Path document) throws IOException {
     return HEADING
         .matcher(Files.readString(document))

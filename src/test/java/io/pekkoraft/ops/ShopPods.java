@@ -31,7 +31,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Simulates Kubernetes for the example application "shop" in ops/kubernetes/application.yaml. Each pod is an actor system with its own loopback address. A stub of the API server tells the pods' preStop hook the size of the StatefulSet.
+ * Simulates Kubernetes for the example application "shop" in ops/kubernetes/application.yaml. Each
+ * pod is an actor system with its own loopback address. A stub of the API server tells the pods'
+ * preStop hook the size of the StatefulSet.
  */
 final class ShopPods implements AutoCloseable {
   private static final String TOKEN = "0123456789abcdef";

@@ -72,7 +72,8 @@ class HandlerBuildersTest {
   }
 
   @Test
-  @DisplayName("orElse combines the event handlers of two state types, and the state selects the handler")
+  @DisplayName(
+      "orElse combines the event handlers of two state types, and the state selects the handler")
   void events() {
     assertThat(cart.eventHandler().apply(new Open(2), "any")).isEqualTo(new Paid(2));
     assertThat(cart.eventHandler().apply(new Paid(2), "any")).isEqualTo(new Open(0));

@@ -9,10 +9,15 @@ import java.util.TreeMap;
  * read must still see.
  */
 final class AcknowledgedWrites {
-  /** The slowest rate of a peer's clock, relative to virtual time. A peer with a slow clock underestimates the age of its state. */
+  /**
+   * The slowest rate of a peer's clock, relative to virtual time. A peer with a slow clock
+   * underestimates the age of its state.
+   */
   private static final double MIN_CLOCK_RATE = 0.9;
 
-  /** Maps a virtual time, in nanoseconds, to the highest log index that was acknowledged by then. */
+  /**
+   * Maps a virtual time, in nanoseconds, to the highest log index that was acknowledged by then.
+   */
   private final TreeMap<Long, Long> highestIndexByTime = new TreeMap<>();
 
   /**

@@ -57,7 +57,8 @@ class ApplicationMistakesTest {
     assertThat(requests)
         .allSatisfy(
             request ->
-                assertThatThrownBy(() -> Simulation.of(() -> new ConstantResultMachine(result)).run(request))
+                assertThatThrownBy(
+                        () -> Simulation.of(() -> new ConstantResultMachine(result)).run(request))
                     .hasMessageContaining("failed: " + Unserializable.class.getName())
                     .hasMessageContaining("implements CborSerializable"));
   }

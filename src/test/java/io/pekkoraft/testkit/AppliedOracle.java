@@ -12,7 +12,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Checks that all state machines apply the same commands in the same order, each once (State Machine Safety, §5.4.3). */
+/**
+ * Checks that all state machines apply the same commands in the same order, each once (State
+ * Machine Safety, §5.4.3).
+ */
 final class AppliedOracle {
   private final Oracles.Violations violations;
   private final LogOracle logs;
@@ -98,7 +101,9 @@ final class AppliedOracle {
 
   private void requireOneEffect(LogIndex index, SessionEntry.Command command) {
     var number = command.number();
-    var before = sessionCommandIndexes.putIfAbsent(new SessionCommandId(number.session(), number.sequence()), index);
+    var before =
+        sessionCommandIndexes.putIfAbsent(
+            new SessionCommandId(number.session(), number.sequence()), index);
     violations.require(
         before == null || before.equals(index),
         "a numbered command takes effect once (thesis §6.3): %s was applied at %s and at %s",
@@ -122,7 +127,9 @@ final class AppliedOracle {
         history.lastIndex());
   }
 
-  /** The commands up to index {@code last}; null if no peer has written a snapshot at that index. */
+  /**
+   * The commands up to index {@code last}; null if no peer has written a snapshot at that index.
+   */
   CommandHistory historyThrough(LogIndex last) {
     return histories.get(last);
   }
@@ -135,7 +142,8 @@ final class AppliedOracle {
     var before = lastApplied.getOrDefault(peer, LogIndex.ZERO);
     violations.require(
         position.index().isAtLeast(before),
-        "a state is never replaced by an older one: %s had applied up to %s and restores the snapshot at %s",
+        "a state is never replaced by an older one: %s had applied up to %s and restores the"
+            + " snapshot at %s",
         peer,
         before,
         position);

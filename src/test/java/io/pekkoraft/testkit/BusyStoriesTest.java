@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Simulations of peers that are too busy to handle messages, or whose timeouts differ from those of the other peers. */
+/**
+ * Simulations of peers that are too busy to handle messages, or whose timeouts differ from those of
+ * the other peers.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class BusyStoriesTest {

@@ -19,7 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Injects random faults and sends requests, all drawn from the seed. Each run first chooses which kinds of faults occur, and how often (swarm testing). If every run had all kinds, some faults would hide the effects of others.
+ * Injects random faults and sends requests, all drawn from the seed. Each run first chooses which
+ * kinds of faults occur, and how often (swarm testing). If every run had all kinds, some faults
+ * would hide the effects of others.
  */
 public final class Chaos {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -27,7 +29,9 @@ public final class Chaos {
   /** A client process crashes after this many requests on average. */
   private static final int REQUESTS_PER_CLIENT = 100;
 
-  /** The clients pause after this many requests on average, so that the group can become quiescent. */
+  /**
+   * The clients pause after this many requests on average, so that the group can become quiescent.
+   */
   private static final int REQUESTS_PER_PAUSE = 30;
 
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
@@ -37,8 +41,13 @@ public final class Chaos {
   private final SplittableRandom random;
   private final MembershipChurn membershipChurn;
   private final Map<Fault, Double> probabilities = new EnumMap<>(Fault.class);
-  /** The probability that {@link #randomPeer} picks the last leader instead of choosing among all peers. */
+
+  /**
+   * The probability that {@link #randomPeer} picks the last leader instead of choosing among all
+   * peers.
+   */
   private final double leaderBias;
+
   private final Duration faultInterval;
   private final Duration requestInterval;
   private final int maxPending;
@@ -150,7 +159,8 @@ public final class Chaos {
 
   private void drawNetwork() {
     var unreliable = random.nextBoolean();
-    var maxLatencyMillis = random.nextInt(3) == 0 ? 5 + random.nextLong(150) : 1 + random.nextLong(5);
+    var maxLatencyMillis =
+        random.nextInt(3) == 0 ? 5 + random.nextLong(150) : 1 + random.nextLong(5);
     var maxReplyDelay = logUniform(20, 2000).toNanos();
     cluster
         .network()
@@ -168,7 +178,11 @@ public final class Chaos {
     var maxLatencyMillis = random.nextInt(3) == 0 ? 1 + random.nextLong(60) : 1;
     var failureProbability = random.nextInt(4) == 0 ? 0.002 : 0;
     for (var id : peers()) {
-      cluster.disk(id).conditions(new Disk.Conditions(NANOS_PER_MILLI / 10, maxLatencyMillis * NANOS_PER_MILLI, failureProbability));
+      cluster
+          .disk(id)
+          .conditions(
+              new Disk.Conditions(
+                  NANOS_PER_MILLI / 10, maxLatencyMillis * NANOS_PER_MILLI, failureProbability));
     }
   }
 
@@ -243,7 +257,8 @@ public final class Chaos {
     if (group.pending() < maxPending) {
       workload
           .query(random)
-          .ifPresentOrElse(group::read, () -> group.propose(workload.command(nextCommandNumber++, random)));
+          .ifPresentOrElse(
+              group::read, () -> group.propose(workload.command(nextCommandNumber++, random)));
     }
   }
 

@@ -13,9 +13,11 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Checks that random faults violate no safety property, and that all peers recover and agree afterwards.
+ * Checks that random faults violate no safety property, and that all peers recover and agree
+ * afterwards.
  *
- * <p>{@code -Dsim.seed=N} repeats one seed. {@code mvn -Psoak verify -Dsim.minutes=M} runs new seeds for M minutes; add {@code -Dsim.from=N} to start at seed N.
+ * <p>{@code -Dsim.seed=N} repeats one seed. {@code mvn -Psoak verify -Dsim.minutes=M} runs new
+ * seeds for M minutes; add {@code -Dsim.from=N} to start at seed N.
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)

@@ -100,7 +100,8 @@ class ClientStoriesTest {
   }
 
   @Test
-  @DisplayName("the outcome of a command is unknown if its session expires before the client gets a reply")
+  @DisplayName(
+      "the outcome of a command is unknown if its session expires before the client gets a reply")
   void expired() {
     simulation()
         .settings("sessions.expire-after = 200 ms")

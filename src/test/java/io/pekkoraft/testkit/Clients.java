@@ -69,7 +69,8 @@ final class Clients {
       Consumer<Request<R>> onSuccess) {
     var node = shared.processes().reachable(peer).orElse(null);
     var request = new Request<R>(message, node, call);
-    shared.record(peer, (request.isRead() ? "is asked to read " : "is asked to propose ") + message);
+    shared.record(
+        peer, (request.isRead() ? "is asked to read " : "is asked to propose ") + message);
     shared.requests().add(request);
     if (node == null) {
       request.answered(StatusReply.error(new NotLeader(Optional.empty())));
@@ -80,7 +81,9 @@ final class Clients {
     pending.merge(node, 1, Integer::sum);
     ActorRef<StatusReply<R>> replyTo =
         StubActorRef.of(node, answer -> answered(node, request, answer, onSuccess));
-    shared.world().as(node, () -> shared.processes().reference(node).tell(createMessage.apply(replyTo)));
+    shared
+        .world()
+        .as(node, () -> shared.processes().reference(node).tell(createMessage.apply(replyTo)));
     return request;
   }
 

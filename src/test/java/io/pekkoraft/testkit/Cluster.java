@@ -320,7 +320,10 @@ public final class Cluster {
     return node;
   }
 
-  /** The number of requests sent with {@link #propose} or {@link #read} that a peer has not answered. */
+  /**
+   * The number of requests sent with {@link #propose} or {@link #read} that a peer has not
+   * answered.
+   */
   public int pending(PeerId id) {
     return clients.pending(network.requirePeer(id));
   }
@@ -472,7 +475,9 @@ public final class Cluster {
                     applyFailures(),
                     count,
                     DEFAULT_TIMEOUT,
-                    attempts.isEmpty() ? command + ", because there is no leader" : attempts.get(0)));
+                    attempts.isEmpty()
+                        ? command + ", because there is no leader"
+                        : attempts.get(0)));
       }
     }
   }
@@ -536,7 +541,8 @@ public final class Cluster {
   }
 
   /**
-   * A prefix for error messages, with one line for each peer that can't apply its log, and the reason.
+   * A prefix for error messages, with one line for each peer that can't apply its log, and the
+   * reason.
    */
   private String applyFailures() {
     return oracles.applyFailures().entrySet().stream()
@@ -559,7 +565,8 @@ public final class Cluster {
   }
 
   /**
-   * Ends all network faults, disk faults and {@link #slowHandler} delays. Then starts all peers and waits for a leader.
+   * Ends all network faults, disk faults and {@link #slowHandler} delays. Then starts all peers and
+   * waits for a leader.
    */
   public void recover() {
     endFaults();

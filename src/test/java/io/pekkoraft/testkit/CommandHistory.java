@@ -16,7 +16,8 @@ final class CommandHistory {
   private final int size;
   private List<Command<?>> commands;
 
-  private CommandHistory(CommandHistory previous, LogIndex lastIndex, Command<?> command, int size) {
+  private CommandHistory(
+      CommandHistory previous, LogIndex lastIndex, Command<?> command, int size) {
     this.previous = previous;
     this.lastIndex = lastIndex;
     this.command = command;

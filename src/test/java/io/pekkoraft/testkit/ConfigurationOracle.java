@@ -63,7 +63,10 @@ final class ConfigurationOracle {
     return 2 * peers.stream().filter(agreeing::contains).count() > peers.size();
   }
 
-  /** The peers whose votes and acknowledgements count: those whose incarnation matches {@code configuration}. */
+  /**
+   * The peers whose votes and acknowledgements count: those whose incarnation matches {@code
+   * configuration}.
+   */
   private Set<PeerId> countablePeers(Configuration configuration, Stream<PeerId> peers) {
     return peers
         .filter(peer -> disks.of(peer).isKnownTo(configuration, peer))
@@ -71,8 +74,8 @@ final class ConfigurationOracle {
   }
 
   /**
-   * Records that a peer has become leader. Returns whether the peers that voted for it are a quorum of the
-   * configuration in its log.
+   * Records that a peer has become leader. Returns whether the peers that voted for it are a quorum
+   * of the configuration in its log.
    *
    * @param voters the peers that voted for the leader
    */
@@ -80,7 +83,8 @@ final class ConfigurationOracle {
     var disk = disks.of(leader);
     lastIndexAtElection.put(term, disk.last());
     var counting = countablePeers(disk.configuration(), voters.stream());
-    addPeersWithLostDisks(counting, disk.configuration(), lostDisk -> lostDisk.holdsVote(term, leader));
+    addPeersWithLostDisks(
+        counting, disk.configuration(), lostDisk -> lostDisk.holdsVote(term, leader));
     return isQuorum(disk.configuration(), counting);
   }
 
@@ -104,7 +108,8 @@ final class ConfigurationOracle {
 
   /**
    * Records that an entry is committed. Returns whether a quorum of the entry's configuration, or
-   * of a later configuration, has stored the entry. A disk that stored the entry and was lost later also counts.
+   * of a later configuration, has stored the entry. A disk that stored the entry and was lost later
+   * also counts.
    *
    * @param holders the peers that have the entry on disk
    */
@@ -148,7 +153,8 @@ final class ConfigurationOracle {
                     isQuorum(configuration, countablePeers(configuration, remaining.stream()))
                         && (!configuration.isVoter(victim)
                             || configuration.incarnationOf(victim).isPresent()))
-        && (!disks.isFounderThatHadData(victim) || remaining.stream().anyMatch(disks::isFounderThatHadData));
+        && (!disks.isFounderThatHadData(victim)
+            || remaining.stream().anyMatch(disks::isFounderThatHadData));
   }
 
   /** The configurations that are in use or may be used again. Some may not be on any disk yet. */
@@ -165,7 +171,10 @@ final class ConfigurationOracle {
     return used.tailMap(index, false).values().stream().flatMap(Set::stream);
   }
 
-  /** Checks an event that has become durable. Only one group may be founded, and each configuration must be a legal successor of the previous one. */
+  /**
+   * Checks an event that has become durable. Only one group may be founded, and each configuration
+   * must be a legal successor of the previous one.
+   */
   void synced(PeerId peer, StoreEvent event) {
     if (event instanceof StoreEvent.GroupForced forced) {
       groups.add(forced.identity().group());
@@ -194,7 +203,10 @@ final class ConfigurationOracle {
     }
   }
 
-  /** Checks each configuration entry that the leader sends for the first time. The previous configuration and an entry of the leader's own term must both be committed. */
+  /**
+   * Checks each configuration entry that the leader sends for the first time. The previous
+   * configuration and an entry of the leader's own term must both be committed.
+   */
   void sent(AppendEntries append) {
     var own = changeIndexesByTerm.computeIfAbsent(append.term(), term -> new TreeSet<>());
     var index = append.previous().index();
@@ -209,7 +221,8 @@ final class ConfigurationOracle {
         var last = before == null ? previousOnDisk : before.max(previousOnDisk);
         violations.require(
             append.committed().isAtLeast(last),
-            "one change at a time (§6): the configuration at %s is not committed, but the leader sends %s",
+            "one change at a time (§6): the configuration at %s is not committed, but the leader"
+                + " sends %s",
             last,
             append);
         var elected = lastIndexAtElection.get(append.term());

@@ -12,7 +12,8 @@ import org.apache.pekko.serialization.JSerializer;
 /** A state machine that counts its commands. */
 public final class CountingStateMachine extends StateMachine<Integer> {
   /**
-   * A command that increments the count and returns the new count. The name lets a test tell commands apart.
+   * A command that increments the count and returns the new count. The name lets a test tell
+   * commands apart.
    */
   public record Mark(String name) implements Command<Integer>, CborSerializable {
     @Override

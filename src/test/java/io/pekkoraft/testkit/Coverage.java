@@ -5,7 +5,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Counts the faults and events of simulation runs, so that a test can check which situations the runs have covered. */
+/**
+ * Counts the faults and events of simulation runs, so that a test can check which situations the
+ * runs have covered.
+ */
 public final class Coverage {
   private final SortedMap<Kind, SortedMap<String, Long>> counts = new TreeMap<>();
 

@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Removes two sources of nondeterminism in the JDK from simulations: {@code ThreadLocalRandom}, from
- * which actors get their uids, and the default pool of {@code CompletableFuture}.
+ * Removes two sources of nondeterminism in the JDK from simulations: {@code ThreadLocalRandom},
+ * from which actors get their uids, and the default pool of {@code CompletableFuture}.
  */
 final class DeterministicJdk {
   private static final Object UNSAFE = unsafe();
@@ -27,7 +27,10 @@ final class DeterministicJdk {
     callUnsafe("putLong", Thread.currentThread(), SEED_OFFSET, seed);
   }
 
-  /** Replaces the default pool of {@code CompletableFuture}, so that a task that a simulated node submits runs on that node. All other tasks still run on the original pool. */
+  /**
+   * Replaces the default pool of {@code CompletableFuture}, so that a task that a simulated node
+   * submits runs on that node. All other tasks still run on the original pool.
+   */
   private static void routeAsyncPool() {
     CompletableFuture.completedFuture(null); // Initializes the class.
     var field = field(CompletableFuture.class, "ASYNC_POOL");
@@ -58,7 +61,8 @@ final class DeterministicJdk {
   }
 
   /**
-   * Obtains {@code sun.misc.Unsafe} by reflection, because a direct reference causes a compiler warning that can't be suppressed.
+   * Obtains {@code sun.misc.Unsafe} by reflection, because a direct reference causes a compiler
+   * warning that can't be suppressed.
    */
   private static Object unsafe() {
     try {

@@ -17,7 +17,8 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * The simulated disk of a peer. Its content survives restarts of the peer's process. Journal writes are atomic: after a crash or a power loss, a write is either complete or missing.
+ * The simulated disk of a peer. Its content survives restarts of the peer's process. Journal writes
+ * are atomic: after a crash or a power loss, a write is either complete or missing.
  */
 public final class Disk {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -111,8 +112,8 @@ public final class Disk {
    *
    * @param minNanos the shortest duration of a sync
    * @param maxNanos the longest duration of a sync; above {@code minNanos}
-   * @param failureProbability the probability that a write fails; a failed write may still have reached the
-   *     disk
+   * @param failureProbability the probability that a write fails; a failed write may still have
+   *     reached the disk
    */
   record Conditions(long minNanos, long maxNanos, double failureProbability) {
     static final Conditions FAST = new Conditions(NANOS_PER_MILLI / 10, NANOS_PER_MILLI, 0);
@@ -129,7 +130,10 @@ public final class Disk {
     this.conditions = conditions;
   }
 
-  /** Stalls the disk for {@code duration}: no write completes, not even one that is already in progress. */
+  /**
+   * Stalls the disk for {@code duration}: no write completes, not even one that is already in
+   * progress.
+   */
   public void stall(Duration duration) {
     stalledUntil = Math.max(stalledUntil, world.now() + duration.toNanos());
     busyUntil = Math.max(busyUntil, stalledUntil);
@@ -210,7 +214,9 @@ public final class Disk {
     inProgress.addLast(write);
     var latencyNanos = random.nextLong(conditions.minNanos(), conditions.maxNanos());
     busyUntil = Math.max(world.now(), busyUntil) + latencyNanos;
-    var failing = conditions.failureProbability() > 0 && random.nextDouble() < conditions.failureProbability();
+    var failing =
+        conditions.failureProbability() > 0
+            && random.nextDouble() < conditions.failureProbability();
     finishAt(busyUntil, node, write, failing);
   }
 
@@ -253,7 +259,8 @@ public final class Disk {
   }
 
   /**
-   * Runs {@code then} after the latency of a read. Writes that a killed process left in the operating system's cache are synced first, as the production journal does during recovery.
+   * Runs {@code then} after the latency of a read. Writes that a killed process left in the
+   * operating system's cache are synced first, as the production journal does during recovery.
    */
   void afterReading(Node node, Runnable then) {
     world.after(
@@ -271,7 +278,9 @@ public final class Disk {
    * block a separate thread, so the node's actors continue meanwhile.
    */
   void afterBlocking(Node node, Runnable work) {
-    var latencyNanos = random.nextLong(conditions.minNanos(), FILE_OPERATION_LATENCY_FACTOR * conditions.maxNanos());
+    var latencyNanos =
+        random.nextLong(
+            conditions.minNanos(), FILE_OPERATION_LATENCY_FACTOR * conditions.maxNanos());
     var begins = Math.max(world.now(), stalledUntil);
     world.after(begins + latencyNanos - world.now(), () -> node.execute(work));
   }

@@ -7,7 +7,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The oracles' model of each peer's persistent state, derived from the store events that the peer has synced. */
+/**
+ * The oracles' model of each peer's persistent state, derived from the store events that the peer
+ * has synced.
+ */
 final class Disks {
   private final Configuration founders;
   private final Map<PeerId, PersistentState> states = new TreeMap<>();
@@ -43,7 +46,10 @@ final class Disks {
     return founders.contains(peer) && of(peer).hasGroup();
   }
 
-  /** Whether this peer is a founder that has the group's data, or has recorded an incarnation mismatch after it lost that data. */
+  /**
+   * Whether this peer is a founder that has the group's data, or has recorded an incarnation
+   * mismatch after it lost that data.
+   */
   boolean isFounderThatHadData(PeerId peer) {
     return isFounderWithData(peer) || founders.contains(peer) && of(peer).hasIncarnationMismatch();
   }

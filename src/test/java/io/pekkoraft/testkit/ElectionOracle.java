@@ -14,7 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Checks the rules of elections (§5.2): a term has at most one leader, a peer casts at most one vote in a term, and a leader has the votes of a quorum. */
+/**
+ * Checks the rules of elections (§5.2): a term has at most one leader, a peer casts at most one
+ * vote in a term, and a leader has the votes of a quorum.
+ */
 final class ElectionOracle {
   private final Oracles.Violations violations;
   private final Disks disks;

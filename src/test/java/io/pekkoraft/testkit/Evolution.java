@@ -148,7 +148,8 @@ public final class Evolution<Input, State> {
   }
 
   /**
-   * Reads all recorded files. Applies each input to the state that was recorded before it, and compares the result with the state that was recorded after it.
+   * Reads all recorded files. Applies each input to the state that was recorded before it, and
+   * compares the result with the state that was recorded after it.
    *
    * @throws AssertionError if nothing was recorded, a file can't be read, an input can't be
    *     applied, or the state is not the recorded one; the message names each file and the reason
@@ -197,7 +198,10 @@ public final class Evolution<Input, State> {
       }
     }
 
-    /** Replays one input file. Returns the state that was recorded after the input, or null if that state can't be read. */
+    /**
+     * Replays one input file. Returns the state that was recorded after the input, or null if that
+     * state can't be read.
+     */
     @SuppressWarnings("unchecked") // The file was written from an Input.
     private State replayInput(Path file, State before) {
       var stateFile = Path.of(file.toString().replaceFirst("\\" + INPUT + "$", STATE));
@@ -215,10 +219,13 @@ public final class Evolution<Input, State> {
     private void compare(Path file, State before, Input input, State recorded) {
       try {
         var computed = handler.apply(before, input);
-        if (!computed.equals(recorded) && !Arrays.equals(serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
+        if (!computed.equals(recorded)
+            && !Arrays.equals(
+                serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
           problems.add(
               file.getFileName()
-                  + " leads to another state, so peers of the old and the new version would diverge: "
+                  + " leads to another state, so peers of the old and the new version would"
+                  + " diverge: "
                   + computed
                   + " instead of "
                   + recorded);

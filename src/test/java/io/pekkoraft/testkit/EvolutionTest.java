@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@link Evolution} with the examples of docs/operations/upgrades.md, in which version 2 of an order adds the field {@code notes}.
+ * Tests {@link Evolution} with the examples of docs/operations/upgrades.md, in which version 2 of
+ * an order adds the field {@code notes}.
  */
 class EvolutionTest {
   @TempDir private Path recorded;
@@ -110,7 +111,9 @@ class EvolutionTest {
         .withFallback(ConfigFactory.load());
   }
 
-  /** An incomplete migration: it renames the class but does not add {@code notes}, which stay null. */
+  /**
+   * An incomplete migration: it renames the class but does not add {@code notes}, which stay null.
+   */
   public static final class RenameOnlyMigration extends JacksonMigration {
     @Override
     public int currentVersion() {

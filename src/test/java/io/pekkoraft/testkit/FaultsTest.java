@@ -88,7 +88,10 @@ class FaultsTest {
               cluster.crash(peer);
               cluster.losePower(peer);
             });
-    assertThat(afterKillAndPowerLoss).as("seeds with which the write survives").isPositive().isLessThan(afterKill);
+    assertThat(afterKillAndPowerLoss)
+        .as("seeds with which the write survives")
+        .isPositive()
+        .isLessThan(afterKill);
   }
 
   @Test

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Ends all faults after a simulated run, and checks that the peers converge and that the replies to clients match the applied commands. */
+/**
+ * Ends all faults after a simulated run, and checks that the peers converge and that the replies to
+ * clients match the applied commands.
+ */
 final class FinalCheck {
   private final Cluster cluster;
 
@@ -24,7 +27,8 @@ final class FinalCheck {
       return;
     }
     cluster.recover();
-    cluster.await("every request has ended", () -> completedRequests() == cluster.requests().size());
+    cluster.await(
+        "every request has ended", () -> completedRequests() == cluster.requests().size());
     cluster.endClients();
     cluster.await("all peers have committed and applied their whole log", this::isSettled);
     cluster.awaitAgreement();
@@ -34,7 +38,10 @@ final class FinalCheck {
     cluster.running().forEach(this::checkIncarnationMismatch);
   }
 
-  /** Checks a peer that reports an incarnation mismatch. The peer must have lost its disk, must not lead, and must have applied a prefix of the leader's commands. */
+  /**
+   * Checks a peer that reports an incarnation mismatch. The peer must have lost its disk, must not
+   * lead, and must have applied a prefix of the leader's commands.
+   */
   private void checkIncarnationMismatch(PeerId id) {
     var status = cluster.status(id).filter(RaftStatus::incarnationMismatch);
     if (status.isEmpty()) {
@@ -62,7 +69,8 @@ final class FinalCheck {
 
   /**
    * Whether all running members have the same last index, and have committed and applied their
-   * whole log. Equal applied indexes are not enough: until a new leader commits an entry of its own term, it is possible that no member has applied the last acknowledged entry.
+   * whole log. Equal applied indexes are not enough: until a new leader commits an entry of its own
+   * term, it is possible that no member has applied the last acknowledged entry.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
@@ -77,7 +85,8 @@ final class FinalCheck {
   }
 
   /**
-   * Checks that each acknowledged command was applied. A command that was proposed only once must have been applied at most once, and not at all if it was refused.
+   * Checks that each acknowledged command was applied. A command that was proposed only once must
+   * have been applied at most once, and not at all if it was refused.
    */
   private void requireRepliesMatchState() {
     var proposals = cluster.requests().stream().filter(r -> !r.isRead()).toList();

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Simulations of group formation: a group is founded only once, even if its founders lose their disks. */
+/**
+ * Simulations of group formation: a group is founded only once, even if its founders lose their
+ * disks.
+ */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class FoundingTest {
@@ -125,7 +128,8 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "a group is formed only after all founders have started, and the status names a missing founder")
+      "a group is formed only after all founders have started, and the status names a missing"
+          + " founder")
   void oneIsMissing() {
     simulation()
         .beforeGroupFormation()

@@ -10,7 +10,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A simulated client process that sends requests through the production {@link RaftGroup}, which finds the leader.
+ * A simulated client process that sends requests through the production {@link RaftGroup}, which
+ * finds the leader.
  */
 public final class GroupClient {
   private final SimulatedClient.Shared shared;

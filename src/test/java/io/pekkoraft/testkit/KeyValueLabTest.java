@@ -23,7 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The scenarios of the key-value lab of the MIT course 6.824. Under each combination of faults, with and without compaction, the history of each key must be linearizable. The test also fails if the linearizability checker reaches no verdict.
+ * The scenarios of the key-value lab of the MIT course 6.824. Under each combination of faults,
+ * with and without compaction, the history of each key must be linearizable. The test also fails if
+ * the linearizability checker reaches no verdict.
  *
  * <p>{@code -Dsim.seeds=N} sets the number of seeds; {@code -Dsim.seed=N} runs only seed N.
  */
@@ -179,7 +181,8 @@ class KeyValueLabTest {
   /**
    * Generates a client's random gets, puts and compare-and-sets.
    *
-   * @param client the number of the client, which uses only the key with that number; -1 for random keys
+   * @param client the number of the client, which uses only the key with that number; -1 for random
+   *     keys
    */
   private static Supplier<OnKey> requests(int client, SplittableRandom random) {
     var last = new TreeMap<String, String>();
@@ -197,7 +200,8 @@ class KeyValueLabTest {
   }
 
   @Test
-  @DisplayName("requests to the minority side of a partition complete only after the partition heals")
+  @DisplayName(
+      "requests to the minority side of a partition complete only after the partition heals")
   void onePartition() {
     var runs =
         Simulation.of(Registers::new)

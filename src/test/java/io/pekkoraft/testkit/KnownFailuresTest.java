@@ -14,7 +14,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Reproduces faults under which real Raft systems have failed in elections, leadership transfers or reads. */
+/**
+ * Reproduces faults under which real Raft systems have failed in elections, leadership transfers or
+ * reads.
+ */
 @Tag("simulated")
 class KnownFailuresTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 20);
@@ -217,7 +220,8 @@ class KnownFailuresTest {
           var before = cluster.time();
           cluster.crash(leader);
           cluster.await("another peer leads", () -> cluster.leader().isPresent());
-          assertThat(cluster.time().minus(before)).isLessThan(failureDetectionTime.plus(secondCandidateDelay));
+          assertThat(cluster.time().minus(before))
+              .isLessThan(failureDetectionTime.plus(secondCandidateDelay));
           assertThat(cluster.newestTerm()).isEqualTo(term.next());
         });
   }

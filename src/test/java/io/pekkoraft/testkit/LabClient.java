@@ -10,7 +10,9 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A client in {@code KeyValueLabTest}. It sends one request at a time. If the last elected leader is reachable, that leader receives three of four requests; all other requests go to a random reachable peer.
+ * A client in {@code KeyValueLabTest}. It sends one request at a time. If the last elected leader
+ * is reachable, that leader receives three of four requests; all other requests go to a random
+ * reachable peer.
  */
 final class LabClient {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(2);

@@ -40,7 +40,9 @@ class LabPersistenceTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2C more persistence: a group commits again as soon as three of its five peers have restarted")
+  @DisplayName(
+      "2C more persistence: a group commits again as soon as three of its five peers have"
+          + " restarted")
   void morePersistence() {
     overSeeds(
         5,
@@ -68,8 +70,8 @@ class LabPersistenceTest extends LabStories {
 
   @Test
   @DisplayName(
-      "2C partitioned leader and one follower crash, leader restarts: the leader commits with a follower"
-          + " that missed entries")
+      "2C partitioned leader and one follower crash, leader restarts: the leader commits with a"
+          + " follower that missed entries")
   void leaderRestarts() {
     overSeeds(
         3,
@@ -107,7 +109,10 @@ class LabPersistenceTest extends LabStories {
         });
   }
 
-  /** Crashes or isolates leaders again and again, often before they have committed their entries (Figure 8 of the paper). With {@code unreliable}, leaders are isolated instead of crashed. */
+  /**
+   * Crashes or isolates leaders again and again, often before they have committed their entries
+   * (Figure 8 of the paper). With {@code unreliable}, leaders are isolated instead of crashed.
+   */
   private static void figure8(Cluster cluster, boolean unreliable) {
     var random = cluster.random();
     cluster.awaitLeader();

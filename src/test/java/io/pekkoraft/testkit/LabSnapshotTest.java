@@ -180,7 +180,8 @@ class LabSnapshotTest {
           cluster.network().conditions(Network.Conditions.UNRELIABLE);
           cluster.replicate(randomCommand(cluster), 3);
           for (var round = 0; round < 5; round++) {
-            var commands = ENTRIES_PER_SNAPSHOT / 2 + cluster.random().nextInt(ENTRIES_PER_SNAPSHOT);
+            var commands =
+                ENTRIES_PER_SNAPSHOT / 2 + cluster.random().nextInt(ENTRIES_PER_SNAPSHOT);
             for (var i = 0; i < commands; i++) {
               cluster.leader().ifPresent(id -> cluster.propose(id, randomCommand(cluster)));
             }

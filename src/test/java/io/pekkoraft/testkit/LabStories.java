@@ -8,7 +8,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 
 /**
- * Base class for the tests of the Raft lab of the MIT course 6.824. It simulates each test with many seeds: {@code -Dsim.seeds=N} sets the number of seeds, and {@code -Dsim.seed=N} runs only seed N.
+ * Base class for the tests of the Raft lab of the MIT course 6.824. It simulates each test with
+ * many seeds: {@code -Dsim.seeds=N} sets the number of seeds, and {@code -Dsim.seed=N} runs only
+ * seed N.
  */
 abstract class LabStories {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 20);

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Parts 2A (leader election) and 2B (log replication) of the Raft lab of the MIT course 6.824. Each test name begins with the name of the test in the lab. */
+/**
+ * Parts 2A (leader election) and 2B (log replication) of the Raft lab of the MIT course 6.824. Each
+ * test name begins with the name of the test in the lab.
+ */
 @Tag("simulated")
 class LabSuiteTest extends LabStories {
   private static void requireNoLeader(Cluster cluster) {
@@ -104,7 +107,8 @@ class LabSuiteTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2B RPC byte count: ten commands of 5000 bytes cause at most 200,000 bytes of traffic")
+  @DisplayName(
+      "2B RPC byte count: ten commands of 5000 bytes cause at most 200,000 bytes of traffic")
   void rpcByteCount() {
     overSeeds(
         3,
@@ -140,7 +144,8 @@ class LabSuiteTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2B follower failure: commands are committed with one follower isolated, but not with two")
+  @DisplayName(
+      "2B follower failure: commands are committed with one follower isolated, but not with two")
   void followerFailure() {
     overSeeds(
         3,
@@ -159,7 +164,8 @@ class LabSuiteTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2B leader failure: commands are committed with one leader isolated, but not with two")
+  @DisplayName(
+      "2B leader failure: commands are committed with one leader isolated, but not with two")
   void leaderFailure() {
     overSeeds(
         3,

@@ -21,7 +21,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and a peer acknowledges only entries that are on its disk.
+ * Checks logs (§5.3, §5.4): Log Matching holds, leaders have all committed entries, and a peer
+ * acknowledges only entries that are on its disk.
  */
 final class LogOracle {
   private final Oracles.Violations violations;
@@ -36,7 +37,8 @@ final class LogOracle {
 
   /**
    * @param term the term of the entry
-   * @param committedInTerm the newest term that had a leader when this oracle first saw that the entry is committed
+   * @param committedInTerm the newest term that had a leader when this oracle first saw that the
+   *     entry is committed
    */
   private record Committed(Term term, Term committedInTerm) {}
 
@@ -190,7 +192,8 @@ final class LogOracle {
   }
 
   /**
-   * Checks Log Matching (§5.3): on all disks, the same position holds the same entry, and the entry before it has the same term. By induction, the logs are then equal up to that position.
+   * Checks Log Matching (§5.3): on all disks, the same position holds the same entry, and the entry
+   * before it has the same term. By induction, the logs are then equal up to that position.
    */
   private void requireLogMatching(
       PeerId peer, PersistentState disk, StoreEvent.EntriesAppended appended) {

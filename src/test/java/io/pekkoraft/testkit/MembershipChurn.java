@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Injects random membership changes, disk losses and messages of another group into a simulated cluster. */
+/**
+ * Injects random membership changes, disk losses and messages of another group into a simulated
+ * cluster.
+ */
 final class MembershipChurn {
   private static final int MAX_NEW_PEERS = 3;
   private static final Duration MAX_DOWNTIME = Duration.ofSeconds(1);

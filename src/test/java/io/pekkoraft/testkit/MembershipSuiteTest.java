@@ -62,7 +62,10 @@ class MembershipSuiteTest {
     return status(cluster, id).configuration().configuration().isJoint();
   }
 
-  /** Runs until the first peer has a joint configuration. Checks every 20 µs, which is less than the latency of a message, so no other peer has received that configuration yet. */
+  /**
+   * Runs until the first peer has a joint configuration. Checks every 20 µs, which is less than the
+   * latency of a message, so no other peer has received that configuration yet.
+   */
   private static void awaitJointConfiguration(Cluster cluster) {
     var end = cluster.time().plus(Duration.ofSeconds(5));
     while (cluster.running().stream().noneMatch(id -> hasJointConfiguration(cluster, id))) {
@@ -93,7 +96,10 @@ class MembershipSuiteTest {
         });
   }
 
-  /** Schedules this number of leader crashes, 300 to 600 ms apart. Each crashed leader restarts after 150 ms. */
+  /**
+   * Schedules this number of leader crashes, 300 to 600 ms apart. Each crashed leader restarts
+   * after 150 ms.
+   */
   private static void crashLeaders(Cluster cluster, int times) {
     cluster.later(
         Duration.ofMillis(300 + cluster.random().nextInt(300)),
@@ -219,7 +225,8 @@ class MembershipSuiteTest {
               "no member is in a joint configuration",
               () ->
                   cluster.leader().isPresent()
-                      && cluster.runningMembers().stream().noneMatch(id -> hasJointConfiguration(cluster, id)));
+                      && cluster.runningMembers().stream()
+                          .noneMatch(id -> hasJointConfiguration(cluster, id)));
           cluster.replicate(new Mark("after"), 2);
         });
   }
@@ -249,7 +256,9 @@ class MembershipSuiteTest {
   }
 
   @Test
-  @DisplayName("a peer that returns with an empty disk does not count towards a quorum until it is added again")
+  @DisplayName(
+      "a peer that returns with an empty disk does not count towards a quorum until it is added"
+          + " again")
   void lostDisk() {
     overSeeds(
         3,

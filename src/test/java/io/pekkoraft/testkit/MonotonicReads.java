@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks reads with session consistency: the result of a read must reflect at least the client's earlier reads and writes (thesis §6.4). This class applies all commands to its own state machine, so that it
- * knows the state at every index.
+ * Checks reads with session consistency: the result of a read must reflect at least the client's
+ * earlier reads and writes (thesis §6.4). This class applies all commands to its own state machine,
+ * so that it knows the state at every index.
  */
 final class MonotonicReads {
   private final States<?> states;

@@ -20,9 +20,9 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * The network between the peers. It can lose, duplicate, delay and reorder messages, and links
- * can be cut in one or both directions. Each {@link PeerMessage} is serialized and deserialized by
- * its production serializer.
+ * The network between the peers. It can lose, duplicate, delay and reorder messages, and links can
+ * be cut in one or both directions. Each {@link PeerMessage} is serialized and deserialized by its
+ * production serializer.
  */
 public final class Network {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -73,7 +73,8 @@ public final class Network {
       double duplicationProbability,
       double replyDelayProbability,
       long maxReplyDelayNanos) {
-    static final Conditions RELIABLE = new Conditions(NANOS_PER_MILLI / 20, NANOS_PER_MILLI / 4, 0, 0, 0, 1);
+    static final Conditions RELIABLE =
+        new Conditions(NANOS_PER_MILLI / 20, NANOS_PER_MILLI / 4, 0, 0, 0, 1);
 
     /** The unreliable network of the MIT lab: up to 27 ms latency, one message in ten is lost. */
     static final Conditions UNRELIABLE = new Conditions(0, 27 * NANOS_PER_MILLI, 0.1, 0, 0, 1);
@@ -122,7 +123,8 @@ public final class Network {
   // Faults.
 
   /**
-   * From now on, delays half of the replies about entries, votes and reads. Also loses 2% of all messages and duplicates 20%.
+   * From now on, delays half of the replies about entries, votes and reads. Also loses 2% of all
+   * messages and duplicates 20%.
    *
    * @param maxLatency the longest latency of any message
    * @param maxDelay the longest additional delay of a reply
@@ -274,7 +276,8 @@ public final class Network {
     bytes += serialized.length;
     var link = new Link(from, to);
     if (isLost(link)) {
-      trace.record(world.now(), from, eventHash(to, serialized), () -> "-x-> " + to + " " + message);
+      trace.record(
+          world.now(), from, eventHash(to, serialized), () -> "-x-> " + to + " " + message);
       return;
     }
     trace.record(world.now(), from, eventHash(to, serialized), () -> "---> " + to + " " + message);
@@ -308,7 +311,8 @@ public final class Network {
   }
 
   /**
-   * Delivers a message between two processes. It can be lost or delayed, but is never duplicated, like Pekko's at-most-once delivery.
+   * Delivers a message between two processes. It can be lost or delayed, but is never duplicated,
+   * like Pekko's at-most-once delivery.
    */
   void carry(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
@@ -368,8 +372,10 @@ public final class Network {
         endpoint.node(),
         () -> {
           var serialization = SerializationExtension.get(endpoint.node().system());
-          var message = (PeerMessage) serialization.deserialize(serialized, serializer, manifest).get();
-          trace.record(world.now(), to, eventHash(from, serialized), () -> "<--- " + from + " " + message);
+          var message =
+              (PeerMessage) serialization.deserialize(serialized, serializer, manifest).get();
+          trace.record(
+              world.now(), to, eventHash(from, serialized), () -> "<--- " + from + " " + message);
           endpoint.ref().tell(new Envelope(group, message));
         });
   }

@@ -10,7 +10,8 @@ import org.apache.pekko.dispatch.Mailbox;
 import scala.concurrent.ExecutionContext;
 
 /**
- * A simulated process with one actor system, from its start until it is killed. After that, none of its code runs again; a restart creates a new {@code Node}.
+ * A simulated process with one actor system, from its start until it is killed. After that, none of
+ * its code runs again; a restart creates a new {@code Node}.
  */
 final class Node {
   private final World world;
@@ -65,8 +66,8 @@ final class Node {
   }
 
   /**
-   * Counts events that the journal replays. They all enter one mailbox at the same time, so {@link World} raises
-   * its limit for the size of mailboxes by their number.
+   * Counts events that the journal replays. They all enter one mailbox at the same time, so {@link
+   * World} raises its limit for the size of mailboxes by their number.
    */
   void countReplayedEvents(int events) {
     replayedEvents += events;
@@ -146,7 +147,10 @@ final class Node {
     }
   }
 
-  /** Holds back any task while the node is paused, and a run of a mailbox while the node is busy. Returns whether the task was held back. */
+  /**
+   * Holds back any task while the node is paused, and a run of a mailbox while the node is busy.
+   * Returns whether the task was held back.
+   */
   boolean park(Runnable task) {
     var waits = paused || world.now() < busyUntil && task instanceof Mailbox;
     if (waits) {
@@ -170,7 +174,8 @@ final class Node {
   }
 
   Cancellable schedule(long nanos, long periodNanos, Runnable task, ExecutionContext executor) {
-    return world.schedule(this, taskNanos + toVirtualNanos(nanos), toVirtualNanos(periodNanos), task, executor);
+    return world.schedule(
+        this, taskNanos + toVirtualNanos(nanos), toVirtualNanos(periodNanos), task, executor);
   }
 
   /**

@@ -10,7 +10,9 @@ import java.util.stream.Stream;
 /**
  * The configuration of the actor systems of simulated nodes.
  *
- * <p>This class is public for the mutant tests. They load it only once, but load the rest of the simulator with a new class loader for each mutant, and package access does not work across class loaders.
+ * <p>This class is public for the mutant tests. They load it only once, but load the rest of the
+ * simulator with a new class loader for each mutant, and package access does not work across class
+ * loaders.
  */
 public final class NodeConfig {
   /** The resolved configuration, including all defaults. */
@@ -24,7 +26,9 @@ public final class NodeConfig {
 
   private NodeConfig() {}
 
-  /** Extracts the application's serialization settings. Simulated nodes ignore its other settings. */
+  /**
+   * Extracts the application's serialization settings. Simulated nodes ignore its other settings.
+   */
   static Config serialization(Config application) {
     return Stream.of(
             "pekko.actor.serializers",
@@ -54,7 +58,11 @@ public final class NodeConfig {
     return reduced;
   }
 
-  /** Makes the configuration ignore further fallbacks, so that a booting actor system does not merge it with the defaults again. Typesafe Config ignores every fallback after one that is not an object. */
+  /**
+   * Makes the configuration ignore further fallbacks, so that a booting actor system does not merge
+   * it with the defaults again. Typesafe Config ignores every fallback after one that is not an
+   * object.
+   */
   private static Config ignoringFallbacks(Config config) {
     return config.root().withFallback(ConfigValueFactory.fromAnyRef(true)).toConfig();
   }

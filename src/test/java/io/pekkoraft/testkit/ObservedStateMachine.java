@@ -25,7 +25,10 @@ import java.util.OptionalLong;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's state and the commands that led to it. A snapshot contains the user's state, but of the commands only the index of the last one; when the snapshot is read, {@link AppliedOracle} provides the commands for that index.
+ * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's
+ * state and the commands that led to it. A snapshot contains the user's state, but of the commands
+ * only the index of the last one; when the snapshot is read, {@link AppliedOracle} provides the
+ * commands for that index.
  */
 final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>> {
   private final PeerId peer;
@@ -61,7 +64,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   /**
-   * Called when the peer has installed a snapshot: the state that was last read from a snapshot becomes the current state.
+   * Called when the peer has installed a snapshot: the state that was last read from a snapshot
+   * becomes the current state.
    */
   void restored() {
     current = lastRead;
@@ -151,7 +155,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
         return lastRead;
       }
 
-      /** Does not call {@code read}, because that would replace the state that {@link #restored} uses. */
+      /**
+       * Does not call {@code read}, because that would replace the state that {@link #restored}
+       * uses.
+       */
       @Override
       public void verify(InputStream in) throws IOException {
         new DataInputStream(in).readLong();

@@ -55,7 +55,8 @@ final class OracleTrials {
   private OracleTrials() {}
 
   /**
-   * The trials that violate a rule. Each trial returns the violations that the oracles report. Its key in the map is a text that this report must contain.
+   * The trials that violate a rule. Each trial returns the violations that the oracles report. Its
+   * key in the map is a text that this report must contain.
    */
   static Map<String, Supplier<String>> all() {
     var trials = new LinkedHashMap<String, Supplier<String>>();
@@ -300,7 +301,8 @@ final class OracleTrials {
             }));
     trials.put(
         "each configuration is a legal successor of the previous one",
-        trial(oracles -> oracles.synced(P1, appended(1, configurationEntry(1, joint.leaveJoint())))));
+        trial(
+            oracles -> oracles.synced(P1, appended(1, configurationEntry(1, joint.leaveJoint())))));
     trials.put(
         "one change at a time",
         trial(
@@ -376,7 +378,8 @@ final class OracleTrials {
   }
 
   /**
-   * A trial in which a peer truncates a committed entry. This is legal, because the peer's term is older than the term in which the entry was committed.
+   * A trial in which a peer truncates a committed entry. This is legal, because the peer's term is
+   * older than the term in which the entry was committed.
    */
   static Supplier<String> legalTruncation() {
     return trial(

@@ -97,7 +97,8 @@ final class Oracles {
   }
 
   /**
-   * Sets how many no-op entries the leaders may have appended to compare the states of the peers. The limit is a supplier because it grows with virtual time.
+   * Sets how many no-op entries the leaders may have appended to compare the states of the peers.
+   * The limit is a supplier because it grows with virtual time.
    */
   void allowNoOps(LongSupplier limit) {
     allowedNoOps = limit;

@@ -20,7 +20,8 @@ public final class PeerProcess {
   }
 
   /**
-   * Periodically updates which peers this process can reach, so that the process notices a change only after a delay, as it would with a failure detector.
+   * Periodically updates which peers this process can reach, so that the process notices a change
+   * only after a delay, as it would with a failure detector.
    */
   private void updateReachablePeers() {
     if (node.isAlive()) {
@@ -67,7 +68,8 @@ public final class PeerProcess {
   /**
    * Sends a message to another process. The message may be lost or delayed.
    *
-   * @param inOrder whether the message must arrive after all earlier messages to that process that were also sent with {@code inOrder}
+   * @param inOrder whether the message must arrive after all earlier messages to that process that
+   *     were also sent with {@code inOrder}
    * @param delivery runs in the other process when the message arrives
    */
   public void send(PeerProcess to, boolean inOrder, Runnable delivery) {

@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Makes all peers of the group available to one simulated process. Each running peer is registered in the process's {@link PeerRegistry} as if it were local, with a reference that forwards requests over the simulated network. Requests and replies between two processes can be lost or delayed.
+ * Makes all peers of the group available to one simulated process. Each running peer is registered
+ * in the process's {@link PeerRegistry} as if it were local, with a reference that forwards
+ * requests over the simulated network. Requests and replies between two processes can be lost or
+ * delayed.
  */
 final class PeersOnNetwork {
   private final SimulatedClient.Shared shared;

@@ -43,7 +43,8 @@ final class PersistentState {
   }
 
   /**
-   * The state of an empty disk that has replaced a lost disk. Its incarnation is one that the group does not know.
+   * The state of an empty disk that has replaced a lost disk. Its incarnation is one that the group
+   * does not know.
    */
   static PersistentState ofEmptyDisk() {
     var state = new PersistentState(Configuration.NONE);
@@ -126,7 +127,8 @@ final class PersistentState {
   }
 
   /**
-   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the configuration names no incarnation for the peer, or if the disk's incarnation is unknown.
+   * Whether the configuration names the incarnation of this disk for {@code peer}. Also true if the
+   * configuration names no incarnation for the peer, or if the disk's incarnation is unknown.
    */
   boolean isKnownTo(Configuration configuration, PeerId peer) {
     var named = configuration.incarnationOf(peer);
@@ -150,7 +152,10 @@ final class PersistentState {
     return term;
   }
 
-  /** Whether this vote was ever written to the disk. Votes of older terms count, because one write may contain both a vote and a newer term. */
+  /**
+   * Whether this vote was ever written to the disk. Votes of older terms count, because one write
+   * may contain both a vote and a newer term.
+   */
   boolean holdsVote(Term inTerm, PeerId candidate) {
     return candidate.equals(votes.get(inTerm));
   }
@@ -168,7 +173,8 @@ final class PersistentState {
   }
 
   /**
-   * Whether the position is in the log or in the snapshot. For an index within the snapshot, the term is not compared, because a snapshot holds only committed entries.
+   * Whether the position is in the log or in the snapshot. For an index within the snapshot, the
+   * term is not compared, because a snapshot holds only committed entries.
    */
   boolean holds(LogPosition position) {
     return base.index().isAfter(position.index())

@@ -104,7 +104,10 @@ final class Processes {
     application.ifPresent(start -> world.as(node, () -> start.accept(node)));
   }
 
-  /** Sets an application that each process starts next to its peer, from the process's next start on. */
+  /**
+   * Sets an application that each process starts next to its peer, from the process's next start
+   * on.
+   */
   void alsoRun(Consumer<Node> startApplication) {
     application = Optional.of(startApplication);
   }

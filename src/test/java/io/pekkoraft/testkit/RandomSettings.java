@@ -3,7 +3,10 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.RaftSettings;
 import java.util.random.RandomGenerator;
 
-/** Generates random settings for peers, as HOCON text. The limits are often so low that a simulated run reaches them. */
+/**
+ * Generates random settings for peers, as HOCON text. The limits are often so low that a simulated
+ * run reaches them.
+ */
 final class RandomSettings {
   private RandomSettings() {}
 
@@ -18,11 +21,13 @@ final class RandomSettings {
   }
 
   /**
-   * Random timeouts, lease and quiescence settings for one peer. They may differ from the other peers' {@code settings}, as they do during a rolling restart with new settings.
+   * Random timeouts, lease and quiescence settings for one peer. They may differ from the other
+   * peers' {@code settings}, as they do during a rolling restart with new settings.
    */
   static String differentFrom(RaftSettings settings, RandomGenerator random) {
     var heartbeatNanos = settings.heartbeatInterval().toNanos();
-    var minElectionNanos = (long) (settings.electionTimeout().min().toNanos() * (1 + 3 * random.nextDouble()));
+    var minElectionNanos =
+        (long) (settings.electionTimeout().min().toNanos() * (1 + 3 * random.nextDouble()));
     return """
     heartbeat-interval = %d ns
     election-timeout { min = %d ns, max = %d ns }

@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks the linearizability of histories of {@link Registers} in which no value is written twice to a key. Each result then identifies the write that it observed, so the check needs no search (Gibbons and Korach, Testing
- * Shared Memories, 1997).
+ * Checks the linearizability of histories of {@link Registers} in which no value is written twice
+ * to a key. Each result then identifies the write that it observed, so the check needs no search
+ * (Gibbons and Korach, Testing Shared Memories, 1997).
  */
 final class RegisterOrder {
   private static final String INITIAL_VALUE = "";
@@ -64,7 +65,10 @@ final class RegisterOrder {
     }
   }
 
-  /** Summarizes a set of operations by the operation that was called last and the operation that returned first. */
+  /**
+   * Summarizes a set of operations by the operation that was called last and the operation that
+   * returned first.
+   */
   private record Span(Operation lastCalled, Operation firstReturned) {
     private static final Span NONE = new Span(null, null);
 
@@ -83,7 +87,10 @@ final class RegisterOrder {
               : other.firstReturned);
     }
 
-    /** Whether every operation of this span was called before the first operation of {@code later} returned. */
+    /**
+     * Whether every operation of this span was called before the first operation of {@code later}
+     * returned.
+     */
     private boolean mayPrecede(Span later) {
       return this == NONE || later == NONE || later.firstReturned.returned() >= lastCalled.called();
     }
@@ -147,7 +154,8 @@ final class RegisterOrder {
    * does not count.
    */
   private List<Version> certainVersions() {
-    var all = new ArrayList<>(versions.values().stream().filter(Version::certainlyExisted).toList());
+    var all =
+        new ArrayList<>(versions.values().stream().filter(Version::certainlyExisted).toList());
     for (var i = 0; i < all.size(); i++) {
       var previousValue = all.get(i).previousValue;
       if (previousValue != null && !all.contains(version(previousValue))) {
@@ -168,7 +176,10 @@ final class RegisterOrder {
         var other = successors.put(version.previousValue, version);
         if (other != null) {
           throw violation(
-              "two writes have overwritten the same value: " + other.write + " and " + version.write);
+              "two writes have overwritten the same value: "
+                  + other.write
+                  + " and "
+                  + version.write);
         }
       }
     }
@@ -176,7 +187,9 @@ final class RegisterOrder {
   }
 
   /**
-   * Follows the chain of values that begins at {@code head}, in which each value has overwritten the previous one. Checks that the operations on these values can be in that order, and removes the values from {@code successors}. Returns the span of all their operations.
+   * Follows the chain of values that begins at {@code head}, in which each value has overwritten
+   * the previous one. Checks that the operations on these values can be in that order, and removes
+   * the values from {@code successors}. Returns the span of all their operations.
    */
   private Span chain(Version head, Map<String, Version> successors) {
     var all = Span.NONE;

@@ -41,7 +41,8 @@ class RegisterOrderTest {
   void lostWrite() {
     completed(new Put("k", "a"), "");
     completed(new Put("k", "b"), "");
-    assertThatThrownBy(this::requireLinearizable).hasMessageContaining("overwritten the same value");
+    assertThatThrownBy(this::requireLinearizable)
+        .hasMessageContaining("overwritten the same value");
   }
 
   @Test
@@ -51,7 +52,8 @@ class RegisterOrderTest {
     completed(new Get("k"), "a");
     completed(new Put("k", "b"), "a");
     completed(new Put("k", "c"), "a");
-    assertThatThrownBy(this::requireLinearizable).hasMessageContaining("overwritten the same value");
+    assertThatThrownBy(this::requireLinearizable)
+        .hasMessageContaining("overwritten the same value");
   }
 
   @Test
@@ -110,7 +112,10 @@ class RegisterOrderTest {
     assertThat(linearizable).isBetween(histories / 4, histories * 3 / 4);
   }
 
-  /** Generates a history of a few clients on one register. Some replies are lost, and some results are stale. */
+  /**
+   * Generates a history of a few clients on one register. Some replies are lost, and some results
+   * are stale.
+   */
   private static final class RandomHistory {
     private final SplittableRandom random;
     private final History history = new History();
@@ -155,7 +160,9 @@ class RegisterOrderTest {
       var chosen = pending.remove(random.nextInt(pending.size()));
       if (chosen.result() == null) {
         var result =
-            random.nextInt(12) == 0 ? pastValues.get(random.nextInt(pastValues.size())) : apply(chosen.command());
+            random.nextInt(12) == 0
+                ? pastValues.get(random.nextInt(pastValues.size()))
+                : apply(chosen.command());
         pending.add(new PendingCall(chosen.call(), chosen.command(), result));
       } else {
         chosen.call().returned(chosen.result());
@@ -165,7 +172,9 @@ class RegisterOrderTest {
     private OnKey command() {
       return switch (random.nextInt(4)) {
         case 0 -> new Get("k");
-        case 1 -> new CompareAndSet("k", pastValues.get(random.nextInt(pastValues.size())), "v" + ++written);
+        case 1 ->
+            new CompareAndSet(
+                "k", pastValues.get(random.nextInt(pastValues.size())), "v" + ++written);
         default -> new Put("k", "v" + ++written);
       };
     }

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A key-value state machine with string values, for tests of linearizability. Each command returns the key's previous value, so a checker can derive the order of the writes.
+ * A key-value state machine with string values, for tests of linearizability. Each command returns
+ * the key's previous value, so a checker can derive the order of the writes.
  */
 public final class Registers extends StateMachine<Registers.Contents> {
   /** A command or query that concerns one key. */
@@ -24,7 +25,10 @@ public final class Registers extends StateMachine<Registers.Contents> {
   /** Sets the value, and returns the previous one. */
   public record Put(String key, String value) implements OnKey, Command<String> {}
 
-  /** Sets the value if the current value equals {@code expected}. Returns the previous value in either case. */
+  /**
+   * Sets the value if the current value equals {@code expected}. Returns the previous value in
+   * either case.
+   */
   public record CompareAndSet(String key, String expected, String value)
       implements OnKey, Command<String> {}
 
@@ -86,7 +90,9 @@ public final class Registers extends StateMachine<Registers.Contents> {
       return this;
     }
 
-    /** Sets the number of client processes that use a {@code RaftGroup}, and returns this workload. */
+    /**
+     * Sets the number of client processes that use a {@code RaftGroup}, and returns this workload.
+     */
     public Workload withGroupClients(int count) {
       groupClients = count;
       return this;

@@ -18,7 +18,8 @@ public final class Request<R> {
   private StatusReply<R> reply;
 
   /**
-   * @param process the process to which the test handed the request, or null if the peer can't be reached. If the process ends before the reply, the outcome is unknown.
+   * @param process the process to which the test handed the request, or null if the peer can't be
+   *     reached. If the process ends before the reply, the outcome is unknown.
    */
   Request(Object message, Node process, History.Call call) {
     this.message = message;

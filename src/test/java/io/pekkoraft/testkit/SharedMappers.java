@@ -7,7 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperFactory;
 
 /**
- * Shares Jackson's object mappers between simulated nodes, because each new mapper would spend a long time analyzing the command classes again.
+ * Shares Jackson's object mappers between simulated nodes, because each new mapper would spend a
+ * long time analyzing the command classes again.
  */
 final class SharedMappers extends JacksonObjectMapperFactory {
   private final Map<String, ObjectMapper> mappers = new ConcurrentHashMap<>();

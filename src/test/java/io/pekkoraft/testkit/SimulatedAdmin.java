@@ -46,7 +46,8 @@ public final class SimulatedAdmin {
   }
 
   /**
-   * Asks the peer to skip the first committed entry that it has not applied, and does not wait. Does nothing unless the peer is the leader and has such an entry.
+   * Asks the peer to skip the first committed entry that it has not applied, and does not wait.
+   * Does nothing unless the peer is the leader and has such an entry.
    */
   public void skipEntry(PeerId peer) {
     cluster.<RaftStatus>ask(
@@ -56,7 +57,9 @@ public final class SimulatedAdmin {
           if (status.isLeader() && status.commitIndex().isAfter(status.lastApplied())) {
             var firstUnapplied = status.lastApplied().next();
             cluster.<StatusReply<LogPosition>>ask(
-                peer, replyTo -> new SkipEntry(firstUnapplied, replyTo), reply -> recordReply(peer, reply));
+                peer,
+                replyTo -> new SkipEntry(firstUnapplied, replyTo),
+                reply -> recordReply(peer, reply));
           }
         });
   }
@@ -84,7 +87,8 @@ public final class SimulatedAdmin {
     }
     return () ->
         replies.isEmpty() && node.filter(Node::isAlive).isEmpty()
-            ? Optional.of(StatusReply.error(new OutcomeUnknown(peer + " stopped before it replied.")))
+            ? Optional.of(
+                StatusReply.error(new OutcomeUnknown(peer + " stopped before it replied.")))
             : replies.stream().findFirst();
   }
 
@@ -97,7 +101,8 @@ public final class SimulatedAdmin {
    * @param learners the peers that become learners
    */
   public void changeMembership(Set<PeerId> add, Set<PeerId> remove, Set<PeerId> learners) {
-    var requestsByTerm = new TreeMap<Term, Supplier<Optional<StatusReply<VersionedConfiguration>>>>();
+    var requestsByTerm =
+        new TreeMap<Term, Supplier<Optional<StatusReply<VersionedConfiguration>>>>();
     cluster.await(
         "the change is committed (add %s, remove %s, learners %s)".formatted(add, remove, learners),
         Duration.ofMinutes(1),

@@ -158,8 +158,8 @@ public final class SimulatedClient {
   }
 
   /**
-   * Sends a query with session consistency and does not wait for the reply. The result reflects at least the
-   * earlier writes and session reads of this client.
+   * Sends a query with session consistency and does not wait for the reply. The result reflects at
+   * least the earlier writes and session reads of this client.
    */
   public <R> Request<R> readInSession(Query<R> query) {
     var request = new Request<R>(query, node, sessionReads.called(node.peer(), query));

@@ -38,7 +38,8 @@ final class SimulatedFailureDetector {
       var from = detector.node.peer();
       for (var to : List.copyOf(detectors.keySet())) {
         if (!to.equals(from)) {
-          network.carryHeartbeat(from, to, () -> detectors.get(to).receive(from, detector.node.uid()));
+          network.carryHeartbeat(
+              from, to, () -> detectors.get(to).receive(from, detector.node.uid()));
         }
       }
       detector.notifyWatcher();

@@ -19,7 +19,8 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The snapshots on a simulated disk. A committed snapshot survives a power loss. A partly received snapshot survives a crash of the process. A partly written snapshot survives neither.
+ * The snapshots on a simulated disk. A committed snapshot survives a power loss. A partly received
+ * snapshot survives a crash of the process. A partly written snapshot survives neither.
  */
 final class SimulatedSnapshots implements SnapshotStore {
   private final BooleanSupplier isFull;
@@ -145,7 +146,8 @@ final class SimulatedSnapshots implements SnapshotStore {
   }
 
   List<SnapshotMeta> committed() {
-    return new ArrayList<>(committed.descendingMap().values().stream().map(Committed::meta).toList());
+    return new ArrayList<>(
+        committed.descendingMap().values().stream().map(Committed::meta).toList());
   }
 
   @Override

@@ -16,7 +16,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Runs a test on a simulated cluster. The seed determines everything that happens. Instances are immutable: each method that configures the simulation returns a changed copy.
+ * Runs a test on a simulated cluster. The seed determines everything that happens. Instances are
+ * immutable: each method that configures the simulation returns a changed copy.
  *
  * <p>A run that fails is repeated with the same seed, to record its last events for the error
  * message.
@@ -101,7 +102,8 @@ public final class Simulation {
    * specification. The state machine's results must not depend on log positions.
    *
    * @param type the common type of all commands and queries
-   * @param key returns the key of a command or query. A request must not read or change any key but its own.
+   * @param key returns the key of a command or query. A request must not read or change any key but
+   *     its own.
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
     return checkHistory(Linearizability.of(machine.get()).perKey(type, key)::requireLinearizable);

@@ -25,7 +25,10 @@ class SimulationTest {
         .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(10), n -> new Mark("c" + n)));
   }
 
-  /** Prints the hash of one run. {@link #deterministicOverProcesses} runs this in a separate process. */
+  /**
+   * Prints the hash of one run. {@link #deterministicOverProcesses} runs this in a separate
+   * process.
+   */
   public static void main(String[] args) {
     System.out.println("hash " + story(7).hash());
   }
@@ -76,8 +79,7 @@ class SimulationTest {
   }
 
   @Test
-  @DisplayName(
-      "a failure that does not recur in the second run is reported as nondeterminism")
+  @DisplayName("a failure that does not recur in the second run is reported as nondeterminism")
   void notDeterministic() {
     var runs = new AtomicInteger();
     assertThatThrownBy(
@@ -93,8 +95,7 @@ class SimulationTest {
   }
 
   @Test
-  @DisplayName(
-      "a failure that differs in the second run is reported as nondeterminism")
+  @DisplayName("a failure that differs in the second run is reported as nondeterminism")
   void differentFailure() {
     var runs = new AtomicInteger();
     assertThatThrownBy(

@@ -21,7 +21,10 @@ class SkipEntryTest {
   private static final int COMMANDS_PER_FAILURE = 30;
   private static final Duration SKIP_INTERVAL = Duration.ofMillis(50);
 
-  /** Counts commands, and throws a {@link StackOverflowError} for each command whose text begins with "overflow". */
+  /**
+   * Counts commands, and throws a {@link StackOverflowError} for each command whose text begins
+   * with "overflow".
+   */
   private static final class OverflowOnCommand extends StateMachine<Integer> {
     @Override
     public Integer emptyState() {
@@ -75,7 +78,9 @@ class SkipEntryTest {
     }
   }
 
-  /** Acts like an operator who periodically asks the leader to skip any entry that it can't apply. */
+  /**
+   * Acts like an operator who periodically asks the leader to skip any entry that it can't apply.
+   */
   private static void keepSkippingFailedEntries(Cluster cluster) {
     cluster.lastLeader().ifPresent(cluster.admin()::skipEntry);
     cluster.later(SKIP_INTERVAL, () -> keepSkippingFailedEntries(cluster));

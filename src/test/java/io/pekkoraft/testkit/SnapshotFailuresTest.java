@@ -167,7 +167,9 @@ class SnapshotFailuresTest {
   }
 
   @Test
-  @DisplayName("a follower catches up although it crashes at a random step of installing a snapshot under load")
+  @DisplayName(
+      "a follower catches up although it crashes at a random step of installing a snapshot under"
+          + " load")
   void crashDuringInstall() {
     overSeeds(
         3,

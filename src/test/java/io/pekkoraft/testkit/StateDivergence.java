@@ -1,6 +1,9 @@
 package io.pekkoraft.testkit;
 
-/** Reports that the same commands led to different states, or that the state read from a snapshot differs from the state that was written. */
+/**
+ * Reports that the same commands led to different states, or that the state read from a snapshot
+ * differs from the state that was written.
+ */
 final class StateDivergence extends AssertionError {
   private static final long serialVersionUID = 1L;
 

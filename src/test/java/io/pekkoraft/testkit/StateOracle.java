@@ -31,8 +31,8 @@ final class StateOracle {
   private record FirstState(PeerId peer, Object state, int size) {}
 
   /**
-   * @param afterEachCommand whether to compare after each command, so that the error can name the first
-   *     command after which the states differ
+   * @param afterEachCommand whether to compare after each command, so that the error can name the
+   *     first command after which the states differ
    */
   StateOracle(boolean afterEachCommand, Consumer<AssertionError> onViolation) {
     this.afterEachCommand = afterEachCommand;
@@ -41,9 +41,18 @@ final class StateOracle {
 
   /** Compares the state of a peer after the command at {@code index} with that of other peers. */
   <S> void applied(
-      PeerId peer, LogIndex index, Command<?> command, ObservedState<S> observed, SnapshotFormat<S> format) {
+      PeerId peer,
+      LogIndex index,
+      Command<?> command,
+      ObservedState<S> observed,
+      SnapshotFormat<S> format) {
     if (afterEachCommand) {
-      compare(peer, index, observed, format, "The states first differ after " + command + " at index " + index);
+      compare(
+          peer,
+          index,
+          observed,
+          format,
+          "The states first differ after " + command + " at index " + index);
     } else if (index.value() % ENTRIES_PER_COMPARISON == 0) {
       compare(
           peer,
@@ -56,11 +65,20 @@ final class StateOracle {
 
   /** Compares the state of a peer at the end of the run with that of other peers. */
   <S> void compareFinalState(PeerId peer, ObservedState<S> observed, SnapshotFormat<S> format) {
-    compare(peer, observed.commandHistory().lastIndex(), observed, format, "The states differ at the end of the run");
+    compare(
+        peer,
+        observed.commandHistory().lastIndex(),
+        observed,
+        format,
+        "The states differ at the end of the run");
   }
 
   private <S> void compare(
-      PeerId peer, LogIndex index, ObservedState<S> observed, SnapshotFormat<S> format, String when) {
+      PeerId peer,
+      LogIndex index,
+      ObservedState<S> observed,
+      SnapshotFormat<S> format,
+      String when) {
     var size = observed.commandHistory().size();
     var other = firstStates.putIfAbsent(index, new FirstState(peer, observed.state(), size));
     if (other == null || areEqual(other.state(), observed.state(), format)) {

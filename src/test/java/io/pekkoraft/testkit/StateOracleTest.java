@@ -28,7 +28,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class StateOracleTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** Creates state machines that apply {@code next} to the state for each command. They always reply 0, so only their states can differ. */
+  /**
+   * Creates state machines that apply {@code next} to the state for each command. They always reply
+   * 0, so only their states can differ.
+   */
   private record MachineFactory<S>(S empty, Function<S, S> next) {
     StateMachine<S> create() {
       return new StateMachine<>() {
@@ -126,7 +129,8 @@ class StateOracleTest {
   @Test
   @DisplayName("a state that can't be written to a snapshot is reported when the group starts")
   void notSerializable() {
-    assertThatThrownBy(runWithChaos(new NotSerializable(0), state -> new NotSerializable(state.number() + 1)))
+    assertThatThrownBy(
+            runWithChaos(new NotSerializable(0), state -> new NotSerializable(state.number() + 1)))
         .hasMessageContaining("A snapshot of the state can't be written")
         .hasMessageContaining("a record that implements CborSerializable");
   }
@@ -145,7 +149,9 @@ class StateOracleTest {
     assertThatThrownBy(
             () ->
                 Simulation.of(
-                        new MachineFactory<>(new IncrementedOnRead(0), state -> new IncrementedOnRead(state.number() + 1))
+                        new MachineFactory<>(
+                                new IncrementedOnRead(0),
+                                state -> new IncrementedOnRead(state.number() + 1))
                             ::create)
                     .settings("snapshots { min-entries = 2, max-entries = 2, keep-entries = 0 }")
                     .run(

@@ -8,7 +8,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import scala.runtime.BoxedUnit;
 
-/** Creates an actor reference without an actor: each message is passed to a function at once, on the sender's thread. */
+/**
+ * Creates an actor reference without an actor: each message is passed to a function at once, on the
+ * sender's thread.
+ */
 final class StubActorRef {
   private StubActorRef() {}
 

@@ -12,7 +12,8 @@ import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
- * An {@link EntityRef} for tests, which sends its commands to a given actor, such as a test probe, instead of to an entity.
+ * An {@link EntityRef} for tests, which sends its commands to a given actor, such as a test probe,
+ * instead of to an entity.
  *
  * @param actor receives the commands
  */

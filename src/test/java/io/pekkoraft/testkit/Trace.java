@@ -7,7 +7,10 @@ import java.util.Locale;
 import java.util.function.Supplier;
 import org.apache.pekko.dispatch.Mailbox;
 
-/** Hashes all events of a simulated run, so that two runs can be compared. Optionally keeps the last events as text, for a failure message. */
+/**
+ * Hashes all events of a simulated run, so that two runs can be compared. Optionally keeps the last
+ * events as text, for a failure message.
+ */
 final class Trace {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
   private static final long FNV_PRIME = 0x100000001b3L;
@@ -41,7 +44,8 @@ final class Trace {
 
   /** The virtual time of the last step, as a line of an error message. */
   String lastStepTime() {
-    return String.format(Locale.ROOT, "%nat %.6f s of virtual time", lastStepNanos / NANOS_PER_SECOND);
+    return String.format(
+        Locale.ROOT, "%nat %.6f s of virtual time", lastStepNanos / NANOS_PER_SECOND);
   }
 
   List<String> lines() {

@@ -9,7 +9,10 @@ import org.apache.pekko.event.LoggingAdapter;
 import scala.concurrent.ExecutionContext;
 import scala.concurrent.duration.FiniteDuration;
 
-/** A Pekko scheduler that runs in virtual time. Delays are measured on the node's own clock, which may drift. */
+/**
+ * A Pekko scheduler that runs in virtual time. Delays are measured on the node's own clock, which
+ * may drift.
+ */
 public final class VirtualScheduler extends AbstractScheduler {
   private static final double MAX_FREQUENCY_HZ = 1e6;
 

@@ -15,8 +15,8 @@ import scala.concurrent.CanAwait;
 import scala.concurrent.ExecutionContext;
 
 /**
- * The single-threaded event loop of a simulation. The seed determines which of the runnable tasks is
- * next. Virtual time advances only when no task can run, so a task takes no time unless {@link
+ * The single-threaded event loop of a simulation. The seed determines which of the runnable tasks
+ * is next. Virtual time advances only when no task can run, so a task takes no time unless {@link
  * Node#addTaskTime} is called.
  */
 final class World {
@@ -83,7 +83,8 @@ final class World {
   Cancellable schedule(
       Node node, long nanos, long periodNanos, Runnable action, ExecutionContext executor) {
     requireOwnThread("a timer");
-    var event = new Event(node, now + Math.max(0, nanos), nextEventNumber++, periodNanos, action, executor);
+    var event =
+        new Event(node, now + Math.max(0, nanos), nextEventNumber++, periodNanos, action, executor);
     events.add(event);
     return event;
   }
@@ -126,7 +127,12 @@ final class World {
     private Cancellable next;
 
     private Event(
-        Node node, long at, long number, long periodNanos, Runnable action, ExecutionContext executor) {
+        Node node,
+        long at,
+        long number,
+        long periodNanos,
+        Runnable action,
+        ExecutionContext executor) {
       this.node = node;
       this.at = at;
       this.number = number;
@@ -216,7 +222,8 @@ final class World {
   private void throwFailure() {
     if (foreignThreadError != null) {
       throw new IllegalStateException(
-          "A thread outside the simulation has scheduled work. A test must not start threads or use thread pools.",
+          "A thread outside the simulation has scheduled work. A test must not start threads or use"
+              + " thread pools.",
           foreignThreadError);
     }
     if (failure instanceof RuntimeException e) {
@@ -302,7 +309,10 @@ final class World {
     }
   }
 
-  /** Runs {@code body}. Whenever it waits for a future, runs the queued tasks first, because the simulation has no other thread that could complete the future. */
+  /**
+   * Runs {@code body}. Whenever it waits for a future, runs the queued tasks first, because the
+   * simulation has no other thread that could complete the future.
+   */
   private <T> T runOthersDuring(Supplier<T> body) {
     var runningOthers =
         new BlockContext() {

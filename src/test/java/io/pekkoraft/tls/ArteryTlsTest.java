@@ -50,7 +50,8 @@ class ArteryTlsTest {
   }
 
   /**
-   * Stops the newest actor system first, because a node with TLS would otherwise wait during its shutdown for a node without TLS.
+   * Stops the newest actor system first, because a node with TLS would otherwise wait during its
+   * shutdown for a node without TLS.
    */
   @AfterEach
   void stopNodes() {
@@ -113,7 +114,8 @@ class ArteryTlsTest {
   }
 
   @Test
-  @DisplayName("a node with a certificate of another authority has no access, even with a member's name")
+  @DisplayName(
+      "a node with a certificate of another authority has no access, even with a member's name")
   void otherAuthority() {
     var others = Certificates.in(directory.resolve("theirs"), "--node", "n2=127.0.0.1");
     requireNoAccess(startNode(others.settings("n2")));
@@ -137,7 +139,9 @@ class ArteryTlsTest {
       "a connection without a certificate is closed, and one with a member's certificate is not")
   void connectionNeedsCertificate() throws Exception {
     var memberContext = certificates.of("n2").context();
-    assertThat(staysOpen(memberContext, Duration.ofSeconds(1))).as("open with a certificate").isTrue();
+    assertThat(staysOpen(memberContext, Duration.ofSeconds(1)))
+        .as("open with a certificate")
+        .isTrue();
     assertThat(staysOpen(withoutCertificate(), TIMEOUT)).as("open without a certificate").isFalse();
   }
 
@@ -148,7 +152,10 @@ class ArteryTlsTest {
     return context;
   }
 
-  /** Whether the node keeps a new connection open. This takes a read, because in TLS 1.3 a client completes its handshake before it learns that its certificate was refused. */
+  /**
+   * Whether the node keeps a new connection open. This takes a read, because in TLS 1.3 a client
+   * completes its handshake before it learns that its certificate was refused.
+   */
   private boolean staysOpen(SSLContext context, Duration readTimeout) throws IOException {
     var port = node.system().address().getPort().orElseThrow();
     try (var socket =

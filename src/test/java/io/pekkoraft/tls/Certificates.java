@@ -16,7 +16,10 @@ public final class Certificates {
     this.directory = directory;
   }
 
-  /** Runs {@code tools/make-certificates} with these options. It creates the certificates in this directory, and an authority if the directory has none. */
+  /**
+   * Runs {@code tools/make-certificates} with these options. It creates the certificates in this
+   * directory, and an authority if the directory has none.
+   */
   public static Certificates in(Path directory, String... options) {
     var result = run(directory, options);
     assertThat(result.exitCode()).describedAs(result.output()).isZero();

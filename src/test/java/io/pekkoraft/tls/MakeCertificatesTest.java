@@ -26,7 +26,9 @@ class MakeCertificatesTest {
   }
 
   @Test
-  @DisplayName("a node's certificate names the node and the cluster, and a client's certificate names the client")
+  @DisplayName(
+      "a node's certificate names the node and the cluster, and a client's certificate names the"
+          + " client")
   void subjects() throws Exception {
     Certificates.in(directory, "--node", "n1=10.0.0.1,n1.example.com", "--client", "alice");
     var node = certificate(directory.resolve("n1.crt"));
@@ -93,7 +95,8 @@ class MakeCertificatesTest {
       })
   void refuses(String options) {
     var outputDirectory = directory.resolve("made");
-    var run = Certificates.run(outputDirectory, options.isEmpty() ? new String[0] : options.split(" "));
+    var run =
+        Certificates.run(outputDirectory, options.isEmpty() ? new String[0] : options.split(" "));
     assertThat(run.exitCode()).isEqualTo(1);
     assertThat(run.output()).startsWith("make-certificates: ");
     assertThat(outputDirectory).doesNotExist();

@@ -40,12 +40,15 @@ class TlsSettingsTest {
     assertThatThrownBy(
             () ->
                 TlsSettings.of(
-                    configWith("pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
+                    configWith(
+                        "pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.tls.certificate");
     var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
     assertThatThrownBy(
-            () -> TlsSettings.of(configWith(certificates.settings("n1") + ", pekko-raft.tls.reload-after = 0s")))
+            () ->
+                TlsSettings.of(
+                    configWith(certificates.settings("n1") + ", pekko-raft.tls.reload-after = 0s")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("reload-after");
   }
@@ -111,7 +114,8 @@ class TlsSettingsTest {
   @Test
   @DisplayName("a private key that belongs to another certificate is refused")
   void wrongKey() {
-    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1", "--node", "n2=127.0.0.1");
+    var certificates =
+        Certificates.in(directory, "--node", "n1=127.0.0.1", "--node", "n2=127.0.0.1");
     var n1 = certificates.of("n1");
     var mixed = new TlsFiles(n1.certificate(), certificates.of("n2").privateKey(), n1.authority());
     assertThatThrownBy(mixed::context)

@@ -5,7 +5,9 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** A trust manager that accepts every certificate, for test clients that do not verify the server. */
+/**
+ * A trust manager that accepts every certificate, for test clients that do not verify the server.
+ */
 final class TrustAllCertificates extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) {}

@@ -1,11 +1,14 @@
 package io.pekkoraft.internal.snapshot;
 
 /**
- * A follower's reply to a {@link SnapshotChunk}, which reports how much of the snapshot the follower has received.
+ * A follower's reply to a {@link SnapshotChunk}, which reports how much of the snapshot the
+ * follower has received.
  *
  * @param round the {@link SnapshotChunk#round} of the chunk that is answered
- * @param accepted the number of bytes that the follower has accepted, which is the offset of the next expected byte
- * @param written the number of accepted bytes that the follower has written to its file; for {@link Decision#INSTALLED}, the length of the snapshot
+ * @param accepted the number of bytes that the follower has accepted, which is the offset of the
+ *     next expected byte
+ * @param written the number of accepted bytes that the follower has written to its file; for {@link
+ *     Decision#INSTALLED}, the length of the snapshot
  * @param decision how the follower has handled the chunk
  */
 public record SnapshotAck(

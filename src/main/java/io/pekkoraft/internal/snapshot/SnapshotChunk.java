@@ -3,10 +3,11 @@ package io.pekkoraft.internal.snapshot;
 import io.pekkoraft.Bytes;
 
 /**
- * A chunk of a snapshot for a follower (InstallSnapshot, Figure 13 of the Raft paper). A chunk without content is a probe, which asks
- * for the follower's progress.
+ * A chunk of a snapshot for a follower (InstallSnapshot, Figure 13 of the Raft paper). A chunk
+ * without content is a probe, which asks for the follower's progress.
  *
- * @param round increases whenever the leader resumes the transfer after a gap or a timeout. The reply repeats the round, so that the leader recognizes outdated replies
+ * @param round increases whenever the leader resumes the transfer after a gap or a timeout. The
+ *     reply repeats the round, so that the leader recognizes outdated replies
  * @param offset the offset of {@code content} in the snapshot, in bytes
  * @param checksum the CRC-32C of {@code content}
  */

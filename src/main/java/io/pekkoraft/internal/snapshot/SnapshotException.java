@@ -15,7 +15,8 @@ public final class SnapshotException extends RuntimeException {
   }
 
   /**
-   * Describes a failure for a log line. Returns the message of a {@code SnapshotException} or {@link ApplicationFailure}, and the type and message of any other exception.
+   * Describes a failure for a log line. Returns the message of a {@code SnapshotException} or
+   * {@link ApplicationFailure}, and the type and message of any other exception.
    */
   public static String reason(Exception failure) {
     return failure instanceof SnapshotException || failure instanceof ApplicationFailure

@@ -5,7 +5,9 @@ import java.util.Comparator;
 import java.util.Locale;
 
 /**
- * Identifies the content of a snapshot. Two peers may serialize the same state differently, so the position alone is not enough: a transfer can be resumed only with a snapshot that also has the same checksum.
+ * Identifies the content of a snapshot. Two peers may serialize the same state differently, so the
+ * position alone is not enough: a transfer can be resumed only with a snapshot that also has the
+ * same checksum.
  *
  * @param position the position of the last entry that the snapshot includes (§7)
  * @param checksum the CRC-32C of the whole content

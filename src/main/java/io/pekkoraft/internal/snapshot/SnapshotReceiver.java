@@ -188,7 +188,8 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * The reply to {@code chunk} if the peer has already stored all entries that the snapshot includes.
+   * The reply to {@code chunk} if the peer has already stored all entries that the snapshot
+   * includes.
    */
   public static SnapshotAck replyInstalled(SnapshotChunk chunk) {
     var length = chunk.meta().length();

@@ -25,6 +25,7 @@ public final class SnapshotSender {
 
   /** See {@link SnapshotChunk#round}. */
   private long round;
+
   private int ticksWithoutReply;
   private boolean hasTimedOut;
 
@@ -149,7 +150,10 @@ public final class SnapshotSender {
     return 0 <= ack.written() && ack.written() <= ack.accepted() && ack.accepted() <= meta.length();
   }
 
-  /** Counts the ticks without a reply, and schedules a new probe after {@code resendAfterHeartbeats} ticks. Call this method about once per heartbeat interval. */
+  /**
+   * Counts the ticks without a reply, and schedules a new probe after {@code resendAfterHeartbeats}
+   * ticks. Call this method about once per heartbeat interval.
+   */
   public void tick() {
     ticksWithoutReply++;
     if (ticksWithoutReply >= limits.resendAfterHeartbeats() && !isInstalled()) {

@@ -5,7 +5,9 @@ import io.pekkoraft.LogPosition;
 import java.util.Collection;
 
 /**
- * Stores the snapshots of a peer (§7). A committed snapshot is complete, durable and immutable. An uncommitted snapshot is never used. The peer's journal records which committed snapshot is the current one.
+ * Stores the snapshots of a peer (§7). A committed snapshot is complete, durable and immutable. An
+ * uncommitted snapshot is never used. The peer's journal records which committed snapshot is the
+ * current one.
  *
  * <p>The methods may block for disk I/O, so they must not be called on the peer's thread. Different
  * snapshots may be used on different threads; each {@link Writing}, {@link Receiving} and {@link
@@ -15,7 +17,8 @@ import java.util.Collection;
  */
 public interface SnapshotStore extends AutoCloseable {
   /**
-   * Starts a snapshot of this peer's own state. Unlike a received snapshot, it can't be resumed after an interruption.
+   * Starts a snapshot of this peer's own state. Unlike a received snapshot, it can't be resumed
+   * after an interruption.
    */
   Writing write(LogPosition position, Bytes configuration);
 
@@ -80,7 +83,8 @@ public interface SnapshotStore extends AutoCloseable {
   /** A committed snapshot that can be read in any order. */
   interface Reading extends AutoCloseable {
     /**
-     * Reads {@code max} bytes at {@code offset}, or fewer if the content ends earlier. The result is empty if {@code offset} is at or after the end.
+     * Reads {@code max} bytes at {@code offset}, or fewer if the content ends earlier. The result
+     * is empty if {@code offset} is at or after the end.
      */
     Bytes read(long offset, int max);
 

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.snapshot;
 import io.pekkoraft.Term;
 
 /**
- * Identifies one transfer of a snapshot from a leader to a follower. Each chunk and each reply names its transfer,
- * so that late messages of an earlier transfer are ignored.
+ * Identifies one transfer of a snapshot from a leader to a follower. Each chunk and each reply
+ * names its transfer, so that late messages of an earlier transfer are ignored.
  *
  * @param number increases with each transfer that the leader of {@code term} starts
  */

@@ -13,7 +13,8 @@ public final class ApplicationCode {
     T run() throws Exception;
   }
 
-  /** Runs {@code code} and returns its result.
+  /**
+   * Runs {@code code} and returns its result.
    *
    * @throws ApplicationFailure if {@code code} throws anything
    */
@@ -31,7 +32,8 @@ public final class ApplicationCode {
   }
 
   /**
-   * Thrown when the application's code throws anything. The cause is the original exception; the message describes that exception and is truncated if it is very long.
+   * Thrown when the application's code throws anything. The cause is the original exception; the
+   * message describes that exception and is truncated if it is very long.
    */
   public static final class ApplicationFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -50,7 +52,8 @@ public final class ApplicationCode {
     }
 
     /**
-     * Whether other peers are expected to fail in the same way. False for failures that depend on this process, such as a stack overflow, too little memory, a missing class or an interrupt.
+     * Whether other peers are expected to fail in the same way. False for failures that depend on
+     * this process, such as a stack overflow, too little memory, a missing class or an interrupt.
      */
     public boolean isDeterministic() {
       return deterministic;
@@ -70,7 +73,9 @@ public final class ApplicationCode {
     }
 
     private static String shortened(String message) {
-      return message.length() <= MAX_MESSAGE_LENGTH ? message : message.substring(0, MAX_MESSAGE_LENGTH) + "…";
+      return message.length() <= MAX_MESSAGE_LENGTH
+          ? message
+          : message.substring(0, MAX_MESSAGE_LENGTH) + "…";
     }
 
     /** An error may have no message, so the description includes where it was thrown. */

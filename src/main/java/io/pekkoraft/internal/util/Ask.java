@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to actors of the same actor system and waits for the replies. Unlike in Pekko's
- * ask pattern, a request needs no temporary actor and no timer of its own. Only actors of this actor system can reply, because {@code replyTo} has no address.
+ * ask pattern, a request needs no temporary actor and no timer of its own. Only actors of this
+ * actor system can reply, because {@code replyTo} has no address.
  */
 public final class Ask implements Extension {
   private static final ExtensionKey<Ask> ID = new ExtensionKey<>(Ask::new);
@@ -51,14 +52,18 @@ public final class Ask implements Extension {
     return clock.getAsLong();
   }
 
-  /** For simulations: measures timeouts with the given clock, and never runs callbacks on a thread outside the actor system. */
+  /**
+   * For simulations: measures timeouts with the given clock, and never runs callbacks on a thread
+   * outside the actor system.
+   */
   public void simulate(LongSupplier nanoTime) {
     clock = nanoTime;
     CallbackExecutor.get(system).useAfterTermination(Runnable::run);
   }
 
   /**
-   * Asks an actor. Callbacks on the returned future may block, because they run on {@code pekko-raft.client-dispatcher}.
+   * Asks an actor. Callbacks on the returned future may block, because they run on {@code
+   * pekko-raft.client-dispatcher}.
    *
    * @return the reply; fails with a {@link TimeoutException} after {@code timeout}, or at once if
    *     the actor has stopped
@@ -95,7 +100,8 @@ public final class Ask implements Extension {
     };
   }
 
-  /** Asks an actor, and runs {@code callback} on {@code executor}.
+  /**
+   * Asks an actor, and runs {@code callback} on {@code executor}.
    *
    * @param callback called once, with the reply or with a {@link TimeoutException}
    */

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}. One task of the dispatcher runs many callbacks. A separate task for each callback would cost more than most callbacks do.
+ * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}. One task of the dispatcher
+ * runs many callbacks. A separate task for each callback would cost more than most callbacks do.
  *
  * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
  * an additional task runs them. After the actor system has terminated, callbacks run in the common
@@ -41,7 +42,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private volatile boolean hasTerminated;
 
   /**
-   * Whether callbacks that were queued when the backlog check was scheduled are still waiting. If so, the check starts an additional task.
+   * Whether callbacks that were queued when the backlog check was scheduled are still waiting. If
+   * so, the check starts an additional task.
    */
   private volatile boolean hasBacklog;
 
@@ -58,7 +60,10 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     return system.dispatchers().lookup(CLIENTS);
   }
 
-  /** Sets the executor that runs callbacks after the actor system has terminated. Simulations use this method, because they have only one thread. */
+  /**
+   * Sets the executor that runs callbacks after the actor system has terminated. Simulations use
+   * this method, because they have only one thread.
+   */
   void useAfterTermination(Executor executor) {
     afterTermination = executor;
   }

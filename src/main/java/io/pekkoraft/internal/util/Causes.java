@@ -7,16 +7,16 @@ import java.util.stream.Stream;
 
 /** Finds the causes of an exception. */
 public final class Causes {
-  /**
-   * Limits the search, because a chain of causes may contain a cycle.
-   */
+  /** Limits the search, because a chain of causes may contain a cycle. */
   private static final int MAX_CHAIN_LENGTH = 100;
 
   private Causes() {}
 
   /** The exception, its cause, the cause of that, and so on; at most 100 exceptions. */
   public static List<Throwable> of(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CHAIN_LENGTH).toList();
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CHAIN_LENGTH)
+        .toList();
   }
 
   /**

@@ -6,7 +6,8 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * An {@link ExtensionId} that creates its Pekko extension with a function. The extension exists once in each actor system and is created at its first use.
+ * An {@link ExtensionId} that creates its Pekko extension with a function. The extension exists
+ * once in each actor system and is created at its first use.
  */
 public final class ExtensionKey<T extends Extension> extends ExtensionId<T> {
   private final Function<ActorSystem<?>, T> creator;

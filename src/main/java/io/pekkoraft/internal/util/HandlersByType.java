@@ -5,7 +5,8 @@ import java.util.Map;
 
 /**
  * The handlers of an application's commands or queries, by type. A handler for the exact class
- * takes precedence; otherwise the handlers for supertypes are tried in the order in which they were added.
+ * takes precedence; otherwise the handlers for supertypes are tried in the order in which they were
+ * added.
  */
 public final class HandlersByType<Handler> {
   private final String messageKind;
@@ -41,7 +42,8 @@ public final class HandlersByType<Handler> {
     }
   }
 
-  /** Returns the handler for a command or query.
+  /**
+   * Returns the handler for a command or query.
    *
    * @throws IllegalArgumentException if no handler was added for the type of {@code message}
    */

@@ -3,7 +3,8 @@ package io.pekkoraft.internal.util;
 import java.util.regex.Pattern;
 
 /**
- * Validates names that are also used as directory names. A valid name consists of ASCII letters, digits, dots, hyphens and underscores, and is neither {@code .} nor {@code ..}.
+ * Validates names that are also used as directory names. A valid name consists of ASCII letters,
+ * digits, dots, hyphens and underscores, and is neither {@code .} nor {@code ..}.
  *
  * @param subject the start of the error message, such as {@code A group name}
  * @param maxLength the maximum length, in characters

@@ -24,8 +24,10 @@ public enum OptionalDependency {
   private final List<String> classNames;
 
   /**
-   * @param artifact the Maven group id and artifact id of the dependency, and its version if that matters
-   * @param classNames classes that can be loaded only if the dependency and its transitive dependencies are present
+   * @param artifact the Maven group id and artifact id of the dependency, and its version if that
+   *     matters
+   * @param classNames classes that can be loaded only if the dependency and its transitive
+   *     dependencies are present
    */
   OptionalDependency(String artifact, String... classNames) {
     this.artifact = artifact;

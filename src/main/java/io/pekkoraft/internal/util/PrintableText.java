@@ -8,7 +8,8 @@ public final class PrintableText {
   private PrintableText() {}
 
   /**
-   * Returns the text as one line. Control characters, line separators, bidirectional controls and unpaired surrogates are replaced with Java escape sequences.
+   * Returns the text as one line. Control characters, line separators, bidirectional controls and
+   * unpaired surrogates are replaced with Java escape sequences.
    */
   public static String line(String text) {
     return escape(text, false);

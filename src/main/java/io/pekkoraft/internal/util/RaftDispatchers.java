@@ -5,7 +5,8 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * The dispatchers that the library uses. They are separate from the default dispatcher, so that an application that blocks the default dispatcher does not stall any group.
+ * The dispatchers that the library uses. They are separate from the default dispatcher, so that an
+ * application that blocks the default dispatcher does not stall any group.
  */
 public final class RaftDispatchers {
   /** For peers, and for other actors and callbacks that must not block. */

@@ -22,7 +22,10 @@ public final class SettingsReader {
   private SettingsReader() {}
 
   /**
-   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is read from {@code max-pending}, and {@code maxPendingBytes} from {@code max-pending-size}. A component that is a record is read from a subsection. An {@code Optional} component is a duration that can be {@code off}.
+   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is
+   * read from {@code max-pending}, and {@code maxPendingBytes} from {@code max-pending-size}. A
+   * component that is a record is read from a subsection. An {@code Optional} component is a
+   * duration that can be {@code off}.
    *
    * @param raftConfig the section {@code pekko-raft}
    * @param section the path of the record's section, relative to {@code raftConfig}

@@ -11,7 +11,8 @@ public final class Sha256 {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("This Java runtime lacks SHA-256. Use a runtime that provides it.", e);
+      throw new IllegalStateException(
+          "This Java runtime lacks SHA-256. Use a runtime that provides it.", e);
     }
   }
 }

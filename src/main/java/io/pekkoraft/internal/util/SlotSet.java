@@ -24,7 +24,9 @@ final class SlotSet<T extends SlotSet.Element> {
   private final Set<T> overflow = ConcurrentHashMap.newKeySet();
 
   /**
-   * The cursor of each thread, with which the thread fills consecutive slots. Another thread usually removes the objects in the same order. Many objects therefore share one transfer of a cache line between the two cores.
+   * The cursor of each thread, with which the thread fills consecutive slots. Another thread
+   * usually removes the objects in the same order. Many objects therefore share one transfer of a
+   * cache line between the two cores.
    */
   private final ThreadLocal<Cursor> cursors = ThreadLocal.withInitial(Cursor::new);
 
@@ -59,7 +61,8 @@ final class SlotSet<T extends SlotSet.Element> {
   }
 
   /**
-   * Calls {@code action} for each object that was added before this call and is not removed during the call.
+   * Calls {@code action} for each object that was added before this call and is not removed during
+   * the call.
    */
   void forEach(Consumer<T> action) {
     for (var slot = 0; slot < SLOTS; slot++) {

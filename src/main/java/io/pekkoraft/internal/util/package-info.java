@@ -1,5 +1,7 @@
 /**
- * Small utilities that several packages share: asking actors, dispatchers, calling the application's code, reading settings, and validating and escaping text. They implement no part of the Raft algorithm.
+ * Small utilities that several packages share: asking actors, dispatchers, calling the
+ * application's code, reading settings, and validating and escaping text. They implement no part of
+ * the Raft algorithm.
  *
  * <p>May depend on the JDK, Typesafe Config and Pekko's actors.
  */

@@ -17,9 +17,11 @@ import org.apache.pekko.pattern.StatusReply;
  * has the empty state.
  *
  * <p>A command takes effect at most once. If it fails with {@link RaftException.OutcomeUnknown} or
- * with a timeout, it may or may not have taken effect. Retry such a command only if it is idempotent.
+ * with a timeout, it may or may not have taken effect. Retry such a command only if it is
+ * idempotent.
  *
- * <p>Applications must not implement this interface. Tests use {@code io.pekkoraft.testkit.TestEntityRef}.
+ * <p>Applications must not implement this interface. Tests use {@code
+ * io.pekkoraft.testkit.TestEntityRef}.
  */
 @DoNotInherit
 public interface EntityRef<Command> extends RecipientRef<Command> {
@@ -50,7 +52,8 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
    * @param message creates the command from the actor reference to which the entity must reply
    * @param timeout how long to wait for the reply
    * @return the reply. The future fails with a {@link RaftException}, whose type tells whether the
-   *     command took effect, or with a {@link TimeoutException} if processing of the command has begun and its outcome is unknown
+   *     command took effect, or with a {@link TimeoutException} if processing of the command has
+   *     begun and its outcome is unknown
    */
   <Reply> CompletionStage<Reply> ask(Function<ActorRef<Reply>, Command> message, Duration timeout);
 

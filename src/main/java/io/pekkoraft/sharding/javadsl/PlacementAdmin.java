@@ -7,9 +7,11 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * Shows and controls the placement: which nodes hold the replicas of the entity groups. Obtain an instance from {@link RaftSharding#placement} on any node. Thread-safe.
+ * Shows and controls the placement: which nodes hold the replicas of the entity groups. Obtain an
+ * instance from {@link RaftSharding#placement} on any node. Thread-safe.
  *
- * <p>Replicas move to new nodes and away from lost ones automatically. The future of {@link #drain}, {@link #undrain}, {@link #pause} or {@link #resume} fails with a {@link
+ * <p>Replicas move to new nodes and away from lost ones automatically. The future of {@link
+ * #drain}, {@link #undrain}, {@link #pause} or {@link #resume} fails with a {@link
  * io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails
  * with an {@link IllegalStateException} until an entity type has started on enough nodes ({@code
  * pekko-raft.sharding.replicas}).
@@ -32,8 +34,8 @@ public final class PlacementAdmin {
 
   /**
    * Moves all replicas of a node to other nodes, so that the node can be stopped for good. {@link
-   * #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is stopped, the node
-   * can still send commands to entities.
+   * #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is stopped, the
+   * node can still send commands to entities.
    *
    * @param node the name of the node, {@code pekko-raft.sharding.node-name}
    * @return completes when the change is stored, before the replicas move; fails with an {@link

@@ -83,7 +83,8 @@ public class RaftSharding implements Extension {
       EntityRepair repair,
       Optional<TypePlacement> placement) {
     StartedType withPlacement(TypePlacement typePlacement) {
-      return new StartedType(key, region, groups, tellTimeout, ready, repair, Optional.of(typePlacement));
+      return new StartedType(
+          key, region, groups, tellTimeout, ready, repair, Optional.of(typePlacement));
     }
   }
 
@@ -120,7 +121,9 @@ public class RaftSharding implements Extension {
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
    * Without a cluster, all peers run in this actor system.
    *
-   * @return completes when the entities are available; commands that are sent earlier wait. If the type cannot start, the future fails with an {@link IllegalStateException}, for example a {@link GroupCountMismatchException}, and all commands fail as well
+   * @return completes when the entities are available; commands that are sent earlier wait. If the
+   *     type cannot start, the future fails with an {@link IllegalStateException}, for example a
+   *     {@link GroupCountMismatchException}, and all commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas
@@ -128,7 +131,8 @@ public class RaftSharding implements Extension {
   public <Command> CompletionStage<Done> init(
       Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
     var key = entity.typeKey();
-    var type = types.computeIfAbsent(key.name(), name -> startWithReadinessCheck(entity, settings, raft));
+    var type =
+        types.computeIfAbsent(key.name(), name -> startWithReadinessCheck(entity, settings, raft));
     requireSameCommands(key, type);
     return type.ready();
   }
@@ -145,7 +149,8 @@ public class RaftSharding implements Extension {
       registerReadinessCheck(name, () -> problems(type));
       return type;
     } catch (RuntimeException e) {
-      registerReadinessCheck(name, () -> List.of(ReadinessProblem.local(String.valueOf(e.getMessage()))));
+      registerReadinessCheck(
+          name, () -> List.of(ReadinessProblem.local(String.valueOf(e.getMessage()))));
       throw e;
     }
   }
@@ -199,7 +204,8 @@ public class RaftSharding implements Extension {
   }
 
   /**
-   * Lists the entities that are set aside: their state or events cannot be loaded, so their commands are refused.
+   * Lists the entities that are set aside: their state or events cannot be loaded, so their
+   * commands are refused.
    *
    * @return a map from entity id to the reason why the entity cannot be loaded
    */
@@ -227,7 +233,8 @@ public class RaftSharding implements Extension {
    *     the entity has changed since the export
    * @throws IllegalArgumentException if the new content cannot be loaded
    */
-  public CompletionStage<Done> replaceEntity(EntityTypeKey<?> typeKey, SerializedEntity replacement) {
+  public CompletionStage<Done> replaceEntity(
+      EntityTypeKey<?> typeKey, SerializedEntity replacement) {
     return typeOf(typeKey).repair().replace(replacement);
   }
 
@@ -295,7 +302,8 @@ public class RaftSharding implements Extension {
     }
     var type = typeOf(typeKey);
     requireSameCommands(typeKey, type);
-    return new RegionEntityRef<>(system, type.region(), typeKey, entityId, type.tellTimeout(), false);
+    return new RegionEntityRef<>(
+        system, type.region(), typeKey, entityId, type.tellTimeout(), false);
   }
 
   /**
@@ -419,7 +427,8 @@ public class RaftSharding implements Extension {
     var ready = startRegion(key, region, readiness.apply(groups.get(0)));
     var repair =
         new EntityRepair(groups, handlers, new PayloadCodec(SerializationExtension.get(system)));
-    return new StartedType(key, region, groups, raft.client().timeout(), ready, repair, Optional.empty());
+    return new StartedType(
+        key, region, groups, raft.client().timeout(), ready, repair, Optional.empty());
   }
 
   private CompletionStage<Done> startRegion(

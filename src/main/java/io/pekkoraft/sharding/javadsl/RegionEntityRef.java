@@ -22,10 +22,13 @@ import scala.concurrent.Promise;
 import scala.concurrent.Promise$;
 
 /**
- * An {@link EntityRef} that sends commands through this node's {@link EntityRegion} for the entity type.
+ * An {@link EntityRef} that sends commands through this node's {@link EntityRegion} for the entity
+ * type.
  *
- * @param tellTimeout how long a command sent with {@link #tell} may wait before its processing begins
- * @param hasDirectCallbacks whether {@link #ask} completes its future on the thread that delivers the reply
+ * @param tellTimeout how long a command sent with {@link #tell} may wait before its processing
+ *     begins
+ * @param hasDirectCallbacks whether {@link #ask} completes its future on the thread that delivers
+ *     the reply
  */
 record RegionEntityRef<Command>(
     ActorSystem<?> system,
@@ -89,7 +92,9 @@ record RegionEntityRef<Command>(
   }
 
   /**
-   * Replaces a timeout with a more precise error. If processing of the command has not begun, the command is cancelled, and the error tells why it had to wait. Otherwise the command cannot be cancelled, and the error says that its outcome is unknown.
+   * Replaces a timeout with a more precise error. If processing of the command has not begun, the
+   * command is cancelled, and the error tells why it had to wait. Otherwise the command cannot be
+   * cancelled, and the error says that its outcome is unknown.
    */
   private static Throwable refineTimeout(
       Throwable failure, CommandDelivery delivery, Duration timeout) {

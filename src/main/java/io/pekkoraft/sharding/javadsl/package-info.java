@@ -1,9 +1,11 @@
 /**
  * Entry points for replicated entities: {@code RaftSharding} starts the groups of an entity type,
- * {@code EntityRef} sends commands to an entity, and {@code PlacementAdmin} controls which nodes hold the replicas. The API is modeled on Pekko Cluster Sharding.
+ * {@code EntityRef} sends commands to an entity, and {@code PlacementAdmin} controls which nodes
+ * hold the replicas. The API is modeled on Pekko Cluster Sharding.
  *
  * <p>May depend on {@code internal.sharding}, {@code internal.runtime}, {@code internal.util},
- * {@code io.pekkoraft.javadsl}, {@code io.pekkoraft.health} and on the value types in {@code io.pekkoraft} and {@code io.pekkoraft.sharding}.
+ * {@code io.pekkoraft.javadsl}, {@code io.pekkoraft.health} and on the value types in {@code
+ * io.pekkoraft} and {@code io.pekkoraft.sharding}.
  */
 @NullMarked
 package io.pekkoraft.sharding.javadsl;

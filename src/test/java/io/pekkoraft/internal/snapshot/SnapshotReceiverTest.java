@@ -89,7 +89,8 @@ class SnapshotReceiverTest {
 
   @Test
   @DisplayName(
-      "a different snapshot starts a new attempt, and late results of the previous attempt are ignored")
+      "a different snapshot starts a new attempt, and late results of the previous attempt are"
+          + " ignored")
   void anotherSnapshot() {
     openedAt(20);
     var other = meta(11, content(60));
@@ -145,7 +146,8 @@ class SnapshotReceiverTest {
   }
 
   @Test
-  @DisplayName("if each write of the follower fails, the leader sends no further chunks before the timeout")
+  @DisplayName(
+      "if each write of the follower fails, the leader sends no further chunks before the timeout")
   void faultyDisk() {
     var sender = new SnapshotSender(TRANSFER, META, new SnapshotTransferLimits(10, 20, 3));
     var sent = 0;

@@ -46,7 +46,9 @@ class SnapshotSenderTest {
   }
 
   @Test
-  @DisplayName("after a gap, chunks are resent from the gap, but only once if several replies report the same gap")
+  @DisplayName(
+      "after a gap, chunks are resent from the gap, but only once if several replies report the"
+          + " same gap")
   void gap() {
     startAt(0);
     takeSlices();

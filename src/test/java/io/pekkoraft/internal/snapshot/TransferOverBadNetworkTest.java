@@ -25,7 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TransferOverBadNetworkTest {
   @ParameterizedTest(name = "loss and duplication of {0} %")
   @DisplayName(
-      "§7 a snapshot is installed intact although messages are lost, duplicated and delayed, and disks fail")
+      "§7 a snapshot is installed intact although messages are lost, duplicated and delayed, and"
+          + " disks fail")
   @ValueSource(ints = {0, 10, 40})
   void arrives(int faultPercent) {
     for (var seed = 0; seed < 300; seed++) {
@@ -108,7 +109,11 @@ class TransferOverBadNetworkTest {
       receiver = new SnapshotReceiver(new AtomicLong()::incrementAndGet);
       diskJobs.clear();
       var wholeBlockBytes = file.size() / BLOCK_BYTES * BLOCK_BYTES;
-      file = fileOf(Arrays.copyOf(file.toByteArray(), random.nextInt(wholeBlockBytes / BLOCK_BYTES + 1) * BLOCK_BYTES));
+      file =
+          fileOf(
+              Arrays.copyOf(
+                  file.toByteArray(),
+                  random.nextInt(wholeBlockBytes / BLOCK_BYTES + 1) * BLOCK_BYTES));
     }
 
     private void failDisk() {
@@ -171,7 +176,9 @@ class TransferOverBadNetworkTest {
           diskJobs.stream()
               .mapToInt(job -> job instanceof Step.Write write ? write.content().size() : 0)
               .sum();
-      assertThat(bufferedBytes).as("bytes in memory, %s", description).isLessThanOrEqualTo(2 * WINDOW_BYTES);
+      assertThat(bufferedBytes)
+          .as("bytes in memory, %s", description)
+          .isLessThanOrEqualTo(2 * WINDOW_BYTES);
     }
 
     private void runDiskJob() {

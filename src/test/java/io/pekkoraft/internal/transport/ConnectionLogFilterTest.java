@@ -37,7 +37,8 @@ class ConnectionLogFilterTest {
   }
 
   @Test
-  @DisplayName("pekko-raft-node.conf installs the filter, which suppresses only connection warnings")
+  @DisplayName(
+      "pekko-raft-node.conf installs the filter, which suppresses only connection warnings")
   void filtersOnlyConnectionWarnings() {
     var config =
         ConfigFactory.parseString(

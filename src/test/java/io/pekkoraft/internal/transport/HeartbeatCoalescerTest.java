@@ -115,7 +115,9 @@ class HeartbeatCoalescerTest {
     }
     assertThat(sent).as("a full message is sent at once").hasSize(2);
     fireTimers();
-    assertThat(sent).hasSize(3).allSatisfy(it -> assertThat(it.bytes()).isLessThan(3 * deliveryBytes + 1));
+    assertThat(sent)
+        .hasSize(3)
+        .allSatisfy(it -> assertThat(it.bytes()).isLessThan(3 * deliveryBytes + 1));
     assertThat(sent.stream().mapToInt(it -> ((CoalescedMessages) it.message()).deliveries().size()))
         .containsExactly(3, 3, 2);
   }

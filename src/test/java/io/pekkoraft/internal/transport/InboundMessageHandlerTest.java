@@ -79,7 +79,8 @@ class InboundMessageHandlerTest {
           Duration timeout) {
         deliveredRequests.add(message.apply(nodes.system("p1").ignoreRef()));
         return Optional.of(
-            CompletableFuture.completedStage(StatusReply.success("result " + deliveredRequests.size())));
+            CompletableFuture.completedStage(
+                StatusReply.success("result " + deliveredRequests.size())));
       }
     };
   }
@@ -105,7 +106,8 @@ class InboundMessageHandlerTest {
     var before = receiver.counters();
     sender.send(receiver.address(), "foreign", P1, envelopeFrom(P2, 1));
     sender.send(receiver.address(), "kv", PeerId.of("p9"), envelopeFrom(P2, 2));
-    sender.send(receiver.address(), "kv", P1, envelopeFrom(P3, 3)); // p3 does not run on the sender.
+    sender.send(
+        receiver.address(), "kv", P1, envelopeFrom(P3, 3)); // p3 does not run on the sender.
     sender.send(receiver.address(), "kv", P1, envelopeFrom(PeerId.of("p8"), 4));
     sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 5));
 
@@ -214,8 +216,10 @@ class InboundMessageHandlerTest {
   void unknownService() throws Exception {
     receiver.serve("test-service", InboundMessageHandlerTest::testService);
     var before = receiver.counters().unknownReceivers();
-    assertThat(call(sender, "test-service", 3).getError()).isInstanceOf(RaftException.NotLeader.class);
-    assertThat(call(sender, "unknown-service", 1).getError()).isInstanceOf(RaftException.NotLeader.class);
+    assertThat(call(sender, "test-service", 3).getError())
+        .isInstanceOf(RaftException.NotLeader.class);
+    assertThat(call(sender, "unknown-service", 1).getError())
+        .isInstanceOf(RaftException.NotLeader.class);
     assertThat(receiver.counters().unknownReceivers() - before).isEqualTo(2);
   }
 

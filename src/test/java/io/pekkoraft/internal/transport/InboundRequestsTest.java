@@ -29,7 +29,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Tests how a node serves requests of other nodes. In these tests the requester is in the same actor system, so its address has no host and port. */
+/**
+ * Tests how a node serves requests of other nodes. In these tests the requester is in the same
+ * actor system, so its address has no host and port.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InboundRequestsTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -152,7 +155,8 @@ class InboundRequestsTest {
   }
 
   @Test
-  @DisplayName("a request to a service that never replies ends when the requester's timeout expires")
+  @DisplayName(
+      "a request to a service that never replies ends when the requester's timeout expires")
   void timesOutIfServiceNeverReplies() throws Exception {
     var inboundRequests = inboundRequests();
     call(inboundRequests, 1);

@@ -35,7 +35,8 @@ class NodeLivenessTest {
   }
 
   @Test
-  @DisplayName("a restarted node is reported as unreachable, and then as reachable with its new uid")
+  @DisplayName(
+      "a restarted node is reported as unreachable, and then as reachable with its new uid")
   void reportsRestart() {
     liveness.answered(NODE, pong(7, 100), 150);
     assertThat(liveness.answered(NODE, pong(8, 200), 250))

@@ -120,7 +120,8 @@ class NodeMessageSerializerTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  @DisplayName("a message is serialized to the bytes of its golden file, and is read back from them")
+  @DisplayName(
+      "a message is serialized to the bytes of its golden file, and is read back from them")
   void matchesGoldenFile(NodeMessage message) throws IOException {
     var manifest = serializer().manifest(message);
     var bytes = serializer().toBinary(message);
@@ -172,7 +173,8 @@ class NodeMessageSerializerTest {
 
   private static Stream<Class<?>> concreteSubtypes(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(NodeMessageSerializerTest::concreteSubtypes)
+        ? Arrays.stream(type.getPermittedSubclasses())
+            .flatMap(NodeMessageSerializerTest::concreteSubtypes)
         : Stream.of(type);
   }
 

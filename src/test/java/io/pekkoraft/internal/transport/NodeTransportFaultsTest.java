@@ -157,13 +157,17 @@ class NodeTransportFaultsTest {
         format.write(new ClientMessage.Propose<>(new Add(1), nodes.system("p2").ignoreRef()));
     var number = 0;
     for (var forged : List.of(Long.MAX_VALUE, Long.MIN_VALUE, 0L)) {
-      tell(new ClientRequest(senderAddress, new RequestId(77, ++number), "kv", P1, forged, content));
-      tell(new ServiceRequest(senderAddress, new RequestId(77, ++number), "timeout", forged, content));
+      tell(
+          new ClientRequest(senderAddress, new RequestId(77, ++number), "kv", P1, forged, content));
+      tell(
+          new ServiceRequest(
+              senderAddress, new RequestId(77, ++number), "timeout", forged, content));
     }
     assertDelivered(4);
     var minTimeout = Duration.ofMillis(1);
     var maxTimeout = Duration.ofDays(1);
-    assertThat(timeouts).containsExactly(maxTimeout, maxTimeout, minTimeout, minTimeout, minTimeout, minTimeout);
+    assertThat(timeouts)
+        .containsExactly(maxTimeout, maxTimeout, minTimeout, minTimeout, minTimeout, minTimeout);
   }
 
   @Test

@@ -38,7 +38,8 @@ class OutboundConnectionTest {
 
   @Test
   @DisplayName(
-      "a lost connection that is in use is replaced at once, unless it was closed soon after it was established")
+      "a lost connection that is in use is replaced at once, unless it was closed soon after it was"
+          + " established")
   void reconnectsIfInUse() {
     var first = new EmbeddedChannel();
     connection.connected(first);

@@ -162,7 +162,8 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName(
-      "requests that exceed the send queue for a node are refused at once, and requests to other nodes are not affected")
+      "requests that exceed the send queue for a node are refused at once, and requests to other"
+          + " nodes are not affected")
   void refusesBurstBeyondSendQueue() throws Exception {
     var outboundRequests =
         new OutboundRequests(new ManualScheduler(), nodeTransport, format, 100_000);
@@ -212,7 +213,8 @@ class OutboundRequestsTest {
     }
     assertThat(malformed).hasSize(contents.size());
     var result = propose(outboundRequests);
-    assertThat(replyTo(outboundRequests, outboundRequests.latest(), replyBytes("result", 1))).isTrue();
+    assertThat(replyTo(outboundRequests, outboundRequests.latest(), replyBytes("result", 1)))
+        .isTrue();
     assertThat(errorOf(result)).isInstanceOf(ResultLost.class);
     assertThat(malformed).hasSize(contents.size() + 1);
   }
@@ -257,7 +259,8 @@ class OutboundRequestsTest {
     }
     assertThat(timers.all().stream().map(timer -> timer.delay()))
         .containsExactly(Duration.ofDays(1), Duration.ofMillis(1), Duration.ofMillis(1));
-    var forged = new NodeMessage.ServiceRequest("", ANY_REQUEST_ID, "any", Long.MAX_VALUE, new byte[0]);
+    var forged =
+        new NodeMessage.ServiceRequest("", ANY_REQUEST_ID, "any", Long.MAX_VALUE, new byte[0]);
     assertThat(forged.timeout()).isEqualTo(Duration.ofDays(1));
     assertThat(
             new NodeMessage.ServiceRequest("", ANY_REQUEST_ID, "any", Long.MIN_VALUE, new byte[0])

@@ -35,7 +35,8 @@ class PeerAddressesTest {
   }
 
   @Test
-  @DisplayName("a node without peers is known from its first message until the locator no longer lists it")
+  @DisplayName(
+      "a node without peers is known from its first message until the locator no longer lists it")
   void knowsClientNodeWhileListed() {
     peerAddresses.useLocator("Show-0", new ClusterLocator());
     assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
@@ -66,7 +67,8 @@ class PeerAddressesTest {
   }
 
   @Test
-  @DisplayName("an announced peer can move to another node only when its previous node is unreachable")
+  @DisplayName(
+      "an announced peer can move to another node only when its previous node is unreachable")
   void announcedPeerCanMove() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));

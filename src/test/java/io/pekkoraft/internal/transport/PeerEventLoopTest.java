@@ -50,9 +50,11 @@ class PeerEventLoopTest {
   void runsTasksWhileOneBlocks() throws Exception {
     var originalThread = loop.submit(Thread::currentThread).get();
     for (var i = 0; i < 3; i++) {
-      var threadWhileBlocked = runBlocking(() -> loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get());
+      var threadWhileBlocked =
+          runBlocking(() -> loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get());
       assertThat(threadWhileBlocked).isNotNull().isNotSameAs(originalThread);
-      assertThat(loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get()).isSameAs(originalThread);
+      assertThat(loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get())
+          .isSameAs(originalThread);
     }
   }
 
@@ -114,7 +116,8 @@ class PeerEventLoopTest {
   }
 
   @Test
-  @DisplayName("a loop that is stopped while a task blocks terminates only after that task has finished")
+  @DisplayName(
+      "a loop that is stopped while a task blocks terminates only after that task has finished")
   void stopWaitsForBlockedTask() throws Exception {
     var stopping =
         runBlocking(

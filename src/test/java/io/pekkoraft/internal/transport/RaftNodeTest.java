@@ -151,7 +151,8 @@ class RaftNodeTest {
   }
 
   @Test
-  @DisplayName("a request to a disconnected node fails with NotLeader, so it can be retried elsewhere")
+  @DisplayName(
+      "a request to a disconnected node fails with NotLeader, so it can be retried elsewhere")
   void requestToDisconnectedNodeFails() throws Exception {
     try (var nodes = new ConnectedNodes("", "p1")) {
       var system = nodes.system("p1");
@@ -182,14 +183,17 @@ class RaftNodeTest {
                 Thread.currentThread().interrupt();
               }
             });
-    assertThat(isBlocked.await(10, TimeUnit.SECONDS)).as("the thread is blocked within 10 s").isTrue();
+    assertThat(isBlocked.await(10, TimeUnit.SECONDS))
+        .as("the thread is blocked within 10 s")
+        .isTrue();
   }
 
   private static Envelope envelopeInTerm(long term) {
     return new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
   }
 
-  private static LocalPeers peersThatQueueReplies(LinkedBlockingQueue<CompletableFuture<Object>> pendingReplies) {
+  private static LocalPeers peersThatQueueReplies(
+      LinkedBlockingQueue<CompletableFuture<Object>> pendingReplies) {
     return new LocalPeers() {
       @Override
       public boolean tell(String group, PeerId to, Envelope envelope) {

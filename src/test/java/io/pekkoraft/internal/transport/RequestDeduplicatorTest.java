@@ -50,7 +50,9 @@ class RequestDeduplicatorTest {
   }
 
   @Test
-  @DisplayName("if a request of the old process arrives late, requests of the restarted process still count as new")
+  @DisplayName(
+      "if a request of the old process arrives late, requests of the restarted process still count"
+          + " as new")
   void oldProcessArrivesSecond() {
     var oldUid = 1;
     var restartedUid = 2;

@@ -38,7 +38,8 @@ class SocketsTest {
           type.getDeclaredMethod(
               "limitUnacknowledged", loader.loadClass(Bootstrap.class.getName()), int.class);
       var clientMethod = type.getDeclaredMethod("client");
-      Stream.of(bestMethod, limitMethod, clientMethod).forEach(method -> method.setAccessible(true));
+      Stream.of(bestMethod, limitMethod, clientMethod)
+          .forEach(method -> method.setAccessible(true));
       var sockets = bestMethod.invoke(null);
       assertThat(clientMethod.invoke(sockets)).hasToString(NioSocketChannel.class.toString());
       var bootstrap =

@@ -189,7 +189,8 @@ class TcpTransportTest {
 
   @Test
   @DisplayName(
-      "the end of a node's process is reported, and messages to the node are refused until it has restarted")
+      "the end of a node's process is reported, and messages to the node are refused until it has"
+          + " restarted")
   void reconnectsAfterRestart() throws Exception {
     n1.connect(n2);
     n2.close();
@@ -214,7 +215,8 @@ class TcpTransportTest {
     var nonReadingNode = new Address("pekko", "nodes", "127.0.0.1", port);
     var payload = new byte[100_000];
     var large = new NodeMessage.Reply(n1.address.toString(), new RequestId(1, 1), payload);
-    try (var server = new ServerSocket(SETTINGS.port(nonReadingNode), 1, InetAddress.getLoopbackAddress())) {
+    try (var server =
+        new ServerSocket(SETTINGS.port(nonReadingNode), 1, InetAddress.getLoopbackAddress())) {
       n1.transport.send(nonReadingNode, large, payload.length);
       try (var connection = server.accept()) {
         connection.getInputStream().read(); // Reads the first byte of n1's Hello frame.

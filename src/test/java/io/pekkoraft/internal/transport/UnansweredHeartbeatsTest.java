@@ -20,7 +20,10 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Tests which replies may be delayed for coalescing: {@code removeIfAnsweredBy} returns true for them. The leader is p1 and the follower is p2. Their logs are equal up to index 9. */
+/**
+ * Tests which replies may be delayed for coalescing: {@code removeIfAnsweredBy} returns true for
+ * them. The leader is p1 and the follower is p2. Their logs are equal up to index 9.
+ */
 class UnansweredHeartbeatsTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
@@ -60,7 +63,8 @@ class UnansweredHeartbeatsTest {
 
   @Test
   @DisplayName(
-      "a reply that does not match the heartbeat is not delayed, because reads and commands may depend on it")
+      "a reply that does not match the heartbeat is not delayed, because reads and commands may"
+          + " depend on it")
   void otherRepliesAreNotDelayed() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 6, LAST.index())))
@@ -107,8 +111,8 @@ class UnansweredHeartbeatsTest {
 
   @Test
   @DisplayName(
-      "beyond the capacity, the oldest heartbeats are forgotten, and replies to them are not delayed for"
-          + " coalescing")
+      "beyond the capacity, the oldest heartbeats are forgotten, and replies to them are not"
+          + " delayed for coalescing")
   void forgetsOldestHeartbeats() {
     for (var i = 0; i <= UnansweredHeartbeats.CAPACITY; i++) {
       unanswered.add(heartbeat("group-" + i, 5));

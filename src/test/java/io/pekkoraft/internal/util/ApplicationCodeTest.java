@@ -38,8 +38,7 @@ class ApplicationCodeTest {
   }
 
   @Test
-  @DisplayName(
-      "errors such as a full heap are not deterministic, even if an exception wraps them")
+  @DisplayName("errors such as a full heap are not deterministic, even if an exception wraps them")
   void notDeterministic() {
     assertThat(failureFor(new OutOfMemoryError("heap")).isDeterministic()).isFalse();
     assertThat(failureFor(new NoClassDefFoundError("x/Y")).isDeterministic()).isFalse();
@@ -55,7 +54,9 @@ class ApplicationCodeTest {
     var failure =
         catchThrowableOfType(
             ApplicationFailure.class, () -> ApplicationCode.call(() -> recurseForever(0)));
-    assertThat(failure).hasMessageContaining("StackOverflowError").hasMessageContaining("recurseForever");
+    assertThat(failure)
+        .hasMessageContaining("StackOverflowError")
+        .hasMessageContaining("recurseForever");
   }
 
   @Test

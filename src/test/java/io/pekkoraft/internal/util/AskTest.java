@@ -107,12 +107,14 @@ class AskTest {
   void callbackMayAskAgain() throws Exception {
     var actor = kit.spawn(replyingTwice());
     var both =
-        ask(actor, LONG_TIMEOUT).thenApply(first -> first + " " + ask(actor, LONG_TIMEOUT).join() + " again");
+        ask(actor, LONG_TIMEOUT)
+            .thenApply(first -> first + " " + ask(actor, LONG_TIMEOUT).join() + " again");
     assertThat(both.get()).isEqualTo("first first again");
   }
 
   @Test
-  @DisplayName("pending requests fail when the actor system terminates, and later requests fail at once")
+  @DisplayName(
+      "pending requests fail when the actor system terminates, and later requests fail at once")
   void failsAfterTermination() throws Exception {
     var silent = kit.spawn(Behaviors.<Request>ignore());
     var before = ask(silent, LONG_TIMEOUT);

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class PrintableTextTest {
-  private static final String FORGED_LOG_LINE = "x\n12:00 ERROR forged line\u001B[2J\u009B\u202E\u2028";
+  private static final String FORGED_LOG_LINE =
+      "x\n12:00 ERROR forged line\u001B[2J\u009B\u202E\u2028";
 
   @Test
   @DisplayName("control characters are escaped and letters are kept")

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class RaftDispatchersTest {
   @Test
-  @DisplayName(
-      "tasks on the blocking dispatcher run even while many snapshots are being written")
+  @DisplayName("tasks on the blocking dispatcher run even while many snapshots are being written")
   void snapshotsDoNotDelayBlockingTasks() throws InterruptedException {
     var kit = ActorTestKit.create();
     var releaseSnapshots = new CompletableFuture<Void>();

@@ -7,7 +7,8 @@ import java.util.List;
 import org.pcollections.PMap;
 
 /**
- * Decides linearizability by trying all orders of the operations. The tests use it as the reference for {@link Search}.
+ * Decides linearizability by trying all orders of the operations. The tests use it as the reference
+ * for {@link Search}.
  *
  * @param remaining the operations that are not yet in the order
  * @param state the state after the operations that are in the order
@@ -35,7 +36,8 @@ record ExhaustiveSearch(List<Operation> remaining, PMap<String, Integer> state, 
   }
 
   /**
-   * The state after the operation, or null if the operation gives a result in {@code state} that differs from the recorded result.
+   * The state after the operation, or null if the operation gives a result in {@code state} that
+   * differs from the recorded result.
    */
   static PMap<String, Integer> after(PMap<String, Integer> state, Operation operation) {
     var effect = new Registers().handle(state, (OnKey) operation.request());

@@ -25,7 +25,8 @@ final class Explanation<S> {
     operations.stream()
         .skip(Math.max(0, operations.size() - MAX_LISTED_OPERATIONS))
         .forEach(operation -> lines.add("  " + operation));
-    lines.add("The state is then " + prefix.state() + ". The candidates for the next operation are:");
+    lines.add(
+        "The state is then " + prefix.state() + ". The candidates for the next operation are:");
     prefix.pending().stream()
         .limit(MAX_LISTED_OPERATIONS)
         .forEach(operation -> lines.add("  " + withExpectedResult(operation)));
@@ -38,7 +39,10 @@ final class Explanation<S> {
             .effect(prefix.state(), operation.request())
             .map(Effect::result)
             .map(
-                result -> operation.result().get().equals(result) ? ", as expected" : ", but the result would be " + result)
+                result ->
+                    operation.result().get().equals(result)
+                        ? ", as expected"
+                        : ", but the result would be " + result)
             .orElse(", but the handler would throw");
   }
 }

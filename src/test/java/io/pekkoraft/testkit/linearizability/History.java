@@ -43,7 +43,10 @@ public final class History {
     return calls.stream().filter(call -> !call.refused).map(call -> call.operation).toList();
   }
 
-  /** A pending call. At most one of {@link #returned}, {@link #unknown} and {@link #refused} may be invoked, once; a second invocation throws {@link IllegalStateException}. */
+  /**
+   * A pending call. At most one of {@link #returned}, {@link #unknown} and {@link #refused} may be
+   * invoked, once; a second invocation throws {@link IllegalStateException}.
+   */
   public final class Call {
     private Operation operation;
     private boolean ended;

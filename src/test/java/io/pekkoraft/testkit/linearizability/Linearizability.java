@@ -24,7 +24,8 @@ import java.util.function.Function;
  * so that the same history gets the same verdict on any machine.
  *
  * <p>Results, states and commands are compared by {@code equals}. A history does not contain log
- * positions, so each handler is called with index 0 and term 0 in its context. Use a state machine whose results depend on neither.
+ * positions, so each handler is called with index 0 and term 0 in its context. Use a state machine
+ * whose results depend on neither.
  */
 public final class Linearizability {
   private static final long DEFAULT_STEPS = 1_000_000;
@@ -57,7 +58,8 @@ public final class Linearizability {
   }
 
   /**
-   * Sets the maximum number of search steps for each key; one million by default. If a search reaches the limit, its verdict is {@link Verdict.Undecided}.
+   * Sets the maximum number of search steps for each key; one million by default. If a search
+   * reaches the limit, its verdict is {@link Verdict.Undecided}.
    */
   public Linearizability maxSteps(long steps) {
     return new Linearizability(machine, key, steps);
@@ -99,7 +101,8 @@ public final class Linearizability {
         return new Verdict.NotLinearizable(part.getKey(), firstUnexplained, explanation, steps);
       }
       if (undecided == null) {
-        undecided = new Verdict.Undecided(part.getKey(), firstUnexplained, explanation, search.steps());
+        undecided =
+            new Verdict.Undecided(part.getKey(), firstUnexplained, explanation, search.steps());
       }
     }
     return undecided == null ? new Verdict.Linearizable(steps) : undecided;

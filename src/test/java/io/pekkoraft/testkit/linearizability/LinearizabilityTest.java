@@ -48,7 +48,8 @@ class LinearizabilityTest {
   }
 
   @Test
-  @DisplayName("of two concurrent reads that overlap a write, one may see the write and the other not")
+  @DisplayName(
+      "of two concurrent reads that overlap a write, one may see the write and the other not")
   void concurrentReads() {
     var write = called(new Put("x", 1));
     completed(new Get("x"), 0);
@@ -179,7 +180,8 @@ class LinearizabilityTest {
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("key x")
         .hasMessageContaining("client: Put[key=x, value=1] -> 0 (called at 1, returned at 2)")
-        .hasMessageContaining("client: Get[key=x] -> 5 (called at 3, returned at 4), but the result would be 1");
+        .hasMessageContaining(
+            "client: Get[key=x] -> 5 (called at 3, returned at 4), but the result would be 1");
   }
 
   @Test

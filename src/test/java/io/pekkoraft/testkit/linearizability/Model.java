@@ -11,7 +11,9 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import java.util.Optional;
 
-/** The sequential specification of a linearizability check: runs single requests on a state machine. */
+/**
+ * The sequential specification of a linearizability check: runs single requests on a state machine.
+ */
 final class Model<S> {
   private static final CommandContext CONTEXT = new CommandContext(LogIndex.ZERO, Term.ZERO);
 
@@ -42,7 +44,8 @@ final class Model<S> {
   }
 
   /**
-   * The state after the operation; empty if the operation fails in {@code state}, or if its result differs from the recorded result.
+   * The state after the operation; empty if the operation fails in {@code state}, or if its result
+   * differs from the recorded result.
    */
   Optional<S> after(S state, Operation operation) {
     return effect(state, operation.request())

@@ -15,7 +15,10 @@ import java.util.Optional;
  */
 public record Operation(
     Object client, Object request, long called, long returned, Optional<Object> result) {
-  /** The value of {@code returned} for an operation that may take effect at any time after its call, or not at all. */
+  /**
+   * The value of {@code returned} for an operation that may take effect at any time after its call,
+   * or not at all.
+   */
   public static final long NEVER = Long.MAX_VALUE;
 
   public boolean isRead() {
@@ -41,6 +44,7 @@ public record Operation(
   public String toString() {
     return isUnknown()
         ? "%s: %s -> ? (called at %d)".formatted(client, request, called)
-        : "%s: %s -> %s (called at %d, returned at %d)".formatted(client, request, result.get(), called, returned);
+        : "%s: %s -> %s (called at %d, returned at %d)"
+            .formatted(client, request, result.get(), called, returned);
   }
 }

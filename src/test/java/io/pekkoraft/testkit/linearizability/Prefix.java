@@ -14,7 +14,8 @@ import java.util.TreeSet;
  * @param before the prefix without its last operation, or null if this prefix is empty
  * @param last the last operation, or null if this prefix is empty
  * @param state the state after the last operation
- * @param pending the operations with a known result that may come next, because they were called before {@link #deadline()}; sorted by their returns
+ * @param pending the operations with a known result that may come next, because they were called
+ *     before {@link #deadline()}; sorted by their returns
  * @param everPending the number of operations that were ever pending
  * @param unknown the operations with an unknown outcome that are assumed to have taken effect
  * @param length the number of operations in this prefix that have a known result
@@ -29,14 +30,17 @@ record Prefix<S>(
     int length) {
 
   /**
-   * The earliest return of any pending operation. An operation that was called after this deadline can't come next.
+   * The earliest return of any pending operation. An operation that was called after this deadline
+   * can't come next.
    */
   long deadline() {
     return pending.isEmpty() ? Operation.NEVER : pending.first().returned();
   }
 
   /**
-   * The key for memoization. Two prefixes with equal keys can be extended by the same operations with a known result. They may differ in which operations with an unknown outcome they already contain.
+   * The key for memoization. Two prefixes with equal keys can be extended by the same operations
+   * with a known result. They may differ in which operations with an unknown outcome they already
+   * contain.
    */
   record MemoKey<S>(NavigableSet<Operation> pending, S state) {}
 
@@ -58,7 +62,8 @@ record Prefix<S>(
   Prefix<S> with(Operation operation, S next, List<Operation> calls) {
     var remaining = new TreeSet<>(pending);
     remaining.remove(operation);
-    return new Prefix<>(this, operation, next, remaining, everPending, unknown, length + 1).withNewPending(calls);
+    return new Prefix<>(this, operation, next, remaining, everPending, unknown, length + 1)
+        .withNewPending(calls);
   }
 
   /**

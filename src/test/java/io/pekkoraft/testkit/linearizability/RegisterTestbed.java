@@ -12,7 +12,10 @@ import java.util.Random;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
-/** Generates random histories for the tests of the checker: simulated clients use integer registers, and some replies are lost. */
+/**
+ * Generates random histories for the tests of the checker: simulated clients use integer registers,
+ * and some replies are lost.
+ */
 final class RegisterTestbed {
   private final Registers registers = new Registers();
   private final History history = new History();
@@ -28,10 +31,16 @@ final class RegisterTestbed {
    *
    * @param values the number of different values that are written or added
    * @param lostFraction the fraction of operations with an unknown outcome
-   * @param faultyFraction the fraction of faulty operations: a stale read, or a command that takes effect
-   *     twice
+   * @param faultyFraction the fraction of faulty operations: a stale read, or a command that takes
+   *     effect twice
    */
-  record Load(int operations, int clients, int keys, int values, double lostFraction, double faultyFraction) {}
+  record Load(
+      int operations,
+      int clients,
+      int keys,
+      int values,
+      double lostFraction,
+      double faultyFraction) {}
 
   sealed interface OnKey {
     String key();
@@ -100,7 +109,9 @@ final class RegisterTestbed {
     }
   }
 
-  /** A random history, determined by the seed. It is linearizable if {@code faultyFraction} is 0. */
+  /**
+   * A random history, determined by the seed. It is linearizable if {@code faultyFraction} is 0.
+   */
   static History history(Load load, long seed) {
     return new RegisterTestbed(load, seed).run();
   }

@@ -13,7 +13,10 @@ import java.util.TreeSet;
  * Searches for a linearization, best first: it prefers long prefixes, and those that assume the
  * effects of few operations with an unknown outcome ("unknown operations").
  *
- * <p>Two prefixes with the same remaining operations and the same state have the same {@link Prefix.MemoKey}, and the search needs to extend only one of them (Lowe's memoization). They may contain different unknown operations, however. So a prefix is dropped only if it contains all the unknown operations of an earlier prefix with the same key.
+ * <p>Two prefixes with the same remaining operations and the same state have the same {@link
+ * Prefix.MemoKey}, and the search needs to extend only one of them (Lowe's memoization). They may
+ * contain different unknown operations, however. So a prefix is dropped only if it contains all the
+ * unknown operations of an earlier prefix with the same key.
  */
 final class Search<S> {
   /**
@@ -43,8 +46,8 @@ final class Search<S> {
   /**
    * A prefix to be extended, by an operation that has returned or by an unknown one.
    *
-   * @param number the sequence number of the task. Among tasks with equal scores the newest runs first, so that the search
-   *     is depth-first
+   * @param number the sequence number of the task. Among tasks with equal scores the newest runs
+   *     first, so that the search is depth-first
    */
   private record Task<S>(Prefix<S> prefix, boolean byUnknown, long number)
       implements Comparable<Task<S>> {
@@ -74,7 +77,10 @@ final class Search<S> {
     reach(furthest);
   }
 
-  /** Fills {@link #previousEqual}. Unknown operations with equal commands are interchangeable, so the search tries them only in the order of their calls. */
+  /**
+   * Fills {@link #previousEqual}. Unknown operations with equal commands are interchangeable, so
+   * the search tries them only in the order of their calls.
+   */
   private void linkEqualCommands() {
     var newest = new HashMap<Object, Operation>();
     for (var operation : unknown) {

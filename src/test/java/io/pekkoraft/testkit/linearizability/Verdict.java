@@ -7,15 +7,18 @@ public sealed interface Verdict {
    */
   long steps();
 
-  /** Some order of the operations explains all results: in that order, the state machine returns them. */
+  /**
+   * Some order of the operations explains all results: in that order, the state machine returns
+   * them.
+   */
   record Linearizable(long steps) implements Verdict {}
 
   /**
    * No order explains the results.
    *
-   * @param firstUnexplained the first operation, in the order of returns, that can't be explained: some
-   *     order explains the results of all operations that returned earlier, but none explains this
-   *     result as well
+   * @param firstUnexplained the first operation, in the order of returns, that can't be explained:
+   *     some order explains the results of all operations that returned earlier, but none explains
+   *     this result as well
    */
   record NotLinearizable(Object key, Operation firstUnexplained, String explanation, long steps)
       implements Verdict {
@@ -28,8 +31,8 @@ public sealed interface Verdict {
   /**
    * The search reached its limit of steps.
    *
-   * @param firstUnexplained the first operation, in the order of returns, that the search had not explained
-   *     when it stopped
+   * @param firstUnexplained the first operation, in the order of returns, that the search had not
+   *     explained when it stopped
    */
   record Undecided(Object key, Operation firstUnexplained, String explanation, long steps)
       implements Verdict {

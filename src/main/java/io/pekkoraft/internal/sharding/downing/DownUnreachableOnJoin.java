@@ -31,12 +31,14 @@ import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * A downing provider that downs unreachable members only while another node is waiting to join, or while this node needs the shard coordinator to start its peers. The provider runs if {@code
+ * A downing provider that downs unreachable members only while another node is waiting to join, or
+ * while this node needs the shard coordinator to start its peers. The provider runs if {@code
  * pekko.cluster.downing-provider-class} is empty or names this class. The library leaves that
- * setting empty, because by default Pekko lets a node join only if the node and the cluster have the same value for it.
+ * setting empty, because by default Pekko lets a node join only if the node and the cluster have
+ * the same value for it.
  *
- * <p>Raft peers need no other downing, because no node takes over the peers of a downed node.
- * Where the cluster has to take over work from a lost node, as with singletons and plain sharded
+ * <p>Raft peers need no other downing, because no node takes over the peers of a downed node. Where
+ * the cluster has to take over work from a lost node, as with singletons and plain sharded
  * entities, use Pekko's split brain resolver instead.
  */
 public final class DownUnreachableOnJoin extends DowningProvider {
@@ -81,7 +83,11 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     var timeout = raft.getDuration(TIMEOUT_KEY);
     if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException(
-          "pekko-raft." + TIMEOUT_KEY + " = " + raft.getString(TIMEOUT_KEY) + ": it must be positive.");
+          "pekko-raft."
+              + TIMEOUT_KEY
+              + " = "
+              + raft.getString(TIMEOUT_KEY)
+              + ": it must be positive.");
     }
     return timeout;
   }
@@ -91,7 +97,10 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     return Cluster.get(system).settings().DownRemovalMargin();
   }
 
-  /** Returns no props: {@link #startUnlessConfigured} starts the actor when the first entity type starts. */
+  /**
+   * Returns no props: {@link #startUnlessConfigured} starts the actor when the first entity type
+   * starts.
+   */
   @Override
   public Option<Props> downingActorProps() {
     return Option.empty();
@@ -243,7 +252,8 @@ public final class DownUnreachableOnJoin extends DowningProvider {
           members(cluster.state()).stream()
               .anyMatch(
                   member ->
-                      member.address().equals(quarantinedBy.address()) && member.node().longUid() == quarantinedBy.uid());
+                      member.address().equals(quarantinedBy.address())
+                          && member.node().longUid() == quarantinedBy.uid());
       if (isMember && !isDowned) {
         isDowned = true;
         getContext()

@@ -23,9 +23,10 @@ import org.apache.pekko.cluster.UniqueAddress;
  * configured time. A waiting node is one that waits to join the cluster, or that waits for the
  * shard coordinator, which may have run on an unreachable member.
  *
- * <p>Only nodes with a store (a data directory for peers) decide: of those that are up and reachable, the node with the lowest address.
- * A node that waits for the shard coordinator decides as well, because the others do not know that
- * it waits. A node downs members only if more than half of the nodes with a store are reachable.
+ * <p>Only nodes with a store (a data directory for peers) decide: of those that are up and
+ * reachable, the node with the lowest address. A node that waits for the shard coordinator decides
+ * as well, because the others do not know that it waits. A node downs members only if more than
+ * half of the nodes with a store are reachable.
  */
 final class DowningDecider {
   /** The order in which Pekko sorts members. */
@@ -44,7 +45,10 @@ final class DowningDecider {
 
   /**
    * Members that this node has downed. Other members with status Down have usually been restarted
-   * and are waiting to join. This node can't distinguish a member that another node has downed from a restarted member, so both count as reachable until they are removed. If further members become unreachable meanwhile, this node may down them although no majority is reachable. Those members then have to be restarted.
+   * and are waiting to join. This node can't distinguish a member that another node has downed from
+   * a restarted member, so both count as reachable until they are removed. If further members
+   * become unreachable meanwhile, this node may down them although no majority is reachable. Those
+   * members then have to be restarted.
    */
   private final Set<UniqueAddress> downed = new HashSet<>();
 
@@ -107,7 +111,8 @@ final class DowningDecider {
   }
 
   /**
-   * Nodes without a store, which only send commands, do not count: there may be many of them, and they come and go.
+   * Nodes without a store, which only send commands, do not count: there may be many of them, and
+   * they come and go.
    */
   private boolean countsTowardsMajority(MemberView member) {
     return member.mayHaveStore()

@@ -35,7 +35,8 @@ public final class SeedNodes {
    * this node is the first seed node. Pekko itself retries only once per {@code seed-node-timeout}.
    * That timeout has to be long, because the first seed node forms a new cluster when it expires.
    *
-   * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous attempt.
+   * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous
+   * attempt.
    */
   public static void retryJoining(ActorSystem<?> system) {
     var seeds =
@@ -47,7 +48,8 @@ public final class SeedNodes {
     }
   }
 
-  private static void scheduleJoinAttempt(Duration pause, List<Address> seeds, ActorSystem<?> system) {
+  private static void scheduleJoinAttempt(
+      Duration pause, List<Address> seeds, ActorSystem<?> system) {
     var cluster = Cluster.get(system);
     system
         .scheduler()

@@ -2,7 +2,8 @@
  * Downs unreachable members of the Pekko Cluster that keep other nodes from joining or from
  * starting their peers.
  *
- * <p>A wrong decision stops a node, which has to be restarted. It can't cause data loss or state divergence.
+ * <p>A wrong decision stops a node, which has to be restarted. It can't cause data loss or state
+ * divergence.
  *
  * <p>May depend on Pekko Cluster and {@code internal.util}.
  */

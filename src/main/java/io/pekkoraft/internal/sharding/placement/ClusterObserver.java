@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Collects the reports of the nodes for the placement driver. A store is <em>present</em> while its node is up, has opened the store and has reported recently. Otherwise the store is <em>away</em>. Times are in nanoseconds.
+ * Collects the reports of the nodes for the placement driver. A store is <em>present</em> while its
+ * node is up, has opened the store and has reported recently. Otherwise the store is <em>away</em>.
+ * Times are in nanoseconds.
  */
 final class ClusterObserver {
   /**
@@ -55,7 +57,9 @@ final class ClusterObserver {
     reports.put(report.member(), new ReceivedReport(report, now));
   }
 
-  /** Whether a node has sent a report, and the report does not name the table of another cluster. */
+  /**
+   * Whether a node has sent a report, and the report does not name the table of another cluster.
+   */
   boolean hasReportedFromSameCluster(PlacementTable table, String member) {
     return Optional.ofNullable(reports.get(member))
         .filter(received -> !received.report().isFromOtherCluster(table))
@@ -96,7 +100,11 @@ final class ClusterObserver {
     var departed = departedStores(table, directory, away.keySet());
     departed.addAll(restartedDrainedStores(table, directory));
     return new Observation(
-        stores, startedTypes(table, directory, stores), away, departed, leaders(table, directory, now));
+        stores,
+        startedTypes(table, directory, stores),
+        away,
+        departed,
+        leaders(table, directory, now));
   }
 
   /** The stores of the nodes that are up and have reported recently. */
@@ -113,8 +121,8 @@ final class ClusterObserver {
   }
 
   /**
-   * The stores whose nodes are no longer members. The result is empty while a member has not reported its store,
-   * because that member may have one of the stores that are away.
+   * The stores whose nodes are no longer members. The result is empty while a member has not
+   * reported its store, because that member may have one of the stores that are away.
    */
   private static Set<Integer> departedStores(
       PlacementTable table, NodeDirectory directory, Set<Integer> away) {
@@ -143,7 +151,9 @@ final class ClusterObserver {
               number -> {
                 if (!table.isDrained(number)) {
                   memberByStore.put(number, node.member());
-                } else if (!memberByStore.getOrDefault(number, node.member()).equals(node.member())) {
+                } else if (!memberByStore
+                    .getOrDefault(number, node.member())
+                    .equals(node.member())) {
                   restarted.add(number);
                 }
               });
@@ -200,7 +210,8 @@ final class ClusterObserver {
               .flatMap(known -> table.storeWith(known.id()));
       for (var group : received.report().leads()) {
         store
-            .filter(number -> !group.equals(PlacementTable.GROUP) && hasReplica(table, group, number))
+            .filter(
+                number -> !group.equals(PlacementTable.GROUP) && hasReplica(table, group, number))
             .ifPresent(number -> leaders.put(group, number));
       }
     }

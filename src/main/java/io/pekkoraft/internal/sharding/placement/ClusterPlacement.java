@@ -98,7 +98,8 @@ public final class ClusterPlacement {
    * Prepares the groups of an entity type. Their peers start with {@link TypePlacement#begin}.
    *
    * @param machine creates the state machine of each peer
-   * @throws IllegalArgumentException when a setting is invalid, or the state machine's state can't be written to a snapshot
+   * @throws IllegalArgumentException when a setting is invalid, or the state machine's state can't
+   *     be written to a snapshot
    */
   public TypePlacement prepare(
       String type,
@@ -156,7 +157,10 @@ public final class ClusterPlacement {
       return ready;
     }
 
-    /** The client and management interface of a group, for use on this node. Call it once for each group. */
+    /**
+     * The client and management interface of a group, for use on this node. Call it once for each
+     * group.
+     */
     public RaftGroup group(int number) {
       return groups.create(name(number), type.raft());
     }
@@ -175,7 +179,9 @@ public final class ClusterPlacement {
       return placementView.nodeOf(peer);
     }
 
-    /** The id that this node's peers have in all groups. The node must have a store in the table. */
+    /**
+     * The id that this node's peers have in all groups. The node must have a store in the table.
+     */
     public PeerId self() {
       return PlacementTable.peerOn(placementView.ownStore().orElseThrow());
     }
@@ -190,16 +196,22 @@ public final class ClusterPlacement {
       return Stream.concat(
               placementView
                   .problem()
-                  .or(type.ready().isDone() ? this::unreachableGroupProblem : this::notPlacedProblem)
+                  .or(
+                      type.ready().isDone()
+                          ? this::unreachableGroupProblem
+                          : this::notPlacedProblem)
                   .stream(),
               notStartedProblems())
           .toList();
     }
 
     /**
-     * The problem of a type that is not in the placement table yet; empty if the table has other types.
+     * The problem of a type that is not in the placement table yet; empty if the table has other
+     * types.
      *
-     * <p>A type that is added later gets its groups only when all nodes have started it. A rolling restart adds the type node by node and waits until each node is ready. That restart would never finish if readiness depended on the new type.
+     * <p>A type that is added later gets its groups only when all nodes have started it. A rolling
+     * restart adds the type node by node and waits until each node is ready. That restart would
+     * never finish if readiness depended on the new type.
      */
     private Optional<ReadinessProblem> notPlacedProblem() {
       var table = placementView.table();

@@ -43,8 +43,8 @@ final class GroupClients {
   }
 
   /**
-   * Creates the client of a group whose type this node is starting. The new client replaces a client that was
-   * created earlier with the default settings.
+   * Creates the client of a group whose type this node is starting. The new client replaces a
+   * client that was created earlier with the default settings.
    */
   RaftGroup create(String group, RaftSettings settings) {
     var client = newClient(group, settings);

@@ -14,9 +14,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Plans leadership transfers, so that the stores lead groups in proportion to their
- * capacity. Leadership may move along a chain of stores, each of which shares a group with the
- * next.
+ * Plans leadership transfers, so that the stores lead groups in proportion to their capacity.
+ * Leadership may move along a chain of stores, each of which shares a group with the next.
  */
 final class LeaderPlanner {
   private final PlacementTable table;
@@ -41,8 +40,12 @@ final class LeaderPlanner {
     this.readyStores = readyStores;
     this.leaders = new TreeMap<>(leaders);
     this.movingGroups = table.moves().stream().map(Move::group).collect(Collectors.toSet());
-    table.stores().keySet().stream().filter(this::canLead).forEach(store -> leaderCounts.put(store, 0));
-    leaders.values().forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
+    table.stores().keySet().stream()
+        .filter(this::canLead)
+        .forEach(store -> leaderCounts.put(store, 0));
+    leaders
+        .values()
+        .forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
   }
 
   private boolean canLead(int store) {
@@ -93,7 +96,10 @@ final class LeaderPlanner {
     return table.stores().get(store).capacity();
   }
 
-  /** The shortest chain of transfers to a store whose load, with one more leader, is still below the current load of {@code from}. */
+  /**
+   * The shortest chain of transfers to a store whose load, with one more leader, is still below the
+   * current load of {@code from}.
+   */
   private Optional<List<Transfer>> chainFrom(int from) {
     var reachedBy = new HashMap<Integer, Transfer>();
     var frontier = Set.of(from);
@@ -117,7 +123,9 @@ final class LeaderPlanner {
         (group, leader) -> {
           if (stores.contains(leader) && !movingGroups.contains(group)) {
             for (var other : table.groups().get(group)) {
-              if (other != from && leaderCounts.containsKey(other) && !reachedBy.containsKey(other)) {
+              if (other != from
+                  && leaderCounts.containsKey(other)
+                  && !reachedBy.containsKey(other)) {
                 reachedBy.put(other, new Transfer(group, other));
                 next.add(other);
               }
@@ -132,7 +140,8 @@ final class LeaderPlanner {
    * gaining one more leader.
    */
   private boolean leadsMore(int one, int other) {
-    return (long) leaderCounts.get(one) * capacity(other) > (leaderCounts.get(other) + 1L) * capacity(one);
+    return (long) leaderCounts.get(one) * capacity(other)
+        > (leaderCounts.get(other) + 1L) * capacity(one);
   }
 
   private List<Transfer> chain(int from, int to, Map<Integer, Transfer> reachedBy) {

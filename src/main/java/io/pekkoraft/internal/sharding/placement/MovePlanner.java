@@ -38,7 +38,10 @@ final class MovePlanner {
   /** The stores of each group after the planned moves. */
   private final SortedMap<String, SortedSet<StoreLoad>> members = new TreeMap<>();
 
-  /** The groups for which no further move is planned: they already have a move, or they have no leader and their type is not started. */
+  /**
+   * The groups for which no further move is planned: they already have a move, or they have no
+   * leader and their type is not started.
+   */
   private final Set<String> excludedGroups = new HashSet<>();
 
   /** Groups without a leader. Their replicas may be moved only away from lost stores. */
@@ -125,8 +128,10 @@ final class MovePlanner {
    * Restricts moves to groups that have a leader. The move of a group without a leader might never
    * end, for example if the application no longer starts the group's type.
    *
-   * <p>A replica on a lost store is moved even without a leader, if the group's type is started. The reason is that a new group with a lost founder can't form until a move replaces that founder. Until the group has a
-   * leader, such a move does not count towards {@code movesPerStore}.
+   * <p>A replica on a lost store is moved even without a leader, if the group's type is started.
+   * The reason is that a new group with a lost founder can't form until a move replaces that
+   * founder. Until the group has a leader, such a move does not count towards {@code
+   * movesPerStore}.
    *
    * @param leaders the number of the store that leads each group, if the group has a leader
    * @param startedTypes the entity types that the nodes have started
@@ -259,7 +264,10 @@ final class MovePlanner {
         .findFirst();
   }
 
-  /** The move of a replica to its best target; empty if the group can't move, there is no target, or the target has reached its limit of moves. */
+  /**
+   * The move of a replica to its best target; empty if the group can't move, there is no target, or
+   * the target has reached its limit of moves.
+   */
   private Optional<Move> moveAway(String group, StoreLoad from) {
     return canMove(group, from)
         ? bestTarget(group, otherStores(group, from))
@@ -271,7 +279,8 @@ final class MovePlanner {
   private Optional<Move> spreadOverZones() {
     return members.keySet().stream()
         .flatMap(
-            group -> members.get(group).stream().flatMap(from -> moveOutOfZone(group, from).stream()))
+            group ->
+                members.get(group).stream().flatMap(from -> moveOutOfZone(group, from).stream()))
         .findFirst();
   }
 
@@ -319,7 +328,8 @@ final class MovePlanner {
     return from.groups.stream()
         .filter(group -> !group.equals(PlacementTable.GROUP) && !to.groups.contains(group))
         .filter(
-            group -> to.countInZone(otherStores(group, from)) <= from.countInZone(members.get(group)))
+            group ->
+                to.countInZone(otherStores(group, from)) <= from.countInZone(members.get(group)))
         .filter(group -> canMove(group, from))
         .min(
             Comparator.comparing(
@@ -344,7 +354,9 @@ final class MovePlanner {
   }
 
   /**
-   * A different order of the stores for each group, by Fibonacci hashing. With a single order, the same few stores would share all of their groups. If one of these stores failed, the others would have to take over all of its leaders.
+   * A different order of the stores for each group, by Fibonacci hashing. With a single order, the
+   * same few stores would share all of their groups. If one of these stores failed, the others
+   * would have to take over all of its leaders.
    */
   private static int tieBreaker(String group, int store) {
     return (group.hashCode() + store) * 0x9E3779B9 >>> 8;

@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits the rate at which moves from or to each store begin, so that moves take only a small part of a
- * node's processor and disk time. All times are in nanoseconds and must come from the same clock.
+ * Limits the rate at which moves from or to each store begin, so that moves take only a small part
+ * of a node's processor and disk time. All times are in nanoseconds and must come from the same
+ * clock.
  */
 final class MoveRateLimiter {
   static final int UNLIMITED = Integer.MAX_VALUE;
@@ -44,7 +45,9 @@ final class MoveRateLimiter {
   }
 
   /**
-   * Starts the next interval of a store. The placement driver begins moves only at its ticks, so most moves begin a little late. If a move is less than one interval late, the next interval starts when the move was due. Otherwise these delays would add up and lower the rate.
+   * Starts the next interval of a store. The placement driver begins moves only at its ticks, so
+   * most moves begin a little late. If a move is less than one interval late, the next interval
+   * starts when the move was due. Otherwise these delays would add up and lower the rate.
    */
   private void startInterval(int store, long now) {
     var dueAt = nextMoveAt.getOrDefault(store, now);

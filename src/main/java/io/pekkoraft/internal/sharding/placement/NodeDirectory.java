@@ -31,7 +31,8 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
    *
    * @param member the name of the node as a cluster member, which changes with each start
    * @param store the node's store; empty if the node has none, or must not use it
-   * @param open whether the node has opened the store, after checking that no other node has a store with the same id
+   * @param open whether the node has opened the store, after checking that no other node has a
+   *     store with the same id
    */
   record NodeInfo(String member, Optional<Store> store, boolean open) implements JsonSerializable {
     boolean hasStore(String id) {
@@ -137,7 +138,9 @@ record NodeDirectory(List<ClusterMember> members, Map<String, NodeInfo> nodes) {
   }
 
   /**
-   * Whether a node is the oldest one that is up and has a store. Stores that are not open yet also count. Otherwise the nodes could disagree, because they learn at different times that a store is open.
+   * Whether a node is the oldest one that is up and has a store. Stores that are not open yet also
+   * count. Otherwise the nodes could disagree, because they learn at different times that a store
+   * is open.
    */
   boolean isOldestWithStore(String name) {
     return members.stream()

@@ -54,7 +54,8 @@ final class OwnStore {
   private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
 
   /**
-   * A peer that was moved away from this store. {@link #toString} returns the name under which {@link Saved#removed} lists the peer.
+   * A peer that was moved away from this store. {@link #toString} returns the name under which
+   * {@link Saved#removed} lists the peer.
    *
    * @param store the number that this store had in the table when it had the peer
    */
@@ -97,7 +98,8 @@ final class OwnStore {
   }
 
   /**
-   * Saves the table. A peer that the table adds to this store may start only after the table is saved.
+   * Saves the table. A peer that the table adds to this store may start only after the table is
+   * saved.
    *
    * @throws java.io.UncheckedIOException when the table can't be written
    */
@@ -127,7 +129,9 @@ final class OwnStore {
   }
 
   /**
-   * Starts as many further peers as the {@link StartThrottle} allows. Once all peers have been told to start, each call repeats the start messages of peers that are not running, because a message may have been lost.
+   * Starts as many further peers as the {@link StartThrottle} allows. Once all peers have been told
+   * to start, each call repeats the start messages of peers that are not running, because a message
+   * may have been lost.
    *
    * @return whether all peers have been told to start
    */
@@ -221,7 +225,8 @@ final class OwnStore {
   /**
    * The result of an attempt to delete a peer that has been moved away.
    *
-   * @param isDeleted false after a failure, and while the group has not confirmed that it has removed the peer
+   * @param isDeleted false after a failure, and while the group has not confirmed that it has
+   *     removed the peer
    */
   record Removal(RemovedPeer peer, boolean isDeleted, Optional<Throwable> failure) {}
 
@@ -252,7 +257,9 @@ final class OwnStore {
         .get()
         .thenCompose(
             removed ->
-                removed ? shards.stop(store, group).thenCompose(done -> isRemoved.get()) : notDeleted())
+                removed
+                    ? shards.stop(store, group).thenCompose(done -> isRemoved.get())
+                    : notDeleted())
         .thenCompose(
             removed ->
                 removed

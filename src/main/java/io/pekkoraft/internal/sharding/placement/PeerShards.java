@@ -118,7 +118,8 @@ final class PeerShards {
 
   /**
    * The Cluster Sharding settings, with shorter retry intervals and timeouts than Pekko's defaults,
-   * because a restarted node can't start its peers until the shard coordinator answers. Shorter timeouts are safe, because a node starts only the peers of its own store.
+   * because a restarted node can't start its peers until the shard coordinator answers. Shorter
+   * timeouts are safe, because a node starts only the peers of its own store.
    */
   static ClusterShardingSettings settings(ActorSystem<?> system) {
     var config =
@@ -199,7 +200,10 @@ final class PeerShards {
     return peer.stopped();
   }
 
-  /** The id of a peer as an entity: the number of its store and the name of its group. The store's number is also the shard id. */
+  /**
+   * The id of a peer as an entity: the number of its store and the name of its group. The store's
+   * number is also the shard id.
+   */
   private record PeerName(int store, String group) {
     private static PeerName parse(String entityId) {
       var separator = entityId.indexOf('|');

@@ -40,7 +40,10 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.slf4j.event.Level;
 
 /**
- * Applies the placement table to this node. First the nodes tell each other which stores they have. Then this node opens its store, if no other node has the same store, and runs the peers that the table assigns to the store. While this node leads the group that stores the table, the actor also runs the {@link PlacementDriver}.
+ * Applies the placement table to this node. First the nodes tell each other which stores they have.
+ * Then this node opens its store, if no other node has the same store, and runs the peers that the
+ * table assigns to the store. While this node leads the group that stores the table, the actor also
+ * runs the {@link PlacementDriver}.
  *
  * <pre>
  *   up in the cluster ─▶ all nodes are known ─▶ store is open ─▶ table is known ─▶ peers run
@@ -55,7 +58,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private static final Duration START_INTERVAL = Duration.ofMillis(20);
 
   /**
-   * The number of ticks for which a node waits for members that are reachable but have not told which store they have.
+   * The number of ticks for which a node waits for members that are reachable but have not told
+   * which store they have.
    */
   private static final int MAX_TICKS_WITHOUT_GREETING = 3;
 
@@ -190,7 +194,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                         + failed.getValue()));
     // Messages may be lost, so repeat the Hello: to all members while this node has no table, and
     // afterwards to the members whose store is not known to be open.
-    (table.isEmpty() ? directory.others(self) : directory.membersNotKnownOpen(self)).forEach(this::sendHello);
+    (table.isEmpty() ? directory.others(self) : directory.membersNotKnownOpen(self))
+        .forEach(this::sendHello);
     var me = getContext().getSelf();
     if (ownInfo.open()) {
       setup.ownStore().get().deleteRemovedPeers(removal -> me.tell(new RemovalEnded(removal)));
@@ -243,7 +248,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   private Behavior<Message> onHello(Hello hello) {
     directory = directory.with(hello.sender());
-    // Only a node that may use its store sends its table. A node without a usable store may have the table
+    // Only a node that may use its store sends its table. A node without a usable store may have
+    // the table
     // of another cluster, or a table from before the stores were emptied or restored.
     var newer =
         table

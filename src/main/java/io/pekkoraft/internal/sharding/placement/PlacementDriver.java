@@ -37,11 +37,15 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * Limits leadership transfers, because each transfer briefly delays the commands of its group. While replicas move, the limit is one transfer per tick.
+   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
+   * While replicas move, the limit is one transfer per tick.
    */
   private static final int MAX_TRANSFERS_PER_TICK = 4;
 
-  /** How long a driver runs before it refuses a node that joined earlier and has the data of another cluster. See {@link #mayRefuse}. */
+  /**
+   * How long a driver runs before it refuses a node that joined earlier and has the data of another
+   * cluster. See {@link #mayRefuse}.
+   */
   private static final Duration REFUSE_OLDER_NODE_AFTER = Duration.ofSeconds(5);
 
   private final Setup setup;
@@ -103,7 +107,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
    * @param failure why the step failed; null if it succeeded. A failed step is retried
    */
   private record MoveStepEnded(
-      Move move, ReplicaMove.@Nullable StepResult next, @Nullable Throwable failure) implements Message {}
+      Move move, ReplicaMove.@Nullable StepResult next, @Nullable Throwable failure)
+      implements Message {}
 
   private record TransferEnded(Transfer transfer, boolean hasSucceeded) implements Message {}
 
@@ -282,9 +287,13 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   /**
-   * Whether to refuse a node that has the data of another cluster. The driver refuses a node by sending it this cluster's table, which makes the node stop its peers.
+   * Whether to refuse a node that has the data of another cluster. The driver refuses a node by
+   * sending it this cluster's table, which makes the node stop its peers.
    *
-   * <p>If both nodes run a driver, only the node that joined the cluster later may be refused. Otherwise a single node with another cluster's data could stop all nodes. So an older node is refused only after {@link #REFUSE_OLDER_NODE_AFTER}: if the older node ran a driver, that driver would have refused this node by then.
+   * <p>If both nodes run a driver, only the node that joined the cluster later may be refused.
+   * Otherwise a single node with another cluster's data could stop all nodes. So an older node is
+   * refused only after {@link #REFUSE_OLDER_NODE_AFTER}: if the older node ran a driver, that
+   * driver would have refused this node by then.
    */
   private boolean mayRefuse(String member) {
     var older =
@@ -292,7 +301,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
             .map(ClusterMember::name)
             .takeWhile(name -> !name.equals(self))
             .toList();
-    return !older.contains(member) || System.nanoTime() - startedAtNanos >= REFUSE_OLDER_NODE_AFTER.toNanos();
+    return !older.contains(member)
+        || System.nanoTime() - startedAtNanos >= REFUSE_OLDER_NODE_AFTER.toNanos();
   }
 
   private PlacementRules rules() {
@@ -355,7 +365,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                           status.filter(known -> known.isVoter() && known.hasCaughtUp()).isPresent()
                               ? admin.transferLeadership(successor).thenApply(leader -> true)
                               : CompletableFuture.completedStage(false)),
-              (hasTransferred, failure) -> new TransferEnded(transfer, Boolean.TRUE.equals(hasTransferred)));
+              (hasTransferred, failure) ->
+                  new TransferEnded(transfer, Boolean.TRUE.equals(hasTransferred)));
     }
   }
 

@@ -27,8 +27,8 @@ final class PlacementGroup {
   /** The error of an operation that needs the table before the first one is stored. */
   static IllegalStateException noTable() {
     return new IllegalStateException(
-        "No placement is known yet. The placement is created when an entity type has started on enough nodes"
-            + " (pekko-raft.sharding.replicas).");
+        "No placement is known yet. The placement is created when an entity type has started on"
+            + " enough nodes (pekko-raft.sharding.replicas).");
   }
 
   /**
@@ -44,7 +44,8 @@ final class PlacementGroup {
    * Changes the table. If another node changes it at the same time, the change is repeated on the
    * new table.
    *
-   * @param change returns the same table if there is nothing to change; if the function throws an exception, the returned future fails
+   * @param change returns the same table if there is nothing to change; if the function throws an
+   *     exception, the returned future fails
    * @return the table that contains the change
    */
   CompletionStage<PlacementTable> change(UnaryOperator<PlacementTable> change) {
@@ -77,7 +78,8 @@ final class PlacementGroup {
         ? change(change, attemptsLeft)
         : CompletableFuture.failedStage(
             new IllegalStateException(
-                "Nothing was changed, because a concurrent change of the placement interfered with each of "
+                "Nothing was changed, because a concurrent change of the placement interfered with"
+                    + " each of "
                     + MAX_ATTEMPTS
                     + " attempts. Try again later."));
   }

@@ -158,11 +158,13 @@ public final class PlacementOperations {
   }
 
   /**
-   * Starts or ends the draining of a node. All replicas of a draining node are moved to other nodes.
+   * Starts or ends the draining of a node. All replicas of a draining node are moved to other
+   * nodes.
    *
    * @param node the name of the node, {@code pekko-raft.sharding.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
-   *     fails with an {@link IllegalArgumentException} if there is no such node, or its store is lost
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or its store is
+   *     lost
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
     return placement

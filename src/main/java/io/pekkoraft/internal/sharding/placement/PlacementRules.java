@@ -15,7 +15,9 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Computes the next placement table from the observed state of the cluster: which stores the table contains, and which replicas are to be moved. A store is <em>present</em> while its node is running and reachable, and <em>away</em> otherwise.
+ * Computes the next placement table from the observed state of the cluster: which stores the table
+ * contains, and which replicas are to be moved. A store is <em>present</em> while its node is
+ * running and reachable, and <em>away</em> otherwise.
  *
  * @param lostAfter how long a store may be away before its replicas are recreated on other stores
  * @param movesPerStore the maximum number of concurrent moves from or to one store
@@ -27,8 +29,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    * @param stores the stores of the nodes that are running and reachable
    * @param types the entity types that the nodes have started
    * @param away for how long each other store of the table has been away, by its number
-   * @param departed the stores whose nodes have left the cluster, and the drained stores whose nodes
-   *     have left and joined again
+   * @param departed the stores whose nodes have left the cluster, and the drained stores whose
+   *     nodes have left and joined again
    * @param leaders the number of the store that leads each group, if the group has a leader
    */
   record Observation(
@@ -57,7 +59,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /**
-   * The next table; equal to {@code table} if nothing has to change. The caller increases the version.
+   * The next table; equal to {@code table} if nothing has to change. The caller increases the
+   * version.
    *
    * @param allowedMoves see {@link MovePlanner#next}
    */
@@ -138,8 +141,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /**
-   * Marks a store as lost when it has been away for {@code lostAfter}, but only while a majority
-   * of the stores is present.
+   * Marks a store as lost when it has been away for {@code lostAfter}, but only while a majority of
+   * the stores is present.
    */
   private PlacementTable withLostStores(PlacementTable table, Map<Integer, Duration> away) {
     if (!isMajorityPresent(table, table.stores().size() - away.size())) {

@@ -14,7 +14,11 @@ final class PlacementStateMachine extends StateMachine<PlacementStateMachine.Sta
    */
   record State(Optional<PlacementTable> table) implements JsonSerializable {}
 
-  /** Stores {@code table} if it has the id of the stored table and the next version. The first table must have version 1. The reply is the table that is stored afterwards, or {@code table} if there is still none. */
+  /**
+   * Stores {@code table} if it has the id of the stored table and the next version. The first table
+   * must have version 1. The reply is the table that is stored afterwards, or {@code table} if
+   * there is still none.
+   */
   record Replace(PlacementTable table) implements Command<PlacementTable>, JsonSerializable {}
 
   record Read() implements Query<State>, JsonSerializable {}

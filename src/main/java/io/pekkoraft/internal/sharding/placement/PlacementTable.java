@@ -18,7 +18,10 @@ import java.util.stream.Stream;
  * its own, {@link #GROUP}, whose replicas are listed in the table like those of any other group.
  * Immutable.
  *
- * <p>A store is the data directory of a node. A store gets a number when it is added to the table, and numbers are never reused. The number determines the id of the store's peers: in each group, the peer on store 3 is {@code s3}. So a node that has lost its data directory never starts a new peer under the id of a lost peer.
+ * <p>A store is the data directory of a node. A store gets a number when it is added to the table,
+ * and numbers are never reused. The number determines the id of the store's peers: in each group,
+ * the peer on store 3 is {@code s3}. So a node that has lost its data directory never starts a new
+ * peer under the id of a lost peer.
  *
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
@@ -27,7 +30,8 @@ import java.util.stream.Stream;
  * @param stores the stores by their numbers
  * @param types the entity types by name
  * @param groups the stores of each group, by the name of the group
- * @param moves the replicas that are being moved; the target store of a move is not in {@code groups} yet
+ * @param moves the replicas that are being moved; the target store of a move is not in {@code
+ *     groups} yet
  */
 record PlacementTable(
     String id,
@@ -86,7 +90,8 @@ record PlacementTable(
     }
   }
 
-  /** The data directory of a node.
+  /**
+   * The data directory of a node.
    *
    * @param id the id of the store, which is saved in its data directory
    * @param node the name of its node

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
 /**
- * The placement as this node knows it. Only the {@link PlacementActor} changes the view; any thread may read it.
+ * The placement as this node knows it. Only the {@link PlacementActor} changes the view; any thread
+ * may read it.
  */
 final class PlacementView implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), NodeDirectory.EMPTY);

@@ -60,7 +60,8 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     }
     return admin()
         .status(to())
-        .thenCompose(status -> isReady(status) ? transferOrChange(members) : resultOf(StepResult.WAIT));
+        .thenCompose(
+            status -> isReady(status) ? transferOrChange(members) : resultOf(StepResult.WAIT));
   }
 
   private static CompletionStage<StepResult> resultOf(StepResult next) {

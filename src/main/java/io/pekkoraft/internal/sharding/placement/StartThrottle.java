@@ -18,11 +18,13 @@ final class StartThrottle {
 
   /** The start time in nanoseconds of each peer that knows no leader yet, by its group. */
   private final Map<String, Long> leaderlessSince = new HashMap<>();
+
   private final Set<String> started = new HashSet<>();
 
   /**
    * @param maxWithoutLeader no further peers start while this many started peers know no leader
-   * @param timeoutNanos for how long after its start a peer without a leader counts towards {@code maxWithoutLeader}
+   * @param timeoutNanos for how long after its start a peer without a leader counts towards {@code
+   *     maxWithoutLeader}
    */
   StartThrottle(int maxWithoutLeader, long timeoutNanos) {
     this.maxWithoutLeader = maxWithoutLeader;

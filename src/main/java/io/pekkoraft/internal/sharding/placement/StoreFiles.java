@@ -40,7 +40,8 @@ final class StoreFiles {
   /**
    * The placement as the node last knew it.
    *
-   * @param removed the peers that no longer belong on this store, but whose data may still exist. Each name consists of the group and the store's number, such as {@code Show-0/3}
+   * @param removed the peers that no longer belong on this store, but whose data may still exist.
+   *     Each name consists of the group and the store's number, such as {@code Show-0/3}
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
     Saved {
@@ -143,7 +144,8 @@ final class StoreFiles {
     var temporary = file.resolveSibling(file.getFileName() + ".new");
     try {
       writeAndSync(temporary, line);
-      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      Files.move(
+          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       DataDirectory.sync(directory);
     } catch (IOException e) {
       throw new UncheckedIOException("Can't write " + file + ": " + e + CHECK_DISK, e);

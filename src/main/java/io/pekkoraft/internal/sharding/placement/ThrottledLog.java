@@ -50,7 +50,10 @@ final class ThrottledLog {
     ticks++;
   }
 
-  /** Logs a message, unless it equals the last message of its topic and less than a minute has passed. */
+  /**
+   * Logs a message, unless it equals the last message of its topic and less than a minute has
+   * passed.
+   */
   void log(Topic topic, Level level, String message) {
     var last = lastLogged.get(topic);
     if (last == null
@@ -62,7 +65,8 @@ final class ThrottledLog {
   }
 
   /**
-   * Warns of a condition that usually ends by itself. The warning is logged when the condition has lasted for 30 s, and then once a minute. Call this method at each tick.
+   * Warns of a condition that usually ends by itself. The warning is logged when the condition has
+   * lasted for 30 s, and then once a minute. Call this method at each tick.
    *
    * @param warning the warning; empty when the condition does not hold
    */

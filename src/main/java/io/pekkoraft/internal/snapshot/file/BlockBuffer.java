@@ -4,7 +4,10 @@ import io.pekkoraft.internal.snapshot.Checksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A reusable buffer for one block of a snapshot file: a checksum, followed by the content. See {@link SnapshotFileFormat}. */
+/**
+ * A reusable buffer for one block of a snapshot file: a checksum, followed by the content. See
+ * {@link SnapshotFileFormat}.
+ */
 final class BlockBuffer {
   private final byte[] bytes =
       new byte[SnapshotFileFormat.CRC_BYTES + SnapshotFileFormat.BLOCK_BYTES];

@@ -48,7 +48,8 @@ interface FileAccess {
     void truncate(long size) throws IOException;
 
     /**
-     * Makes the content durable. Do not retry after a failure: the operating system may have dropped the data, and a second sync could still succeed.
+     * Makes the content durable. Do not retry after a failure: the operating system may have
+     * dropped the data, and a second sync could still succeed.
      */
     void sync() throws IOException;
 

@@ -42,12 +42,14 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Opens and locks the directory, and creates it if necessary. Deletes incomplete snapshots of the peer's own state, because they cannot be resumed.
+   * Opens and locks the directory, and creates it if necessary. Deletes incomplete snapshots of the
+   * peer's own state, because they cannot be resumed.
    *
    * @param syncBytes the number of bytes after which a file is synced
    * @param pause the pause after each {@code syncBytes} while a snapshot of the peer's own state is
    *     written
-   * @throws SnapshotException if another store uses the directory, or the directory cannot be read or written
+   * @throws SnapshotException if another store uses the directory, or the directory cannot be read
+   *     or written
    */
   public static FileSnapshotStore open(Path directory, long syncBytes, WriteThrottle.Pause pause) {
     return open(new OperatingSystemFiles(), directory, syncBytes, pause);
@@ -99,7 +101,9 @@ public final class FileSnapshotStore implements SnapshotStore {
     return new SnapshotFileReceiver(file, meta, partial);
   }
 
-  /** Compares the whole header, because the file name contains only the position and the checksum. */
+  /**
+   * Compares the whole header, because the file name contains only the position and the checksum.
+   */
   private boolean hasHeader(Path file, SnapshotMeta meta) throws IOException {
     if (!Files.exists(file)) {
       return false;

@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A snapshot file that is not complete yet. After a failed write or sync of its content, the file is deleted, because the operating system may have dropped the data and may still report the next sync as successful.
+ * A snapshot file that is not complete yet. After a failed write or sync of its content, the file
+ * is deleted, because the operating system may have dropped the data and may still report the next
+ * sync as successful.
  */
 final class PartialSnapshotFile {
   private final FileAccess files;
@@ -73,7 +75,11 @@ final class PartialSnapshotFile {
 
   private boolean readBlock(int size) throws IOException {
     var valid =
-        block.readFrom(handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks, size);
+        block.readFrom(
+            handle,
+            SnapshotFileFormat.blockOffset(configuration, writtenBlocks),
+            writtenBlocks,
+            size);
     if (!valid) {
       block.clear();
     }
@@ -110,7 +116,8 @@ final class PartialSnapshotFile {
   }
 
   private void writeBlock() throws IOException {
-    block.writeTo(handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks);
+    block.writeTo(
+        handle, SnapshotFileFormat.blockOffset(configuration, writtenBlocks), writtenBlocks);
     unsyncedBytes += block.size();
     if (unsyncedBytes >= syncBytes) {
       // Sync regularly: one large sync at the end would delay the journal's syncs on the same disk.
@@ -123,7 +130,10 @@ final class PartialSnapshotFile {
     runOrDiscard(() -> handle.write(SnapshotFileFormat.header(meta), 0));
   }
 
-  /** Completes the file, syncs it and renames it. When this method returns, the content and the new name are durable. */
+  /**
+   * Completes the file, syncs it and renames it. When this method returns, the content and the new
+   * name are durable.
+   */
   void commitAs(Path name, SnapshotMeta meta) {
     runOrDiscard(
         () -> {

@@ -64,7 +64,8 @@ public final class SnapshotDirectory {
   /**
    * Reads a snapshot completely to verify it.
    *
-   * @throws io.pekkoraft.internal.snapshot.SnapshotException if the snapshot is damaged or can't be read
+   * @throws io.pekkoraft.internal.snapshot.SnapshotException if the snapshot is damaged or can't be
+   *     read
    */
   public static SnapshotMeta check(Path directory, SnapshotId id) {
     try (var reading = SnapshotFileReader.open(new OperatingSystemFiles(), directory, id)) {

@@ -24,8 +24,8 @@ import java.util.Arrays;
  *                                            the crc covers the block's number and its content
  * </pre>
  *
- * <p>The header determines the size of the file. In a snapshot of the peer's own state, the header is written last,
- * because the length and the checksum of the content are known only then.
+ * <p>The header determines the size of the file. In a snapshot of the peer's own state, the header
+ * is written last, because the length and the checksum of the content are known only then.
  */
 final class SnapshotFileFormat {
   static final int BLOCK_BYTES = 64 * 1024;
@@ -94,7 +94,8 @@ final class SnapshotFileFormat {
   /**
    * Reads the header of a complete file.
    *
-   * @throws SnapshotException if the header is invalid, or the size of the file does not match the header
+   * @throws SnapshotException if the header is invalid, or the size of the file does not match the
+   *     header
    */
   static SnapshotMeta readHeader(Path file, FileAccess.Handle handle) throws IOException {
     var fixed = read(file, handle, FIXED_HEADER_BYTES);

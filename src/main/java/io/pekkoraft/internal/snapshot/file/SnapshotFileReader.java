@@ -67,7 +67,8 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
       loadBlock(contentOffset / SnapshotFileFormat.BLOCK_BYTES);
       var offsetInBlock = (int) (contentOffset % SnapshotFileFormat.BLOCK_BYTES);
       var size = Math.min(content.length - done, block.size() - offsetInBlock);
-      System.arraycopy(block.array(), SnapshotFileFormat.CRC_BYTES + offsetInBlock, content, done, size);
+      System.arraycopy(
+          block.array(), SnapshotFileFormat.CRC_BYTES + offsetInBlock, content, done, size);
       done += size;
     }
     return Bytes.wrap(content);

@@ -6,7 +6,10 @@ import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Appends the chunks of a leader's snapshot to a file, and verifies the length and the checksum before the commit. */
+/**
+ * Appends the chunks of a leader's snapshot to a file, and verifies the length and the checksum
+ * before the commit.
+ */
 final class SnapshotFileReceiver implements SnapshotStore.Receiving {
   private final Path path;
   private final SnapshotMeta meta;

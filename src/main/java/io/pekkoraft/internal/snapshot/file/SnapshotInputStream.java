@@ -5,7 +5,10 @@ import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.io.InputStream;
 import java.util.Objects;
 
-/** Reads the content of a snapshot as a stream. Closing the stream does not close the {@link SnapshotStore.Reading}. */
+/**
+ * Reads the content of a snapshot as a stream. Closing the stream does not close the {@link
+ * SnapshotStore.Reading}.
+ */
 public final class SnapshotInputStream extends InputStream {
   private static final int BUFFER_BYTES = 64 * 1024;
 

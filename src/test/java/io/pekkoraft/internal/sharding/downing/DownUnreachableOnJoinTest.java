@@ -33,7 +33,8 @@ class DownUnreachableOnJoinTest {
 
   @Test
   @DisplayName(
-      "a node that includes pekko-raft-cluster.conf can join a cluster with or without a downing provider")
+      "a node that includes pekko-raft-cluster.conf can join a cluster with or without a downing"
+          + " provider")
   void joinsWithAnyProvider() {
     var resolver = "org.apache.pekko.cluster.sbr.SplitBrainResolverProvider";
     for (var provider : List.of("", resolver)) {
@@ -55,7 +56,8 @@ class DownUnreachableOnJoinTest {
   void timeoutMustBePositive() {
     assertThat(DownUnreachableOnJoin.downingTimeout(configWith("").getConfig("pekko-raft")))
         .isEqualTo(Duration.ofSeconds(5));
-    var zeroTimeout = configWith("pekko-raft.sharding.down-unreachable-after = 0s").getConfig("pekko-raft");
+    var zeroTimeout =
+        configWith("pekko-raft.sharding.down-unreachable-after = 0s").getConfig("pekko-raft");
     assertThatThrownBy(() -> DownUnreachableOnJoin.downingTimeout(zeroTimeout))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.sharding.down-unreachable-after = 0s");

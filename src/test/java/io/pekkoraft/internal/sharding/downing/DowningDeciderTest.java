@@ -145,10 +145,12 @@ class DowningDeciderTest {
   @Test
   @DisplayName("of the reachable members that are up, the one with the lowest address decides")
   void lowestAddressDecides() {
-    assertThat(decideAfterTimeout(deciderOn(2), "-up up joining up")).isInstanceOf(DownUnreachable.class);
+    assertThat(decideAfterTimeout(deciderOn(2), "-up up joining up"))
+        .isInstanceOf(DownUnreachable.class);
     assertThat(decideAfterTimeout(deciderOn(4), "-up up joining up")).isEqualTo(new KeepAll());
     assertThat(decideAfterTimeout(deciderOn(3), "-up up joining up")).isEqualTo(new KeepAll());
-    assertThat(decideAfterTimeout(deciderOn(2), "leaving up joining -up")).isInstanceOf(DownUnreachable.class);
+    assertThat(decideAfterTimeout(deciderOn(2), "leaving up joining -up"))
+        .isInstanceOf(DownUnreachable.class);
     assertThat(decideAfterTimeout(deciderOn(1), "leaving up joining -up")).isEqualTo(new KeepAll());
   }
 

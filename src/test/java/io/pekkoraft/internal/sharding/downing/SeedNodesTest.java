@@ -37,7 +37,9 @@ class SeedNodesTest {
   }
 
   @Test
-  @DisplayName("the seed nodes are accepted if they include another node, if there are none, or if groups have only one replica")
+  @DisplayName(
+      "the seed nodes are accepted if they include another node, if there are none, or if groups"
+          + " have only one replica")
   void acceptsOtherSeedNodes() {
     assertThatCode(
             () -> {

@@ -131,11 +131,13 @@ class ClusterObserverTest {
     var tableWithoutType = tableWithStores(2);
     assertThat(observer.observe(tableWithoutType, members(1, 2), 0).types()).isEmpty();
     report(2, 1);
-    assertThat(observer.observe(tableWithoutType, members(1, 2), 1).types()).containsOnlyKeys("Show");
+    assertThat(observer.observe(tableWithoutType, members(1, 2), 1).types())
+        .containsOnlyKeys("Show");
   }
 
   @Test
-  @DisplayName("after a leadership transfer, an older report that names the former leader is ignored")
+  @DisplayName(
+      "after a leadership transfer, an older report that names the former leader is ignored")
   void leaders() {
     report(1, 0, "Show-0");
     var directory = members(1, 2, 3, 4);

@@ -24,8 +24,8 @@ class MovePlannerTest {
   private static final IntUnaryOperator NO_RATE_LIMIT = store -> MoveRateLimiter.UNLIMITED;
 
   /**
-   * A table with one store for each element of {@code zones}, and with an entity type whose groups are on the first {@code
-   * storesInUse} stores.
+   * A table with one store for each element of {@code zones}, and with an entity type whose groups
+   * are on the first {@code storesInUse} stores.
    */
   private static PlacementTable table(int groups, int storesInUse, String... zones) {
     var table = PlacementTable.create("t");
@@ -112,7 +112,8 @@ class MovePlannerTest {
     var moves = new MovePlanner(table, table.stores().keySet(), 2).next(NO_RATE_LIMIT);
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
     var inProgress = table.withMoves(moves);
-    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next(NO_RATE_LIMIT)).isEmpty();
+    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next(NO_RATE_LIMIT))
+        .isEmpty();
   }
 
   @Test
@@ -162,7 +163,8 @@ class MovePlannerTest {
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
     var planned = moves(draining);
     assertThat(planned).hasSizeGreaterThan(1);
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 0)).isEmpty();
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 0))
+        .isEmpty();
     assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 1))
         .containsExactly(planned.get(0));
 
@@ -179,14 +181,17 @@ class MovePlannerTest {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
     var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(plannerWithoutStore2(draining).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isEmpty();
+    assertThat(plannerWithoutStore2(draining).withLeaders(Map.of(), started).next(NO_RATE_LIMIT))
+        .isEmpty();
 
     var lost = table.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(NO_RATE_LIMIT)).isEmpty();
+    assertThat(plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(NO_RATE_LIMIT))
+        .isEmpty();
     var moves = plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(NO_RATE_LIMIT);
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
     var inProgress = lost.withMoves(moves);
-    assertThat(plannerWithoutStore2(inProgress).withLeaders(Map.of(), started).next(NO_RATE_LIMIT)).isNotEmpty();
+    assertThat(plannerWithoutStore2(inProgress).withLeaders(Map.of(), started).next(NO_RATE_LIMIT))
+        .isNotEmpty();
     assertThat(
             plannerWithoutStore2(inProgress)
                 .withLeaders(SamplePlacement.leadersOf(lost), started)
@@ -200,7 +205,8 @@ class MovePlannerTest {
     var table = table(12, 3, "", "", "", "", "", "");
 
     var moves =
-        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(store -> store == 4 ? 0 : 1);
+        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
+            .next(store -> store == 4 ? 0 : 1);
 
     assertThat(moves).extracting(Move::to).containsExactlyInAnyOrder(5, 6);
   }
@@ -229,7 +235,8 @@ class MovePlannerTest {
   @DisplayName("while a store of a group is away, no other replica of that group is moved")
   void awayStore() {
     var table = table(16, 3, "", "", "", "", "", "");
-    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next(NO_RATE_LIMIT)).isEmpty();
+    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next(NO_RATE_LIMIT))
+        .isEmpty();
   }
 
   @Test

@@ -44,7 +44,9 @@ class MoveRateLimiterTest {
   }
 
   @Test
-  @DisplayName("a move that ignores the rate limit, such as a move off a lost store, does not shorten the target's delay")
+  @DisplayName(
+      "a move that ignores the rate limit, such as a move off a lost store, does not shorten the"
+          + " target's delay")
   void keepsDelay() {
     limiter.delayUntil(2, 10 * SECOND);
     limiter.moveBegan(FROM_1_TO_2, 0);

@@ -41,8 +41,8 @@ class PlacementRulesTest {
 
   @Test
   @DisplayName(
-      "the first table has only the group that stores the table, and an entity type is added once there"
-          + " are enough stores")
+      "the first table has only the group that stores the table, and an entity type is added once"
+          + " there are enough stores")
   void first() {
     var first = PlacementRules.firstTable("t", stores(3, 2, 1), 3);
     assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);
@@ -52,7 +52,8 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a store is lost after it has been away for lost-after, and is up again when it returns")
+  @DisplayName(
+      "a store is lost after it has been away for lost-after, and is up again when it returns")
   void lost() {
     var table = fourStores();
     var early = next(table, stores(2, 3, 4), Map.of(1, LOST_AFTER.minusMillis(1)));
@@ -104,7 +105,9 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a lost store without replicas is removed from the table, and gets a new number if it returns")
+  @DisplayName(
+      "a lost store without replicas is removed from the table, and gets a new number if it"
+          + " returns")
   void removesLostStore() {
     var table = fourStores().withStore(1, store -> store.withState(StoreState.LOST));
     for (var group : table.groupsOn(1)) {

@@ -54,7 +54,8 @@ class PlacementSimulationTest {
   private void addNodes(int count) {
     for (var i = 0; i < count; i++) {
       var disk = "disk-" + ++storeCount;
-      runningStores.put(disk, new Store(disk, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
+      runningStores.put(
+          disk, new Store(disk, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
     }
   }
 
@@ -164,7 +165,8 @@ class PlacementSimulationTest {
   }
 
   /**
-   * The minimum number of moves to a balanced placement. If the replicas of a zone can't be divided evenly, the remainder stays on the zone's fullest stores.
+   * The minimum number of moves to a balanced placement. If the replicas of a zone can't be divided
+   * evenly, the remainder stays on the zone's fullest stores.
    */
   private int necessaryMoves() {
     var groups =
@@ -197,7 +199,9 @@ class PlacementSimulationTest {
   }
 
   @ParameterizedTest
-  @DisplayName("after nodes join, restart, fail or drain, the stores are balanced again with at most 30 % more moves than necessary")
+  @DisplayName(
+      "after nodes join, restart, fail or drain, the stores are balanced again with at most 30 %"
+          + " more moves than necessary")
   @ValueSource(longs = {1, 2})
   void balances(long seed) {
     random = new SplittableRandom(seed);

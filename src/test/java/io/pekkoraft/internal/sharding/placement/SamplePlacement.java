@@ -5,7 +5,10 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Sample stores and placement tables for tests. Store 1 has the id disk-1 and is on node n1, and so on. */
+/**
+ * Sample stores and placement tables for tests. Store 1 has the id disk-1 and is on node n1, and so
+ * on.
+ */
 final class SamplePlacement {
   private SamplePlacement() {}
 

@@ -35,7 +35,9 @@ class StoreCheckTest {
   }
 
   @Test
-  @DisplayName("a node waits for members that have not told which store they have, but only for a limited time")
+  @DisplayName(
+      "a node waits for members that have not told which store they have, but only for a limited"
+          + " time")
   void waits() {
     var m2 = node("m2", "disk", false);
     var directory = directory(true, Map.of("m2", m2));

@@ -77,7 +77,8 @@ class CrashTest {
     }
   }
 
-  private boolean crashAt(int step, Path directory, Crash crash, Operation operation) throws IOException {
+  private boolean crashAt(int step, Path directory, Crash crash, Operation operation)
+      throws IOException {
     var files = new FaultyFiles();
     acknowledged = null;
     var killed = false;
