@@ -15,8 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Sends messages over Pekko's remoting, Artery, to the endpoints of other nodes. An endpoint is
- * addressed by its path without the actor's uid, so that a restarted node is reached under the same
+ * Sends messages to other nodes over Artery, Pekko's remoting. On each node, a system actor called the endpoint receives them. An endpoint is addressed by its path without the actor's uid, so that a restarted node is reached under the same
  * address.
  *
  * <p>Large messages go to a second endpoint, whose path is listed in {@code
@@ -27,7 +26,7 @@ final class ArteryTransport implements NodeTransport {
   static final String ENDPOINT = "raft-transport";
   static final String LARGE_ENDPOINT = "raft-transport-large";
 
-  private static final String COMPRESSED_PATHS =
+  private static final String ACTOR_REF_COMPRESSION_KEY =
       "pekko.remote.artery.advanced.compression.actor-refs.max";
 
   private final ExtendedActorSystem system;
@@ -55,13 +54,13 @@ final class ArteryTransport implements NodeTransport {
    * @throws IllegalArgumentException when {@code config} enables the compression
    */
   static void requireNoCompression(Config config) {
-    var max = config.getString(COMPRESSED_PATHS);
+    var max = config.getString(ACTOR_REF_COMPRESSION_KEY);
     if (!max.equals("off") && !max.equals("false")) {
       throw new IllegalArgumentException(
-          COMPRESSED_PATHS
+          ACTOR_REF_COMPRESSION_KEY
               + " = "
               + max
-              + ": after a restart, a node could lose the messages of the others until it is"
+              + ": after a restart, a node could lose the messages of other nodes until it is"
               + " restarted again. Set it to off, as include \"pekko-raft-node\" does.");
     }
   }
@@ -109,7 +108,7 @@ final class ArteryTransport implements NodeTransport {
     var typed = Adapter.toTyped(system);
     spawnEndpoint(typed, ENDPOINT, listener);
     spawnEndpoint(typed, LARGE_ENDPOINT, listener);
-    watchSendQueues(typed, listener);
+    reportDroppedMessages(typed, listener);
   }
 
   private static void spawnEndpoint(ActorSystem<?> system, String name, Listener listener) {
@@ -129,8 +128,8 @@ final class ArteryTransport implements NodeTransport {
    * Reports the messages that Artery drops because a send queue is full. Artery publishes them on
    * the event stream.
    */
-  private static void watchSendQueues(ActorSystem<?> system, Listener listener) {
-    var watch =
+  private static void reportDroppedMessages(ActorSystem<?> system, Listener listener) {
+    var subscriber =
         Behaviors.<Dropped>receiveMessage(
             dropped -> {
               if (dropped.message() instanceof NodeMessage message) {
@@ -143,7 +142,7 @@ final class ArteryTransport implements NodeTransport {
         .tell(
             new EventStream.Subscribe<>(
                 Dropped.class,
-                system.systemActorOf(watch, "raft-send-queues", RaftDispatchers.PEERS)));
+                system.systemActorOf(subscriber, "raft-send-queues", RaftDispatchers.PEERS)));
   }
 
   private NodeEndpoints resolve(Address node) {

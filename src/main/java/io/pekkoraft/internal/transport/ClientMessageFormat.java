@@ -51,7 +51,7 @@ import org.apache.pekko.serialization.Serialization;
  * Serialization. Thread-safe.
  */
 final class ClientMessageFormat {
-  private static final Map<String, Class<?>> REQUESTS =
+  private static final Map<String, Class<?>> REQUEST_TYPES =
       Map.ofEntries(
           Map.entry("propose", Propose.class),
           Map.entry("read", Read.class),
@@ -68,7 +68,7 @@ final class ClientMessageFormat {
           Map.entry("explain", ClientMessage.Explain.class),
           Map.entry("get-status", ClientMessage.GetStatus.class));
 
-  private static final Map<String, Class<?>> REPLIES =
+  private static final Map<String, Class<?>> REPLY_TYPES =
       Map.ofEntries(
           Map.entry("result", Result.class),
           Map.entry("result-with-index", ResultWithIndex.class),
@@ -81,7 +81,7 @@ final class ClientMessageFormat {
           Map.entry("raft-status", RaftStatus.class));
 
   /** The type names of replies that carry a state machine's result. */
-  private static final Set<String> RESULTS = Set.of("result", "result-with-index");
+  private static final Set<String> RESULT_TYPE_NAMES = Set.of("result", "result-with-index");
 
   private static final ObjectMapper CBOR = ClientMessageCbor.mapper();
 
@@ -110,7 +110,7 @@ final class ClientMessageFormat {
    * @throws IllegalArgumentException when the request can't be serialized
    */
   byte[] write(ClientMessage request) {
-    return named(nameOf(REQUESTS, request), request);
+    return writeWithTypeName(typeNameOf(REQUEST_TYPES, request), request);
   }
 
   /**
@@ -118,7 +118,7 @@ final class ClientMessageFormat {
    *     unknown on this node
    */
   ClientMessage readRequest(byte[] bytes, ActorRef<Object> replyTo) throws IOException {
-    return (ClientMessage) read(bytes, REQUESTS, replyTo);
+    return (ClientMessage) read(bytes, REQUEST_TYPES, replyTo);
   }
 
   // Replies.
@@ -129,19 +129,19 @@ final class ClientMessageFormat {
    */
   byte[] writeReply(Object reply) {
     if (!(reply instanceof StatusReply<?> status)) {
-      return named(nameOf(REPLIES, reply), reply);
+      return writeWithTypeName(typeNameOf(REPLY_TYPES, reply), reply);
     }
     if (status.isError()) {
-      return named("raft-exception", SerializedRaftException.of(status.getError()));
+      return writeWithTypeName("raft-exception", SerializedRaftException.of(status.getError()));
     }
     var value = status.getValue();
     if (value instanceof IndexedResult<?> indexedResult) {
-      return named(
+      return writeWithTypeName(
           "result-with-index", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
     }
     return hasOwnFormat(value)
-        ? named(nameOf(REPLIES, value), value)
-        : named("result", new Result(value));
+        ? writeWithTypeName(typeNameOf(REPLY_TYPES, value), value)
+        : writeWithTypeName("result", new Result(value));
   }
 
   private static boolean hasOwnFormat(Object value) {
@@ -152,12 +152,11 @@ final class ClientMessageFormat {
   }
 
   /**
-   * Whether the reply carries the result of a state machine, which means that the request was
-   * executed even if the result can't be read.
+   * Whether the reply carries the result of a state machine. If so, the request was executed, even if the result can't be deserialized.
    */
   boolean isResult(byte[] reply) {
     try {
-      return RESULTS.contains(nameIn(reply));
+      return RESULT_TYPE_NAMES.contains(readTypeName(reply));
     } catch (IOException e) {
       return false;
     }
@@ -166,11 +165,11 @@ final class ClientMessageFormat {
   /**
    * Deserializes a reply into the object that the peer sent.
    *
-   * @throws IOException when it can't be read, for example because the result's class is unknown on
+   * @throws IOException when the reply can't be read, for example because the result's class is unknown on
    *     this node
    */
   Object readReply(byte[] bytes) throws IOException {
-    var reply = read(bytes, REPLIES, null);
+    var reply = read(bytes, REPLY_TYPES, null);
     if (reply instanceof Explanation || reply instanceof RaftStatus) {
       return reply;
     } else if (reply instanceof SerializedRaftException failure) {
@@ -185,17 +184,17 @@ final class ClientMessageFormat {
 
   // Format: length of the name (1 byte), name (ASCII), content (CBOR).
 
-  private static String nameOf(Map<String, Class<?>> types, Object object) {
+  private static String typeNameOf(Map<String, Class<?>> types, Object object) {
     for (var type : types.entrySet()) {
       if (type.getValue() == object.getClass()) {
         return type.getKey();
       }
     }
     throw new IllegalArgumentException(
-        object.getClass().getName() + " has no name in the format of messages between nodes.");
+        object.getClass().getName() + " can't be sent to another node, because ClientMessageFormat has no type name for it.");
   }
 
-  private byte[] named(String name, Object object) {
+  private byte[] writeWithTypeName(String name, Object object) {
     var codec = new PekkoCommandCodec(serialization);
     try {
       var content =
@@ -210,7 +209,7 @@ final class ClientMessageFormat {
     }
   }
 
-  private static String nameIn(byte[] bytes) throws IOException {
+  private static String readTypeName(byte[] bytes) throws IOException {
     var length = bytes.length == 0 ? 0 : bytes[0];
     if (length <= 0 || length >= bytes.length) {
       throw new IOException("A message of " + bytes.length + " bytes has no valid type name.");
@@ -220,7 +219,7 @@ final class ClientMessageFormat {
 
   private Object read(byte[] bytes, Map<String, Class<?>> types, ActorRef<Object> replyTo)
       throws IOException {
-    var name = nameIn(bytes);
+    var name = readTypeName(bytes);
     var type = types.get(name);
     if (type == null) {
       throw new IOException(
@@ -236,19 +235,18 @@ final class ClientMessageFormat {
               .withAttribute(ClientMessageCbor.REPLY_TO, replyTo)
               .readValue(bytes, 1 + name.length(), bytes.length - 1 - name.length());
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
-      // A linkage error or stack overflow in an application's class must fail this request, not the
-      // node.
+      // A linkage error or stack overflow in an application's class must fail only this request,
+      // and must not terminate the actor system.
       throw new IOException(e);
     }
-    if (content == null) { // CBOR null.
+    if (content == null) { // The sender has encoded null, which is valid CBOR.
       throw new IOException("The content of " + name + " is null.");
     }
     return content;
   }
 
   /**
-   * Jackson serializers for client requests and replies. The actor to reply to is not written; the
-   * reader supplies it.
+   * Jackson serializers for client requests and replies. A request's {@code replyTo} is not written; the receiving node supplies a local actor instead.
    */
   static final class ClientMessageCbor {
     /** The Jackson attribute with the actor that gets the reply. */
@@ -269,15 +267,15 @@ final class ClientMessageFormat {
               .registerModule(new JavaTimeModule())
               .registerModule(module)
               .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
-              .addMixIn(Diagnostic.class, ByName.class)
-              .addMixIn(ReadConsistency.class, ByName.class)
+              .addMixIn(Diagnostic.class, WithTypeProperty.class)
+              .addMixIn(ReadConsistency.class, WithTypeProperty.class)
               .addMixIn(Propose.class, WithCommand.class)
               .addMixIn(ProposeOnce.class, WithCommand.class)
               .addMixIn(Read.class, WithQuery.class)
               .addMixIn(ReadWithIndex.class, WithQuery.class);
-      byName(Diagnostic.class)
+      subtypesByName(Diagnostic.class)
           .forEach((name, type) -> mapper.registerSubtypes(new NamedType(type, name)));
-      byName(ReadConsistency.class)
+      subtypesByName(ReadConsistency.class)
           .forEach((name, type) -> mapper.registerSubtypes(new NamedType(type, name)));
       return mapper;
     }
@@ -286,7 +284,7 @@ final class ClientMessageFormat {
      * The subtypes of a sealed type by their simple class names. The names are part of the wire
      * format, so the classes must not be renamed.
      */
-    private static Map<String, Class<?>> byName(Class<?> sealed) {
+    private static Map<String, Class<?>> subtypesByName(Class<?> sealed) {
       var types = new LinkedHashMap<String, Class<?>>();
       for (var type : sealed.getPermittedSubclasses()) {
         types.put(type.getSimpleName(), type);
@@ -295,7 +293,7 @@ final class ClientMessageFormat {
     }
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
-    private interface ByName {}
+    private interface WithTypeProperty {}
 
     private interface WithCommand {
       @JsonSerialize(using = ApplicationObjectSerializer.class)

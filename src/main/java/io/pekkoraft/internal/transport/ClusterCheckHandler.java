@@ -14,27 +14,26 @@ import javax.net.ssl.SSLException;
 
 /**
  * Drops the data of a TLS connection until the handshake has shown that the other node belongs to
- * this cluster. Data of another cluster's node may arrive together with the end of the handshake.
+ * this cluster. Closing the connection is not enough, because a node of another cluster may send data together with the last message of the handshake.
  */
 final class ClusterCheckHandler extends ChannelInboundHandlerAdapter {
-  private final SslHandler handler;
+  private final SslHandler sslHandler;
   private final CompletableFuture<Void> verified = new CompletableFuture<>();
 
-  private ClusterCheckHandler(SslHandler handler) {
-    this.handler = handler;
+  private ClusterCheckHandler(SslHandler sslHandler) {
+    this.sslHandler = sslHandler;
   }
 
   /**
-   * Encrypts a connection.
+   * Adds TLS and this check to the pipeline of a connection.
    *
-   * @return completes when the other node is known to belong to this cluster, and fails if it does
-   *     not
+   * @return completes when the other node is known to belong to this cluster, and fails if the node belongs to another cluster or the handshake fails
    */
   static CompletableFuture<Void> addTo(Channel channel, SSLEngine engine) {
-    var handler = new SslHandler(engine);
-    var check = new ClusterCheckHandler(handler);
+    var sslHandler = new SslHandler(engine);
+    var check = new ClusterCheckHandler(sslHandler);
     // The check is added first, because the SslHandler begins the handshake when it is added.
-    channel.pipeline().addFirst(check).addFirst(handler);
+    channel.pipeline().addFirst(check).addFirst(sslHandler);
     // No handshake begins if the channel is closed already.
     channel
         .closeFuture()
@@ -59,7 +58,7 @@ final class ClusterCheckHandler extends ChannelInboundHandlerAdapter {
 
   private void checkCluster() {
     try {
-      NodeTls.requireSameCluster(handler.engine().getSession());
+      NodeTls.requireSameCluster(sslHandler.engine().getSession());
       verified.complete(null);
     } catch (SSLException | RuntimeException e) {
       verified.completeExceptionally(e);

@@ -9,8 +9,7 @@ import org.apache.pekko.event.LogMarker;
 import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
 
 /**
- * A logging filter that limits how often Pekko's remoting warns of failed connections. {@code
- * pekko-raft-node} configures this class as {@code pekko.logging-filter}. Warnings of {@code log}
+ * A logging filter that limits how often Pekko's remoting warns of failed connections. The configuration file {@code pekko-raft-node.conf} sets this class as {@code pekko.logging-filter}. Warnings of {@code log}
  * stages in the application's streams share this limit.
  */
 public final class ConnectionLogFilter extends Slf4jLoggingFilter {
@@ -18,9 +17,9 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
    * The log source of a stream's {@code log} stage begins with this prefix. Artery logs failed
    * connections with such a stage.
    */
-  private static final String STREAM = "org.apache.pekko.stream.Log(";
+  private static final String STREAM_LOG_PREFIX = "org.apache.pekko.stream.Log(";
 
-  private final Windows windows = new Windows(System::nanoTime);
+  private final RateLimiter rateLimiter = new RateLimiter(System::nanoTime);
 
   /** Called by Pekko through reflection. */
   public ConnectionLogFilter(ActorSystem.Settings settings, EventStream events) {
@@ -30,32 +29,32 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   @Override
   public boolean isWarningEnabled(Class<?> logClass, String logSource) {
     return super.isWarningEnabled(logClass, logSource)
-        && (!logSource.startsWith(STREAM) || windows.isOpen());
+        && (!logSource.startsWith(STREAM_LOG_PREFIX) || rateLimiter.allowsWarning());
   }
 
   @Override
   public boolean isWarningEnabled(Class<?> logClass, String logSource, LogMarker marker) {
     return super.isWarningEnabled(logClass, logSource, marker)
-        && (!logSource.startsWith(STREAM) || windows.isOpen());
+        && (!logSource.startsWith(STREAM_LOG_PREFIX) || rateLimiter.allowsWarning());
   }
 
-  /** A rate limiter: passes warnings for 200 ms, and then blocks them for the rest of a minute. */
-  static final class Windows {
-    private static final long OPEN = Duration.ofMillis(200).toNanos();
-    private static final long PERIOD = Duration.ofMinutes(1).toNanos();
+  /** Allows warnings for 200 ms, and then suppresses them for the rest of a minute. */
+  static final class RateLimiter {
+    private static final long ALLOWED_NANOS = Duration.ofMillis(200).toNanos();
+    private static final long PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final LongSupplier nanoTime;
-    private final AtomicLong opened;
+    private final AtomicLong periodStartNanos;
 
-    Windows(LongSupplier nanoTime) {
+    RateLimiter(LongSupplier nanoTime) {
       this.nanoTime = nanoTime;
-      this.opened = new AtomicLong(nanoTime.getAsLong() - PERIOD);
+      this.periodStartNanos = new AtomicLong(nanoTime.getAsLong() - PERIOD_NANOS);
     }
 
-    boolean isOpen() {
+    boolean allowsWarning() {
       var now = nanoTime.getAsLong();
-      var last = opened.get();
-      return now - last < OPEN || now - last >= PERIOD && opened.compareAndSet(last, now);
+      var start = periodStartNanos.get();
+      return now - start < ALLOWED_NANOS || now - start >= PERIOD_NANOS && periodStartNanos.compareAndSet(start, now);
     }
   }
 }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigurator {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoopExecutorConfigurator.class);
 
-  /** An actor that occupies a thread for longer than this at a time causes a warning. */
+  /** A warning is logged if one run of an actor's mailbox takes longer than this. */
   private static final long MAX_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -53,10 +53,9 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     private final AtomicBoolean isShutdown = new AtomicBoolean();
 
     /**
-     * The time of the last warning. Initially the time of the start, which suppresses warnings in
-     * the first minute, when actors are slow because the JVM loads their classes.
+     * The time of the last warning, by {@link System#nanoTime}. It starts as the time at which this executor was created, which suppresses warnings in the first minute. Actors are slow then, because the JVM is still loading their classes.
      */
-    private final AtomicLong warnedAt = new AtomicLong(System.nanoTime());
+    private final AtomicLong lastWarningNanos = new AtomicLong(System.nanoTime());
 
     private EventLoopExecutor(EventLoops loops, UncaughtExceptionHandler onFatalError) {
       this.loops = loops;
@@ -65,7 +64,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
 
     @Override
     public void execute(Runnable task) {
-      var loop = task instanceof Mailbox mailbox ? loops.loop(key(mailbox)) : loops.current();
+      var loop = task instanceof Mailbox mailbox ? loops.loop(loopKey(mailbox)) : loops.current();
       loop.execute(() -> run(task));
     }
 
@@ -74,28 +73,28 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
      * event loop itself would only log the error and continue.
      */
     private void run(Runnable task) {
-      var began = System.nanoTime();
+      var startNanos = System.nanoTime();
       try {
         task.run();
       } catch (Throwable fatal) {
         onFatalError.uncaughtException(Thread.currentThread(), fatal);
       }
       if (task instanceof Mailbox mailbox) {
-        warnIfSlow(mailbox, began, System.nanoTime());
+        warnIfSlow(mailbox, startNanos, System.nanoTime());
       }
     }
 
-    private void warnIfSlow(Mailbox mailbox, long began, long ended) {
-      var last = warnedAt.get();
-      if (ended - began > MAX_RUN_NANOS
-          && ended - last > WARNING_INTERVAL_NANOS
-          && warnedAt.compareAndSet(last, ended)) {
+    private void warnIfSlow(Mailbox mailbox, long startNanos, long endNanos) {
+      var last = lastWarningNanos.get();
+      if (endNanos - startNanos > MAX_RUN_NANOS
+          && endNanos - last > WARNING_INTERVAL_NANOS
+          && lastWarningNanos.compareAndSet(last, endNanos)) {
         LOG.warn(
-            "{} kept a thread of the peers busy for {} ms, which can delay other groups. Possible"
+            "{} kept an event loop thread busy for {} ms, which can delay other groups. Possible"
                 + " causes are a slow or blocking handler, or a pause of the JVM. If handlers need"
                 + " that long, set pekko-raft.dispatcher.executor = fork-join-executor",
             mailbox.actor().self().path(),
-            TimeUnit.NANOSECONDS.toMillis(ended - began));
+            TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));
       }
     }
 
@@ -103,7 +102,7 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
      * The key that selects an actor's event loop: the uid of its topmost ancestor on the same
      * dispatcher, so that all descendants of that ancestor share one loop.
      */
-    private static int key(Mailbox mailbox) {
+    private static int loopKey(Mailbox mailbox) {
       var top = mailbox.actor();
       while (top.parent() instanceof ActorRefWithCell parent
           && parent.underlying() instanceof ActorCell cell

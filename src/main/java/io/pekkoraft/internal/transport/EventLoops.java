@@ -9,15 +9,13 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * The threads that read and write the connections of an actor system. With {@link
- * EventLoopExecutorConfigurator} they also run its peers. They end when all callers of {@link
- * #acquire} have released them.
+ * The threads that read and write the connections of an actor system. If the dispatcher of the peers uses {@link EventLoopExecutorConfigurator}, these threads also run the peers. The threads are reference-counted: they end when each {@link #acquire} has been followed by a {@link #release}.
  */
 final class EventLoops {
   private static final Map<ActorSystem.Settings, EventLoops> RUNNING = new HashMap<>();
 
   /** After the last release, the threads end as soon as no task has arrived for this time. */
-  private static final int QUIET_MILLIS = 100;
+  private static final int QUIET_PERIOD_MILLIS = 100;
 
   /** The threads end at the latest this long after the last release, even if tasks arrive. */
   private static final int MAX_SHUTDOWN_MILLIS = 5000;
@@ -25,7 +23,7 @@ final class EventLoops {
   private final ActorSystem.Settings settings;
   private final EventLoopGroup group;
   private final EventLoop[] loops;
-  private int users;
+  private int referenceCount;
 
   private EventLoops(ActorSystem.Settings settings) {
     this.settings = settings;
@@ -46,20 +44,20 @@ final class EventLoops {
   static EventLoops acquire(ActorSystem.Settings settings) {
     synchronized (RUNNING) {
       var loops = RUNNING.computeIfAbsent(settings, EventLoops::new);
-      loops.users++;
+      loops.referenceCount++;
       return loops;
     }
   }
 
   void release() {
     synchronized (RUNNING) {
-      users--;
-      if (users > 0) {
+      referenceCount--;
+      if (referenceCount > 0) {
         return;
       }
       RUNNING.remove(settings);
     }
-    group.shutdownGracefully(QUIET_MILLIS, MAX_SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS);
+    group.shutdownGracefully(QUIET_PERIOD_MILLIS, MAX_SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   EventLoopGroup group() {

@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Writes messages as frames for {@link TcpTransport}:
+ * Writes and reads the frames of {@link TcpTransport}:
  *
  * <pre>
- * length     4 bytes  of the rest of the frame
- * checksum   4 bytes  CRC-32C of the rest of the frame
- * type       1 byte   0 for a hello, a type of {@link ReplicationFrames}, or the position of the
- *                     manifest in {@link NodeMessageSerializer#TYPES}, starting with 1
+ * length     4 bytes  the number of bytes after this field
+ * checksum   4 bytes  the CRC-32C of the bytes after this field
+ * type       1 byte   0 for a {@link Hello}; a frame type of {@link ReplicationFrames}; or else the
+ *                     position of the message's manifest in {@link NodeMessageSerializer#TYPES},
+ *                     counted from 1
  * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it
  * </pre>
  *
@@ -25,7 +26,7 @@ import java.util.zip.CRC32C;
 final class FrameFormat {
   static final int LENGTH_BYTES = 4;
 
-  /** The length and the checksum. */
+  /** The size of the length and checksum fields together. */
   private static final int HEADER_BYTES = 8;
 
   private static final List<String> TYPES = NodeMessageSerializer.TYPES;
@@ -36,28 +37,28 @@ final class FrameFormat {
     this.serializer = serializer;
   }
 
-  /** Returns a frame, which the caller has to release. */
+  /** Encodes a message as a frame, which the caller has to release. */
   ByteBuf write(NodeMessage message) {
     var type = ReplicationFrames.type(message);
     if (type == 0) {
       return write(1 + TYPES.indexOf(serializer.manifest(message)), serializer.toBinary(message));
     }
     var delivery = (PeerDelivery) message;
-    var frame = begin(type, ReplicationFrames.size(delivery));
+    var frame = beginFrame(type, ReplicationFrames.size(delivery));
     ReplicationFrames.write(delivery, frame);
-    return end(frame);
+    return finishFrame(frame);
   }
 
   static ByteBuf write(int type, byte[] content) {
-    return end(begin(type, content.length).writeBytes(content));
+    return finishFrame(beginFrame(type, content.length).writeBytes(content));
   }
 
-  private static ByteBuf begin(int type, int size) {
+  private static ByteBuf beginFrame(int type, int size) {
     var frame = ByteBufAllocator.DEFAULT.directBuffer(HEADER_BYTES + 1 + size);
     return frame.writeZero(HEADER_BYTES).writeByte(type);
   }
 
-  private static ByteBuf end(ByteBuf frame) {
+  private static ByteBuf finishFrame(ByteBuf frame) {
     return frame
         .setInt(0, frame.writerIndex() - LENGTH_BYTES)
         .setInt(LENGTH_BYTES, checksum(frame, HEADER_BYTES));
@@ -72,7 +73,7 @@ final class FrameFormat {
   /**
    * Reads the checksum of a frame, and verifies it.
    *
-   * @param frame without the length
+   * @param frame the bytes of the frame after the length field
    * @throws ProtocolException when the frame is damaged
    */
   static void requireIntact(ByteBuf frame) throws ProtocolException {

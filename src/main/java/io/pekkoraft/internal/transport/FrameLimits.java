@@ -8,31 +8,31 @@ import com.typesafe.config.Config;
  * @param ordinary the maximum size of an ordinary message, in bytes. Artery has a separate stream
  *     for larger ones
  * @param largest the maximum size of any message, in bytes
- * @param setting the setting that limits {@code largest}
+ * @param setting the name of the setting that determines {@code largest}, for error messages
  */
 record FrameLimits(int ordinary, int largest, String setting) {
   private static final String ARTERY = "pekko.remote.artery.";
-  private static final String ORDINARY = ARTERY + "advanced.maximum-frame-size";
-  private static final String LARGE_DESTINATIONS = ARTERY + "large-message-destinations";
-  private static final String LARGE = ARTERY + "advanced.maximum-large-frame-size";
+  private static final String FRAME_SIZE_KEY = ARTERY + "advanced.maximum-frame-size";
+  private static final String LARGE_DESTINATIONS_KEY = ARTERY + "large-message-destinations";
+  private static final String LARGE_FRAME_SIZE_KEY = ARTERY + "advanced.maximum-large-frame-size";
 
   /**
    * The limits of Artery.
    *
-   * @throws IllegalArgumentException when the settings of {@code pekko-raft-node} are missing
+   * @throws IllegalArgumentException when the configuration does not include {@code pekko-raft-node}
    */
   static FrameLimits ofArtery(Config config) {
     var endpoint = "/system/" + ArteryTransport.LARGE_ENDPOINT;
-    if (!config.getStringList(LARGE_DESTINATIONS).contains(endpoint)) {
+    if (!config.getStringList(LARGE_DESTINATIONS_KEY).contains(endpoint)) {
       throw new IllegalArgumentException(
-          LARGE_DESTINATIONS
+          LARGE_DESTINATIONS_KEY
               + " does not contain \""
               + endpoint
               + "\", so settings that Raft needs for Pekko's remoting are missing. Add include"
               + " \"pekko-raft-node\" (or \"pekko-raft-cluster\", for a Pekko Cluster) to the"
-              + " application's configuration. If it sets a list of its own, add this path to it.");
+              + " application's configuration. If the application overrides this list, add the path to the list.");
     }
-    return new FrameLimits(bytes(config, ORDINARY), bytes(config, LARGE), LARGE);
+    return new FrameLimits(bytes(config, FRAME_SIZE_KEY), bytes(config, LARGE_FRAME_SIZE_KEY), LARGE_FRAME_SIZE_KEY);
   }
 
   private static int bytes(Config config, String key) {
@@ -40,18 +40,20 @@ record FrameLimits(int ordinary, int largest, String setting) {
   }
 
   /**
+   * Checks that content of a configured size fits into a message.
+   *
    * @param key the name of a setting
    * @param bytes the value of the setting, a message size
    * @throws IllegalArgumentException when a message of this size can't be sent
    */
   void requireRoomFor(String key, long bytes) {
-    if (bytes + NodeTransport.MAX_OVERHEAD > largest) {
+    if (bytes + NodeTransport.MAX_OVERHEAD_BYTES > largest) {
       throw new IllegalArgumentException(
           key
               + " = "
               + bytes
               + " bytes exceeds the maximum for messages between nodes, "
-              + (largest - NodeTransport.MAX_OVERHEAD)
+              + (largest - NodeTransport.MAX_OVERHEAD_BYTES)
               + " bytes. Lower it, or raise "
               + setting
               + ".");

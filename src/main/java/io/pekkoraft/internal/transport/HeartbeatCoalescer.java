@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Combines heartbeats of many groups, and the replies to them, into one message for each node.
+ * Combines heartbeats of many groups, and the replies to them, into one message for each destination node. Heartbeats are collected for a short time, or until the message is full.
  * Thread-safe.
  */
 final class HeartbeatCoalescer {
@@ -27,13 +27,13 @@ final class HeartbeatCoalescer {
 
   private final Sender sender;
   private final int maxBytes;
-  private final Consumer<Runnable> later;
-  private final Map<Address, Waiting> waiting = new HashMap<>();
+  private final Consumer<Runnable> scheduleFlush;
+  private final Map<Address, Batch> batches = new HashMap<>();
 
   /** Sends a message without waiting for a reply. */
   interface Sender {
     /**
-     * @param bytes the approximate size of the coalesced heartbeats; 0 for a single one
+     * @param bytes the approximate size of the coalesced heartbeats in bytes; 0 for a single heartbeat
      */
     void send(Address node, NodeMessage message, int bytes);
   }
@@ -48,59 +48,60 @@ final class HeartbeatCoalescer {
     }
   }
 
-  private static final class Waiting {
+  /** The heartbeats and replies that wait to be sent to one node. */
+  private static final class Batch {
     private final Map<PeerPair, PeerDelivery> deliveries = new LinkedHashMap<>();
     private int bytes;
 
-    private boolean isFull(PeerDelivery delivery, int maxBytes) {
-      return bytes + bytes(delivery) > maxBytes && !deliveries.containsKey(PeerPair.of(delivery));
+    private boolean hasNoRoomFor(PeerDelivery delivery, int maxBytes) {
+      return bytes + maxSize(delivery) > maxBytes && !deliveries.containsKey(PeerPair.of(delivery));
     }
 
     private void put(PeerDelivery delivery) {
       if (deliveries.put(PeerPair.of(delivery), delivery) == null) {
-        bytes += bytes(delivery);
+        bytes += maxSize(delivery);
       }
     }
   }
 
   /**
    * @param maxBytes the maximum size of a coalesced message, in bytes
-   * @param later runs a task after the time for which a heartbeat may wait
+   * @param scheduleFlush runs a task after {@code pekko-raft.node.heartbeat-wait}
    */
-  HeartbeatCoalescer(Sender sender, int maxBytes, Consumer<Runnable> later) {
+  HeartbeatCoalescer(Sender sender, int maxBytes, Consumer<Runnable> scheduleFlush) {
     this.sender = sender;
     this.maxBytes = maxBytes;
-    this.later = later;
+    this.scheduleFlush = scheduleFlush;
   }
 
   void add(Address node, PeerDelivery delivery) {
-    Waiting previous;
-    Waiting current;
+    Batch previous;
+    Batch current;
     synchronized (this) {
-      previous = waiting.get(node);
-      current = previous == null || previous.isFull(delivery, maxBytes) ? new Waiting() : previous;
-      waiting.put(node, current);
+      previous = batches.get(node);
+      current = previous == null || previous.hasNoRoomFor(delivery, maxBytes) ? new Batch() : previous;
+      batches.put(node, current);
       current.put(delivery);
     }
     if (previous == null) {
-      later.accept(() -> send(node, taken(node)));
+      scheduleFlush.accept(() -> send(node, removeBatch(node)));
     } else if (previous != current) {
       send(node, previous);
     }
   }
 
-  private synchronized Waiting taken(Address node) {
-    return waiting.remove(node);
+  private synchronized Batch removeBatch(Address node) {
+    return batches.remove(node);
   }
 
-  /** A single heartbeat is sent as an ordinary message, so that its reply is not delayed either. */
-  private void send(Address node, Waiting coalesced) {
-    var deliveries = List.copyOf(coalesced.deliveries.values());
+  /** Sends a batch. A batch of one heartbeat is sent as an ordinary message, so that the receiver replies at once. */
+  private void send(Address node, Batch batch) {
+    var deliveries = List.copyOf(batch.deliveries.values());
     if (deliveries.size() == 1) {
       sender.send(node, deliveries.get(0), 0);
     } else {
       sender.send(
-          node, new CoalescedMessages(deliveries.get(0).from(), deliveries), coalesced.bytes);
+          node, new CoalescedMessages(deliveries.get(0).from(), deliveries), batch.bytes);
     }
   }
 
@@ -108,7 +109,7 @@ final class HeartbeatCoalescer {
    * The maximum size of a serialized heartbeat or reply, in bytes. The names of the group and the
    * peers are ASCII, one byte per character. The sender's name occurs twice.
    */
-  static int bytes(PeerDelivery delivery) {
+  static int maxSize(PeerDelivery delivery) {
     return MAX_HEARTBEAT_BYTES
         + delivery.group().length()
         + 2 * delivery.sender().value().length()
@@ -116,8 +117,7 @@ final class HeartbeatCoalescer {
   }
 
   /**
-   * The coalesced heartbeats that are not answered yet. The reply to such a heartbeat may be
-   * coalesced as well, because its leader only needs to know that the follower is alive.
+   * The coalesced heartbeats that this node has received and its peers have not answered yet. The reply to such a heartbeat may be delayed and coalesced as well, because the leader only needs to know that the follower is alive.
    * Thread-safe.
    */
   static final class UnansweredHeartbeats {
@@ -128,7 +128,7 @@ final class HeartbeatCoalescer {
     private final Map<PeerKey, Heartbeat> heartbeats = new LinkedHashMap<>();
 
     /** The fields that identify a heartbeat and that its reply repeats. */
-    private record Heartbeat(PeerId leader, Term term, long round, LogIndex proves) {}
+    private record Heartbeat(PeerId leader, Term term, long round, LogIndex lastIndex) {}
 
     /** Records a coalesced heartbeat before it is delivered to a peer. */
     synchronized void add(PeerDelivery delivery) {

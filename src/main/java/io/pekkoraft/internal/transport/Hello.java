@@ -10,9 +10,9 @@ import java.io.UncheckedIOException;
 import java.net.ProtocolException;
 
 /**
- * The first frame of a connection. All other frames are messages from {@code from} to {@code to}.
+ * The first frame of a TCP connection between nodes. It identifies the sender and the receiver of all further frames.
  *
- * @param from the address of the node that has connected
+ * @param from the address of the node that has opened the connection
  * @param to the address under which that node knows the receiver
  */
 record Hello(String from, String to) {
@@ -44,7 +44,7 @@ record Hello(String from, String to) {
       throw new ProtocolException(
           "The other node uses the protocol "
               + PrintableText.line(protocol)
-              + ", but this one uses "
+              + ", but this node uses "
               + PROTOCOL
               + ". Run compatible versions on all nodes.");
     }

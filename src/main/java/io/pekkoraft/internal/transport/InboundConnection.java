@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the messages of one connection. */
+/** Reads the frames of a TCP connection that another node has opened, and passes its messages to the listener. The first frame must be a {@link Hello}, which identifies the sender. */
 final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
 
@@ -28,10 +28,10 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private final Listener listener;
   private final ProcessEndDetector processEndDetector;
 
-  /** The sender; null before its hello. */
+  /** The address of the sending node; null until its hello has arrived. */
   private String from;
 
-  private ScheduledFuture<?> timeout;
+  private ScheduledFuture<?> helloTimer;
 
   InboundConnection(
       String self, FrameFormat format, Listener listener, ProcessEndDetector processEndDetector) {
@@ -41,14 +41,13 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
     this.processEndDetector = processEndDetector;
   }
 
-  /** Whether the sender is known. */
-  boolean isGreeted() {
+  boolean hasReceivedHello() {
     return from != null;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    timeout =
+    helloTimer =
         context
             .executor()
             .schedule((Runnable) context::close, HELLO_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -56,9 +55,9 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    timeout.cancel(false);
+    helloTimer.cancel(false);
     if (from != null) {
-      processEndDetector.closed(from);
+      processEndDetector.inboundClosed(from);
     }
   }
 
@@ -68,8 +67,8 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
     var type = frame.readUnsignedByte();
     if (from == null) {
       from = readHello(type, frame);
-      timeout.cancel(false);
-      processEndDetector.opened(from);
+      helloTimer.cancel(false);
+      processEndDetector.inboundOpened(from);
       return;
     }
     NodeMessage message;
@@ -102,14 +101,14 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
               + PrintableText.line(hello.to())
               + ", but this is "
               + self
-              + ". Correct the address of this node in the settings of the other one, or"
-              + " pekko.remote.artery.canonical here.");
+              + ". Correct the address of this node in the settings of the other node, or"
+              + " correct pekko.remote.artery.canonical on this node.");
     }
     if (!PrintableText.isPrintable(hello.from())) { // The address will appear in log lines.
       throw new ProtocolException(
           "The node's address "
               + PrintableText.line(hello.from())
-              + " has control characters. Correct pekko.remote.artery.canonical there.");
+              + " has control characters. Correct pekko.remote.artery.canonical on that node.");
     }
     return hello.from();
   }

@@ -19,8 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the messages of other nodes before they reach a peer. Messages whose sender is not at
- * its known address, or whose receiver does not run here, are counted and dropped.
+ * Validates the messages from other nodes, and dispatches them to the local peers, the request handling or the failure detector. A message is counted and dropped if it does not come from the known address of its sender, or if its receiver does not run on this node.
  */
 final class InboundMessageHandler {
   private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);
@@ -28,7 +27,7 @@ final class InboundMessageHandler {
   private final PeerAddresses peerAddresses;
   private final OutboundRequests outboundRequests;
   private final NodeFailureDetector nodeFailureDetector;
-  private final UnansweredHeartbeats unanswered;
+  private final UnansweredHeartbeats unansweredHeartbeats;
   private final InboundRequests inboundRequests;
   private final DropCounters dropCounters;
   private final boolean acceptNewcomers;
@@ -43,14 +42,14 @@ final class InboundMessageHandler {
       OutboundRequests outboundRequests,
       InboundRequests inboundRequests,
       NodeFailureDetector nodeFailureDetector,
-      UnansweredHeartbeats unanswered,
+      UnansweredHeartbeats unansweredHeartbeats,
       DropCounters dropCounters,
       boolean acceptNewcomers) {
     this.peerAddresses = peerAddresses;
     this.outboundRequests = outboundRequests;
     this.inboundRequests = inboundRequests;
     this.nodeFailureDetector = nodeFailureDetector;
-    this.unanswered = unanswered;
+    this.unansweredHeartbeats = unansweredHeartbeats;
     this.dropCounters = dropCounters;
     this.acceptNewcomers = acceptNewcomers;
   }
@@ -61,8 +60,7 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Handles any message without throwing, because an endpoint that stops would leave its node
-   * unable to receive.
+   * Handles a message. Does not throw, because an exception could stop the transport's receiver, and this node would receive no more messages.
    */
   void receive(Object message) {
     if (message instanceof CoalescedMessages coalescedMessages) {
@@ -75,7 +73,7 @@ final class InboundMessageHandler {
       dropCounters.malformed(
           "an unknown node",
           new IllegalArgumentException(
-              message.getClass().getName() + " is not a message between endpoints."));
+              message.getClass().getName() + " is not a message that nodes of Pekko Raft exchange."));
     }
   }
 
@@ -94,7 +92,7 @@ final class InboundMessageHandler {
       onAnnouncement(announcement);
       return;
     }
-    var sender = peerAddresses.node(message.from()).or(() -> unlistedNode(message));
+    var sender = peerAddresses.node(message.from()).or(() -> newcomerAddress(message));
     if (sender.isEmpty()) {
       dropFromUnknownSender(message);
       return;
@@ -103,30 +101,29 @@ final class InboundMessageHandler {
     if (message instanceof PeerDelivery delivery) {
       deliver(from, delivery);
     } else if (message instanceof NodeRequest nodeRequest) {
-      inboundRequests.asked(from, nodeRequest);
+      inboundRequests.onRequest(from, nodeRequest);
     } else if (message instanceof Reply reply) {
-      answered(from, reply);
+      onReply(from, reply);
     } else if (message instanceof Ping ping) {
-      nodeFailureDetector.pinged(from, ping);
+      nodeFailureDetector.onPing(from, ping);
     } else if (message instanceof Pong pong) {
-      nodeFailureDetector.answered(from, pong);
+      nodeFailureDetector.onPong(from, pong);
     } else if (message instanceof NodeLeaving nodeLeaving) {
-      nodeFailureDetector.leaving(from, nodeLeaving);
+      nodeFailureDetector.onLeaving(from, nodeLeaving);
     }
   }
 
   /**
-   * The address of a node that no {@code PeerLocator} lists, such as one with a client but no
-   * peers.
+   * The address of a sender that no {@code PeerLocator} lists, such as a node with a client but no peers. Empty unless newcomers are accepted and the message is a ping or a request.
    */
-  private Optional<Address> unlistedNode(NodeMessage message) {
+  private Optional<Address> newcomerAddress(NodeMessage message) {
     return acceptNewcomers && (message instanceof Ping || message instanceof NodeRequest)
         ? Optional.of(addressOf(message))
         : Optional.empty();
   }
 
   private static Address addressOf(NodeMessage message) {
-    // An invalid address is logged with the exception.
+    // The address is made printable, because the exception for an invalid one is logged.
     var from = AddressFromURIString.parse(PrintableText.line(message.from()));
     if (!from.hasGlobalScope()) {
       throw new IllegalArgumentException(from + " is not an address that other nodes can reach.");
@@ -143,14 +140,14 @@ final class InboundMessageHandler {
   }
 
   private void onAnnouncement(PeerAnnouncement announcement) {
-    if (!acceptNewcomers) { // Only the PeerLocator tells where peers run.
+    if (!acceptNewcomers) { // Announcements are ignored; only the PeerLocator counts.
       if (peerAddresses.node(announcement.from()).isEmpty()) {
         dropFromUnknownSender(announcement);
       }
       return;
     }
     var from = addressOf(announcement);
-    if (peerAddresses.announced(
+    if (peerAddresses.recordAnnouncement(
         announcement.group(),
         announcement.peer(),
         from,
@@ -165,14 +162,14 @@ final class InboundMessageHandler {
     }
   }
 
-  /** Handles a message like one that arrived alone, except that its reply may be delayed. */
+  /** Delivers one of the coalesced messages, and records it so that the peer's reply may be coalesced too. */
   private void deliverCoalesced(PeerDelivery delivery) {
     var from = peerAddresses.node(delivery.from());
     if (from.isEmpty()) {
       dropFromUnknownSender(delivery);
     } else if (accepts(from.get(), delivery)) {
-      // Before the delivery: the peer may reply at once on another thread.
-      unanswered.add(delivery);
+      // Recorded before the delivery, because the peer may reply at once on another thread.
+      unansweredHeartbeats.add(delivery);
       tell(delivery);
     }
   }
@@ -204,8 +201,8 @@ final class InboundMessageHandler {
     }
   }
 
-  private void answered(Address from, Reply reply) {
-    if (!outboundRequests.answered(from, reply, e -> dropCounters.malformed(reply.from(), e))) {
+  private void onReply(Address from, Reply reply) {
+    if (!outboundRequests.onReply(from, reply, e -> dropCounters.malformed(reply.from(), e))) {
       dropCounters.late();
     }
   }

@@ -48,7 +48,7 @@ final class InboundRequests {
   static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 
   /**
-   * The maximum number of nodes whose requests are deduplicated. Each takes up to 16 KiB of memory.
+   * The maximum number of nodes whose requests are deduplicated. The state for each node takes up to 16 KiB of memory.
    */
   static final int MAX_NODES = 1000;
 
@@ -88,12 +88,12 @@ final class InboundRequests {
     services.put(name, service);
   }
 
-  /** Whether requests of other nodes are in flight. */
-  boolean isPending() {
+  boolean hasRequestsInFlight() {
     return inFlight.get() > 0;
   }
 
-  void asked(Address from, NodeRequest nodeRequest) {
+  /** Executes a request, unless it is a duplicate or too many requests are in flight. */
+  void onRequest(Address from, NodeRequest nodeRequest) {
     if (!recordIfNew(from, nodeRequest)) {
       dropCounters.late();
     } else if (inFlight.get() >= maxRequests) {
@@ -117,10 +117,10 @@ final class InboundRequests {
     try {
       reply =
           nodeRequest instanceof ServiceRequest serviceRequest
-              ? replyTo(serviceRequest)
-              : replyTo((ClientRequest) nodeRequest);
+              ? callService(serviceRequest)
+              : askPeer((ClientRequest) nodeRequest);
     } catch (Exception | LinkageError | StackOverflowError e) {
-      if (e instanceof Unreadable) {
+      if (e instanceof UnreadableRequestException) {
         dropCounters.malformed(nodeRequest.from(), e);
       } else {
         dropCounters.failed(nodeRequest.from(), e);
@@ -132,6 +132,7 @@ final class InboundRequests {
         pending -> replyWhenDone(from, nodeRequest, pending),
         () -> {
           dropCounters.unknownReceiver();
+          // An empty reply means that the peer or service does not run here.
           reply(from, nodeRequest, new byte[0]);
         });
   }
@@ -142,25 +143,25 @@ final class InboundRequests {
         (result, failure) -> {
           inFlight.decrementAndGet();
           if (failure == null) {
-            reply(from, nodeRequest, serialized(result));
+            reply(from, nodeRequest, serializeReply(result));
           } else if (!(failure instanceof TimeoutException)) {
             reply(from, nodeRequest, error(exceptionFor(failure)));
-          } // Otherwise the requester times out as well.
+          } // A timeout needs no reply, because the requester times out as well.
         });
   }
 
   /**
-   * A request that could not be read has certainly had no effect. After any other failure the
+   * The error to reply with. A request that could not be deserialized has certainly had no effect. After any other failure the
    * outcome is unknown.
    */
   private RaftException exceptionFor(Throwable cause) {
-    return cause instanceof Unreadable
+    return cause instanceof UnreadableRequestException
         ? new CommandRefused(CommandRefused.Reason.NOT_SERIALIZABLE, cause.getMessage())
         : new OutcomeUnknown(
             nodeTransport.self() + " failed to handle the request: " + Causes.unwrapped(cause));
   }
 
-  private Optional<? extends CompletionStage<?>> replyTo(ClientRequest clientRequest) {
+  private Optional<? extends CompletionStage<?>> askPeer(ClientRequest clientRequest) {
     return peers.askHere(
         clientRequest.group(),
         clientRequest.to(),
@@ -168,28 +169,28 @@ final class InboundRequests {
         clientRequest.timeout());
   }
 
-  private Optional<? extends CompletionStage<?>> replyTo(ServiceRequest serviceRequest) {
+  private Optional<? extends CompletionStage<?>> callService(ServiceRequest serviceRequest) {
     return Optional.ofNullable(services.get(serviceRequest.service()))
         .flatMap(service -> service.call(serviceRequest.content(), serviceRequest.timeout()))
-        .map(reply -> inTime(reply, serviceRequest));
+        .map(reply -> withTimeout(reply, serviceRequest));
   }
 
   /**
    * Adds the request's timeout to a reply, so that a service that never replies does not keep the
    * request in flight forever.
    */
-  private CompletionStage<Object> inTime(CompletionStage<?> reply, ServiceRequest request) {
+  private CompletionStage<Object> withTimeout(CompletionStage<?> reply, ServiceRequest request) {
     var bounded = new CompletableFuture<Object>();
     reply.whenComplete(Ask.completing(bounded));
     if (!bounded.isDone()) {
       var timer =
-          scheduler.run(request.timeout(), () -> bounded.completeExceptionally(late(request)));
+          scheduler.run(request.timeout(), () -> bounded.completeExceptionally(timeoutError(request)));
       bounded.whenComplete((result, failure) -> timer.cancel());
     }
     return bounded;
   }
 
-  private static TimeoutException late(ServiceRequest request) {
+  private static TimeoutException timeoutError(ServiceRequest request) {
     return new TimeoutException(
         "The service "
             + request.service()
@@ -209,10 +210,10 @@ final class InboundRequests {
     return isNew;
   }
 
-  private static final class Unreadable extends RuntimeException {
+  private static final class UnreadableRequestException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private Unreadable(String message, IOException cause) {
+    private UnreadableRequestException(String message, IOException cause) {
       super(message, cause);
     }
   }
@@ -221,12 +222,12 @@ final class InboundRequests {
     try {
       return format.readRequest(clientRequest.request(), replyTo);
     } catch (IOException e) {
-      throw new Unreadable(
+      throw new UnreadableRequestException(
           nodeTransport.self() + " can't deserialize the request: " + e.getMessage(), e);
     }
   }
 
-  private byte[] serialized(Object reply) {
+  private byte[] serializeReply(Object reply) {
     byte[] content;
     try {
       content = format.writeReply(reply);
@@ -234,7 +235,7 @@ final class InboundRequests {
       return error(new ResultLost("The result can't be sent to another node: " + e.getMessage()));
     }
     return nodeTransport
-        .tooLarge(content.length)
+        .errorIfTooLarge(content.length)
         .map(cause -> error(new ResultLost("The result can't be sent: " + cause.getMessage())))
         .orElse(content);
   }
@@ -247,10 +248,10 @@ final class InboundRequests {
    * Retries a reply that could not be sent, because the requester may still be waiting for it. The
    * reply is dropped if the waiting replies would exceed {@link #MAX_UNSENT_BYTES}.
    */
-  void notSent(Address to, Reply reply) {
+  void onReplyNotSent(Address to, Reply reply) {
     var bytes = reply.content().length;
-    var others = unsentBytes.getAndAdd(bytes);
-    if (others > 0 && others + bytes > MAX_UNSENT_BYTES) {
+    var waitingBytes = unsentBytes.getAndAdd(bytes);
+    if (waitingBytes > 0 && waitingBytes + bytes > MAX_UNSENT_BYTES) {
       unsentBytes.addAndGet(-bytes);
       return;
     }
@@ -268,48 +269,46 @@ final class InboundRequests {
   }
 
   /**
-   * Recognizes duplicates of one node's requests. Each process of the node has a uid and numbers
-   * its requests. Uids have no order, and a request of an old process may arrive after those of the
-   * restarted one, so a sliding window of request numbers is kept for each of the last two uids.
-   * Requests with one of the uids before those count as duplicates, because the processes that sent
-   * them have ended.
+   * Recognizes duplicates of one node's requests. A request is identified by its number and by the node's uid, which changes with each restart.
+   *
+   * <p>A request from before a restart may arrive after newer ones, and uids do not tell which start is the later one. So a sliding window of request numbers is kept for each of the last two uids. Earlier uids are retired: their requests count as duplicates, because the processes that sent them have ended.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
 
     /**
-     * The maximum number of earlier uids that are remembered after their windows were discarded.
+     * The maximum number of retired uids that are remembered.
      */
-    static final int MAX_FORMER = 16;
+    static final int MAX_RETIRED_UIDS = 16;
 
     private static final int MAX_WINDOWS = 2;
 
     /** The window of each uid, in the order in which the uids were first seen. */
     private final Map<Long, Window> windows = new LinkedHashMap<>();
 
-    private final Deque<Long> former = new ArrayDeque<>();
+    private final Deque<Long> retiredUids = new ArrayDeque<>();
 
     /** Records a request and returns whether it has not arrived before. */
     boolean recordIfNew(RequestId id) {
       var uid = id.requesterUid();
       if (!windows.containsKey(uid)) {
-        if (former.contains(uid)) {
+        if (retiredUids.contains(uid)) {
           return false;
         }
-        begin(uid);
+        openWindow(uid);
       }
       return windows.get(uid).recordIfNew(id.number());
     }
 
-    private void begin(long uid) {
+    private void openWindow(long uid) {
       windows.put(uid, new Window());
       if (windows.size() > MAX_WINDOWS) {
         var oldest = windows.keySet().iterator().next();
         windows.remove(oldest);
-        former.addLast(oldest);
+        retiredUids.addLast(oldest);
       }
-      if (former.size() > MAX_FORMER) {
-        former.removeFirst();
+      if (retiredUids.size() > MAX_RETIRED_UIDS) {
+        retiredUids.removeFirst();
       }
     }
 

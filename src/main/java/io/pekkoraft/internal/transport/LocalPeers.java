@@ -11,7 +11,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** The peers that run on this node, as receivers of messages from other nodes. */
 public interface LocalPeers {
-  /** For a node without peers. */
+  /** The instance for a node that runs no peers. */
   LocalPeers NONE =
       new LocalPeers() {
         @Override
@@ -30,11 +30,15 @@ public interface LocalPeers {
       };
 
   /**
+   * Delivers a message of another peer to the local peer {@code to}.
+   *
    * @return whether the peer runs here; if not, the message was dropped
    */
   boolean tell(String group, PeerId to, Envelope envelope);
 
   /**
+   * Sends a client request to the peer {@code to}, if that peer runs on this node.
+   *
    * @param message creates the request, given the actor that gets the reply
    * @return the reply, or a failure, at the latest after {@code timeout}; empty when the peer does
    *     not run here

@@ -9,9 +9,9 @@ import org.slf4j.LoggerFactory;
  * The numbers of messages from other nodes that this node has dropped, or failed to handle, since
  * it started.
  *
- * @param unknownSenders messages from a node or peer that is not at its known address
+ * @param unknownSenders messages from an unknown node, or from another address than the known one of the sending peer
  * @param unknownReceivers messages for a peer or service that does not run here
- * @param late replies after the timeout, and duplicate requests
+ * @param late replies to requests that were no longer in flight, for example after their timeout, and duplicate requests
  * @param malformed messages that could not be read, and refused connections
  * @param failed messages whose handler threw an exception; they may have taken effect
  */
@@ -50,13 +50,13 @@ public record NodeCounters(
 
     void failed(String from, Throwable cause) {
       var message =
-          "A handler failed on a message from "
+          "This node failed to handle a message from "
               + PrintableText.line(from)
-              + "; the message may have taken effect";
+              + "; the message may have taken effect. See the exception for the cause";
       count(failed, message, cause);
     }
 
-    /** Logs only the first occurrence as a warning, because many may follow. */
+    /** Increments a counter. Only its first occurrence is logged as a warning, because many may follow. */
     private static void count(AtomicLong counter, String message, Throwable cause) {
       if (counter.getAndIncrement() == 0) {
         LOG.warn("{}. Further cases are logged at DEBUG", message, cause);

@@ -7,18 +7,17 @@ public sealed interface NodeEvent {
   Address node();
 
   /**
-   * The node answers.
+   * The node has started to answer pings.
    *
    * @param uid changes with each start of the node
    */
   record Reachable(Address node, long uid) implements NodeEvent {}
 
   /**
-   * The node has announced that it is shutting down. It still answers earlier requests, but gets no
-   * new ones.
+   * The node has announced that it is shutting down. It still answers the requests that it has received, but should not be sent new ones.
    */
   record Leaving(Address node) implements NodeEvent {}
 
-  /** The node does not answer any more, or was restarted. */
+  /** The node no longer answers pings, or its process has ended. If the node was restarted, {@link Reachable} follows with the new uid. */
   record Unreachable(Address node) implements NodeEvent {}
 }

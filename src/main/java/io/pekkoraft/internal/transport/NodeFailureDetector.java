@@ -18,7 +18,7 @@ import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Pings the other nodes and reports which of them answer. */
+/** Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable. Along with the pings, it sends the announcements of this node's peers. Thread-safe. */
 final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
 
@@ -28,11 +28,10 @@ final class NodeFailureDetector {
   private final NodeTransport nodeTransport;
   private final PeerAddresses peerAddresses;
   private final NodeLiveness liveness;
-  private final Duration interval;
+  private final Duration pingInterval;
 
   /**
-   * Stops while this node is paused or short of processor time, so that the other nodes do not
-   * count as unreachable because of that.
+   * A clock that stops while this node is paused or short of CPU time, so that a local pause does not make the other nodes count as unreachable.
    */
   private final MailboxClock clock;
 
@@ -44,8 +43,8 @@ final class NodeFailureDetector {
    */
   private final Deque<PeerAnnouncement> announcements = new ArrayDeque<>();
 
-  /** Whether the last refresh of the peers' addresses succeeded. */
-  private volatile boolean isUpToDate = true;
+  /** Whether the last refresh of the peers' addresses succeeded. Only the first failure in a row is logged. */
+  private volatile boolean lastRefreshSucceeded = true;
 
   /**
    * @param nanoTime a monotonic clock, in nanoseconds
@@ -55,8 +54,8 @@ final class NodeFailureDetector {
       PeerAddresses peerAddresses,
       NodeSettings settings,
       LongSupplier nanoTime) {
-    this.interval = settings.pingInterval();
-    this.clock = new MailboxClock(nanoTime, interval.dividedBy(4));
+    this.pingInterval = settings.pingInterval();
+    this.clock = new MailboxClock(nanoTime, pingInterval.dividedBy(4));
     this.nodeTransport = nodeTransport;
     this.peerAddresses = peerAddresses;
     this.liveness =
@@ -78,6 +77,7 @@ final class NodeFailureDetector {
     announcements.remove(new PeerAnnouncement(nodeTransport.self(), group, peer));
   }
 
+  /** Returns the announcements for the next ping, and moves them to the end of the rotation. */
   synchronized List<PeerAnnouncement> nextAnnouncements() {
     var next = announcements.stream().limit(ANNOUNCEMENTS_PER_PING).toList();
     next.forEach(announcement -> announcements.add(announcements.remove()));
@@ -85,30 +85,31 @@ final class NodeFailureDetector {
   }
 
   /**
-   * Called once per interval. It must not throw, because a periodic task ends with its first
+   * Refreshes the peers' addresses, pings all nodes and reports those that have become unreachable. Called once per ping interval. It must not throw, because a periodic task ends with its first
    * exception.
    */
   void tick() {
     try {
       peerAddresses.refresh();
-      isUpToDate = true;
+      lastRefreshSucceeded = true;
     } catch (RuntimeException e) { // From a PeerLocator.
-      if (isUpToDate) {
+      if (lastRefreshSucceeded) {
         LOG.warn(
-            "A PeerLocator failed, so this node does not learn the addresses of new nodes. It calls"
-                + " the locator again every {} ms",
-            interval.toMillis(),
+            "A PeerLocator failed, so this node does not learn the addresses of new nodes. The"
+                + " locator is called again every {} ms. If this persists, correct the cause in the"
+                + " stack trace",
+            pingInterval.toMillis(),
             e);
       }
-      isUpToDate = false;
+      lastRefreshSucceeded = false;
     }
     var now = advanceClock();
     pingAll(now);
-    tell(findUnreachable(now));
+    notifyListeners(findUnreachable(now));
   }
 
   private synchronized long advanceClock() {
-    clock.expect(interval);
+    clock.expect(pingInterval);
     return clock.now();
   }
 
@@ -126,13 +127,13 @@ final class NodeFailureDetector {
     return liveness.tick(now);
   }
 
-  void pinged(Address from, Ping ping) {
+  void onPing(Address from, Ping ping) {
     recordPing(from);
     nodeTransport.send(from, new Pong(nodeTransport.self(), nodeTransport.uid(), ping.sentAt()), 0);
   }
 
   private synchronized void recordPing(Address from) {
-    liveness.pinged(from, clock.now());
+    liveness.onPing(from, clock.now());
   }
 
   /**
@@ -143,20 +144,20 @@ final class NodeFailureDetector {
     return liveness.hasPinged(node);
   }
 
-  void answered(Address from, Pong pong) {
-    tell(record(from, pong));
+  void onPong(Address from, Pong pong) {
+    notifyListeners(recordPong(from, pong));
   }
 
-  private synchronized List<NodeEvent> record(Address from, Pong pong) {
-    return liveness.answered(from, pong, clock.now());
+  private synchronized List<NodeEvent> recordPong(Address from, Pong pong) {
+    return liveness.onPong(from, pong, clock.now());
   }
 
-  void ended(Address node) {
-    tell(recordEnd(node));
+  void onProcessEnded(Address node) {
+    notifyListeners(recordEnd(node));
   }
 
   private synchronized List<NodeEvent> recordEnd(Address node) {
-    return liveness.ended(node);
+    return liveness.onProcessEnded(node);
   }
 
   /** Whether the process that had this uid has certainly ended. */
@@ -164,12 +165,12 @@ final class NodeFailureDetector {
     return liveness.hasEnded(node, uid);
   }
 
-  void leaving(Address from, NodeLeaving nodeLeaving) {
-    tell(record(from, nodeLeaving));
+  void onLeaving(Address from, NodeLeaving nodeLeaving) {
+    notifyListeners(recordLeaving(from, nodeLeaving));
   }
 
-  private synchronized List<NodeEvent> record(Address from, NodeLeaving nodeLeaving) {
-    return liveness.leaving(from, nodeLeaving.uid());
+  private synchronized List<NodeEvent> recordLeaving(Address from, NodeLeaving nodeLeaving) {
+    return liveness.onLeaving(from, nodeLeaving.uid());
   }
 
   /** Tells the other nodes that this node is shutting down. */
@@ -185,12 +186,12 @@ final class NodeFailureDetector {
     return liveness.uidOf(node, clock.now());
   }
 
-  private void tell(List<NodeEvent> events) {
-    events.forEach(event -> listeners.forEach(listener -> tell(listener, event)));
+  private void notifyListeners(List<NodeEvent> events) {
+    events.forEach(event -> listeners.forEach(listener -> notifyListener(listener, event)));
   }
 
   /** Calls a listener and logs its exception, so that the other listeners are still called. */
-  private static void tell(Consumer<NodeEvent> listener, NodeEvent event) {
+  private static void notifyListener(Consumer<NodeEvent> listener, NodeEvent event) {
     try {
       listener.accept(event);
     } catch (RuntimeException e) {

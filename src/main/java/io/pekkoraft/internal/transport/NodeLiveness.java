@@ -10,47 +10,46 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Keeps track of which nodes answer. The age of a pong is measured from the time at which its ping
- * was sent, so that a late pong does not make a node count as reachable. Not thread-safe.
+ * Decides which nodes are reachable, from the pongs with which they answer pings. The age of a pong is measured from the time at which its ping
+ * was sent, so that a late pong does not make a node count as reachable. All times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class NodeLiveness {
-  private final long unreachableAfter;
-  private final long maxUnreachableAfter;
+  private final long unreachableAfterNanos;
+  private final long maxUnreachableAfterNanos;
 
   private final RecentDelays responseTimes = new RecentDelays();
 
-  private final Map<Address, LastPong> nodes = new TreeMap<>(Address.addressOrdering());
+  private final Map<Address, LastPong> lastPongs = new TreeMap<>(Address.addressOrdering());
 
   /** The uid of each node that has announced its shutdown. */
-  private final Map<Address, Long> leaving = new TreeMap<>(Address.addressOrdering());
+  private final Map<Address, Long> leavingUids = new TreeMap<>(Address.addressOrdering());
 
   /** The last uid of each node that has ever answered. */
   private final Map<Address, Long> lastUids = new TreeMap<>(Address.addressOrdering());
 
   /** The last uid of each node whose process has ended. */
-  private final Map<Address, Long> ended = new TreeMap<>(Address.addressOrdering());
+  private final Map<Address, Long> endedUids = new TreeMap<>(Address.addressOrdering());
 
   /** The time of the last ping from each node that has sent one lately. */
-  private final Map<Address, Long> pings = new TreeMap<>(Address.addressOrdering());
+  private final Map<Address, Long> lastPingTimes = new TreeMap<>(Address.addressOrdering());
 
   /** The uid in the last pong of a reachable node, and the time at which its ping was sent. */
   private record LastPong(long uid, long sentAt) {}
 
   /**
-   * @param unreachableAfter the time without a reply after which a node counts as unreachable, in
-   *     nanoseconds, while response times are short
-   * @param maxUnreachableAfter the upper limit for that time, in nanoseconds. While nodes respond
+   * @param unreachableAfterNanos the time without a reply after which a node counts as unreachable, as long as response times are short
+   * @param maxUnreachableAfterNanos the upper limit for that time. While nodes respond
    *     slowly, the time is extended to twice the longest recent response time
    */
-  NodeLiveness(long unreachableAfter, long maxUnreachableAfter) {
-    this.unreachableAfter = unreachableAfter;
-    this.maxUnreachableAfter = maxUnreachableAfter;
+  NodeLiveness(long unreachableAfterNanos, long maxUnreachableAfterNanos) {
+    this.unreachableAfterNanos = unreachableAfterNanos;
+    this.maxUnreachableAfterNanos = maxUnreachableAfterNanos;
   }
 
   private boolean isUnreachable(LastPong lastPong, long now) {
-    var needed = 2 * responseTimes.longest(now).toNanos();
+    var extendedNanos = 2 * responseTimes.longest(now).toNanos();
     return now - lastPong.sentAt()
-        >= Math.min(Math.max(unreachableAfter, needed), maxUnreachableAfter);
+        >= Math.min(Math.max(unreachableAfterNanos, extendedNanos), maxUnreachableAfterNanos);
   }
 
   /**
@@ -58,27 +57,27 @@ final class NodeLiveness {
    *
    * @return the resulting events
    */
-  List<NodeEvent> answered(Address node, NodeMessage.Pong pong, long now) {
+  List<NodeEvent> onPong(Address node, NodeMessage.Pong pong, long now) {
     var uid = pong.uid();
     var sentAt = pong.sentAt();
-    var known = nodes.get(node);
+    var previous = lastPongs.get(node);
     var lastPong = new LastPong(uid, sentAt);
-    // Longer response times are ignored: the node may have been paused or disconnected.
-    if (2 * (now - sentAt) <= maxUnreachableAfter) {
+    // A response time above half of the upper limit is ignored: the node may have been paused or disconnected.
+    if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
       responseTimes.add(Duration.ofNanos(now - sentAt), now);
     }
     var isLate = isUnreachable(lastPong, now) || sentAt - now > 0;
-    var isLeaving = Long.valueOf(uid).equals(leaving.get(node));
-    if (isLate || isLeaving || known != null && sentAt - known.sentAt() < 0) {
+    var isLeaving = Long.valueOf(uid).equals(leavingUids.get(node));
+    if (isLate || isLeaving || previous != null && sentAt - previous.sentAt() < 0) {
       return List.of();
     }
-    nodes.put(node, lastPong);
+    lastPongs.put(node, lastPong);
     lastUids.put(node, uid);
-    ended.remove(node, uid); // The process still runs: only its port was closed for a moment.
-    if (known == null) {
+    endedUids.remove(node, uid); // The process still runs: only its port was closed for a moment.
+    if (previous == null) {
       return List.of(new NodeEvent.Reachable(node, uid));
     }
-    return known.uid() == uid
+    return previous.uid() == uid
         ? List.of()
         : List.of(new NodeEvent.Unreachable(node), new NodeEvent.Reachable(node, uid));
   }
@@ -87,47 +86,48 @@ final class NodeLiveness {
    * Records that a node has announced its shutdown. Its pongs do not count until it has been
    * restarted.
    */
-  List<NodeEvent> leaving(Address node, long uid) {
-    leaving.put(node, uid);
-    var known = nodes.get(node);
-    if (known == null || known.uid() != uid) {
+  List<NodeEvent> onLeaving(Address node, long uid) {
+    leavingUids.put(node, uid);
+    var previous = lastPongs.get(node);
+    if (previous == null || previous.uid() != uid) {
       return List.of();
     }
-    nodes.remove(node);
+    lastPongs.remove(node);
     return List.of(new NodeEvent.Leaving(node));
   }
 
   /** Records that the process of a node has ended. */
-  List<NodeEvent> ended(Address node) {
+  List<NodeEvent> onProcessEnded(Address node) {
     var uid = lastUids.get(node);
-    if (uid == null || uid.equals(ended.put(node, uid))) {
+    if (uid == null || uid.equals(endedUids.put(node, uid))) {
       return List.of();
     }
-    nodes.remove(node);
+    lastPongs.remove(node);
     return List.of(new NodeEvent.Unreachable(node));
   }
 
+  /** Whether the process with this uid has ended, or the node now answers with another uid. */
   boolean hasEnded(Address node, long uid) {
-    var known = nodes.get(node);
-    return known != null && known.uid() != uid || Long.valueOf(uid).equals(ended.get(node));
+    var previous = lastPongs.get(node);
+    return previous != null && previous.uid() != uid || Long.valueOf(uid).equals(endedUids.get(node));
   }
 
-  void pinged(Address node, long now) {
-    pings.put(node, now);
+  void onPing(Address node, long now) {
+    lastPingTimes.put(node, now);
   }
 
   /**
    * Whether the node has sent a ping recently. This includes nodes that this node does not ping.
    */
   boolean hasPinged(Address node) {
-    return pings.containsKey(node);
+    return lastPingTimes.containsKey(node);
   }
 
-  /** Reports the nodes that have not answered for too long. */
+  /** Marks the nodes that have not answered in time as unreachable, and returns the resulting events. */
   List<NodeEvent> tick(long now) {
-    pings.values().removeIf(last -> now - last >= maxUnreachableAfter);
+    lastPingTimes.values().removeIf(last -> now - last >= maxUnreachableAfterNanos);
     var unreachable = new ArrayList<NodeEvent>();
-    nodes
+    lastPongs
         .entrySet()
         .removeIf(
             node -> {
@@ -140,9 +140,9 @@ final class NodeLiveness {
     return unreachable;
   }
 
-  /** The uid of a node; empty when it does not answer. */
+  /** The uid of a node; empty if the node is not reachable. */
   Optional<Long> uidOf(Address node, long now) {
-    return Optional.ofNullable(nodes.get(node))
+    return Optional.ofNullable(lastPongs.get(node))
         .filter(lastPong -> !isUnreachable(lastPong, now))
         .map(LastPong::uid);
   }

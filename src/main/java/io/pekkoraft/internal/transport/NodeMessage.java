@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A message between the endpoints of two nodes. It may be lost, delayed, duplicated or reordered.
+ * A message from one node to another. It may be lost, delayed, duplicated or reordered.
  */
 sealed interface NodeMessage {
   /** The address of the sending node. */
@@ -26,7 +26,7 @@ sealed interface NodeMessage {
   }
 
   /**
-   * Identifies a request among those of all nodes.
+   * Identifies a request uniquely across all nodes and their restarts.
    *
    * @param requesterUid the uid of the requesting node
    * @param number the sequence number of the request on that node
@@ -35,7 +35,7 @@ sealed interface NodeMessage {
 
   /** A request to another node. */
   sealed interface NodeRequest extends NodeMessage {
-    /** The maximum timeout of a request. The scheduler rejects delays that are far too long. */
+    /** The maximum timeout of a request. It is limited because Pekko's scheduler rejects very long delays. */
     Duration MAX_TIMEOUT = Duration.ofDays(1);
 
     /** The id of the request, which the reply repeats. */
@@ -44,7 +44,7 @@ sealed interface NodeMessage {
     /** The timeout as sent by the requester, in milliseconds. */
     long timeoutMillis();
 
-    /** The timeout, limited to the valid range. */
+    /** The timeout, limited to the range from 1 ms to {@link #MAX_TIMEOUT}. */
     default Duration timeout() {
       return Duration.ofMillis(Math.max(1, Math.min(timeoutMillis(), MAX_TIMEOUT.toMillis())));
     }
@@ -69,7 +69,7 @@ sealed interface NodeMessage {
   /**
    * Sends a request to a {@link NodeService} of the receiving node.
    *
-   * @param content in the format of the service
+   * @param content the request, in the format of the service
    */
   record ServiceRequest(
       String from, RequestId id, String service, long timeoutMillis, byte[] content)
@@ -93,7 +93,7 @@ sealed interface NodeMessage {
    */
   record Ping(String from, long uid, long sentAt) implements NodeMessage {}
 
-  /** Answers a {@link Ping}. */
+  /** Answers a {@link Ping}, with the uid of the answering node and the {@code sentAt} of the ping. */
   record Pong(String from, long uid, long sentAt) implements NodeMessage {}
 
   /** The sender is shutting down and will not answer new requests. */

@@ -30,8 +30,7 @@ import java.util.Map;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes messages between endpoints: the fields in order, as {@link DataOutputStream} writes
- * them, and messages between peers as {@link RaftSerializer} does. The format of a manifest never
+ * Serializes {@link NodeMessage}s. The fields are written in order with a {@link DataOutputStream}. An enclosed message between peers is written by {@link RaftSerializer}. The format of a manifest never
  * changes; a new format gets a new manifest.
  */
 public final class NodeMessageSerializer extends ManifestSerializer {
@@ -58,7 +57,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           PeerAnnouncement.class, PEER_ANNOUNCEMENT);
 
   /**
-   * Frames identify a manifest by its position in this list, so add new manifests only at the end.
+   * The TCP transport identifies a manifest by its position in this list, so add new manifests only at the end.
    */
   static final List<String> TYPES =
       List.of(
@@ -72,11 +71,11 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           NODE_LEAVING,
           PEER_ANNOUNCEMENT);
 
-  private final RaftSerializer peerMessages;
+  private final RaftSerializer peerMessageSerializer;
 
   public NodeMessageSerializer(ExtendedActorSystem system) {
     super(system, MANIFESTS);
-    peerMessages = new RaftSerializer(system);
+    peerMessageSerializer = new RaftSerializer(system);
   }
 
   @Override
@@ -91,7 +90,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   private void write(Object object, DataOutputStream out) throws IOException {
     if (object instanceof PeerDelivery delivery) {
       writeHeader(delivery, out);
-      out.write(peerMessages.toBinary(delivery.message()));
+      out.write(peerMessageSerializer.toBinary(delivery.message()));
     } else if (object instanceof CoalescedMessages coalescedMessages) {
       writeDeliveries(coalescedMessages, out);
     } else if (object instanceof ClientRequest clientRequest) {
@@ -132,7 +131,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     out.writeUTF(delivery.sender().value());
     out.writeUTF(delivery.to().value());
     out.writeLong(delivery.envelope().group().value());
-    out.writeUTF(peerMessages.manifest(delivery.message()));
+    out.writeUTF(peerMessageSerializer.manifest(delivery.message()));
   }
 
   private void writeDeliveries(CoalescedMessages coalescedMessages, DataOutputStream out)
@@ -140,7 +139,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     out.writeInt(coalescedMessages.deliveries().size());
     for (var delivery : coalescedMessages.deliveries()) {
       writeHeader(delivery, out);
-      var message = peerMessages.toBinary(delivery.message());
+      var message = peerMessageSerializer.toBinary(delivery.message());
       out.writeInt(message.length);
       out.write(message);
     }
@@ -154,17 +153,17 @@ public final class NodeMessageSerializer extends ManifestSerializer {
 
   private NodeMessage read(String manifest, String from, DataInputStream in) throws IOException {
     return switch (manifest) {
-      case PEER_DELIVERY -> new PeerDelivery(from, in.readUTF(), peer(in), peer(in), envelope(in));
+      case PEER_DELIVERY -> new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readEnvelope(in));
       case COALESCED_MESSAGES -> readDeliveries(from, in);
       case CLIENT_REQUEST ->
-          new ClientRequest(from, id(in), in.readUTF(), peer(in), in.readLong(), in.readAllBytes());
+          new ClientRequest(from, readId(in), in.readUTF(), readPeerId(in), in.readLong(), in.readAllBytes());
       case SERVICE_REQUEST ->
-          new ServiceRequest(from, id(in), in.readUTF(), in.readLong(), in.readAllBytes());
-      case REPLY -> new Reply(from, id(in), in.readAllBytes());
+          new ServiceRequest(from, readId(in), in.readUTF(), in.readLong(), in.readAllBytes());
+      case REPLY -> new Reply(from, readId(in), in.readAllBytes());
       case PING -> new Ping(from, in.readLong(), in.readLong());
       case PONG -> new Pong(from, in.readLong(), in.readLong());
       case NODE_LEAVING -> new NodeLeaving(from, in.readLong());
-      case PEER_ANNOUNCEMENT -> new PeerAnnouncement(from, in.readUTF(), peer(in));
+      case PEER_ANNOUNCEMENT -> new PeerAnnouncement(from, in.readUTF(), readPeerId(in));
       default ->
           throw new NotSerializableException(
               "Unknown manifest \""
@@ -175,13 +174,13 @@ public final class NodeMessageSerializer extends ManifestSerializer {
 
   private CoalescedMessages readDeliveries(String from, DataInputStream in) throws IOException {
     var deliveries = new ArrayList<PeerDelivery>();
-    for (var left = in.readInt(); left > 0; left--) {
-      deliveries.add(new PeerDelivery(from, in.readUTF(), peer(in), peer(in), sizedEnvelope(in)));
+    for (var remaining = in.readInt(); remaining > 0; remaining--) {
+      deliveries.add(new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readLengthPrefixedEnvelope(in)));
     }
     return new CoalescedMessages(from, deliveries);
   }
 
-  private Envelope sizedEnvelope(DataInputStream in) throws IOException {
+  private Envelope readLengthPrefixedEnvelope(DataInputStream in) throws IOException {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
     var size = in.readInt();
@@ -190,26 +189,26 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       throw new EOFException(
           "A coalesced message should have " + size + " bytes, but has only " + bytes.length + ".");
     }
-    return new Envelope(group, message(manifest, bytes));
+    return new Envelope(group, readPeerMessage(manifest, bytes));
   }
 
-  private static RequestId id(DataInputStream in) throws IOException {
+  private static RequestId readId(DataInputStream in) throws IOException {
     return new RequestId(in.readLong(), in.readLong());
   }
 
-  private static PeerId peer(DataInputStream in) throws IOException {
+  private static PeerId readPeerId(DataInputStream in) throws IOException {
     return PeerId.of(in.readUTF());
   }
 
-  private Envelope envelope(DataInputStream in) throws IOException {
+  private Envelope readEnvelope(DataInputStream in) throws IOException {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
-    return new Envelope(group, message(manifest, in.readAllBytes()));
+    return new Envelope(group, readPeerMessage(manifest, in.readAllBytes()));
   }
 
-  private PeerMessage message(String manifest, byte[] bytes) throws IOException {
-    var message = (PeerMessage) peerMessages.fromBinary(bytes, manifest);
-    if (message == null) { // CBOR null.
+  private PeerMessage readPeerMessage(String manifest, byte[] bytes) throws IOException {
+    var message = (PeerMessage) peerMessageSerializer.fromBinary(bytes, manifest);
+    if (message == null) { // The sender has encoded null, which is valid CBOR.
       throw new NotSerializableException("The content of " + manifest + " is null.");
     }
     return message;

@@ -6,16 +6,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The settings {@code pekko-raft.node}, see {@code reference.conf}. Public for {@link
- * SettingsReader}.
+ * The settings under {@code pekko-raft.node}; see {@code reference.conf}. This record is public only so that {@link SettingsReader} can create it.
  *
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
  * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
  *     nodes respond slowly; never less than {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
- * @param maxPending the maximum number of requests in flight to other nodes, and of those from
- *     other nodes
+ * @param maxPending the maximum number of requests in flight. The limit applies separately to requests to other nodes and to requests from other nodes
  * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
  * @param heartbeatWait how long heartbeats, and replies to them, wait to be coalesced; empty if
  *     each is sent at once
@@ -30,13 +28,13 @@ public record NodeSettings(
     Optional<Duration> heartbeatWait) {
   public NodeSettings {
     if (shutdownTimeout.isNegative()) {
-      throw illegal("shutdown-timeout", shutdownTimeout, "must not be negative");
+      throw invalidSetting("shutdown-timeout", shutdownTimeout, "must not be negative");
     }
     if (pingInterval.isNegative() || pingInterval.isZero()) {
-      throw illegal("ping-interval", pingInterval, "must be positive");
+      throw invalidSetting("ping-interval", pingInterval, "must be positive");
     }
     if (unreachableAfter.compareTo(pingInterval.multipliedBy(2)) < 0) {
-      throw illegal(
+      throw invalidSetting(
           "unreachable-after",
           unreachableAfter,
           "must be at least twice ping-interval, which is " + SettingsReader.text(pingInterval));
@@ -46,10 +44,10 @@ public record NodeSettings(
             ? maxUnreachableAfter
             : unreachableAfter;
     if (maxPending < 1) {
-      throw illegal("max-pending", maxPending, "must be positive");
+      throw invalidSetting("max-pending", maxPending, "must be positive");
     }
     if (heartbeatWait.filter(wait -> wait.isNegative() || wait.isZero()).isPresent()) {
-      throw illegal("heartbeat-wait", heartbeatWait.get(), "must be positive, or off");
+      throw invalidSetting("heartbeat-wait", heartbeatWait.get(), "must be positive, or off");
     }
   }
 
@@ -64,7 +62,7 @@ public record NodeSettings(
   void requireValidHeartbeatWait(Duration heartbeatInterval) {
     if (heartbeatWait.isPresent()
         && heartbeatWait.get().multipliedBy(2).compareTo(heartbeatInterval) > 0) {
-      throw illegal(
+      throw invalidSetting(
           "heartbeat-wait",
           heartbeatWait.get(),
           "must be at most half of pekko-raft.heartbeat-interval, which is "
@@ -72,7 +70,7 @@ public record NodeSettings(
     }
   }
 
-  private static IllegalArgumentException illegal(String key, Object value, String rule) {
+  private static IllegalArgumentException invalidSetting(String key, Object value, String rule) {
     return new IllegalArgumentException(
         "pekko-raft.node." + key + " = " + SettingsReader.text(value) + ": it " + rule + ".");
   }

@@ -9,12 +9,12 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
- * Sends messages to other nodes. They may be lost, delayed, duplicated or reordered, but arrive
+ * Sends messages to other nodes and receives theirs. Messages may be lost, delayed, duplicated or reordered, but arrive
  * unchanged. Thread-safe.
  */
 interface NodeTransport {
-  /** The maximum overhead in bytes around a command, an entry or a snapshot chunk on the wire. */
-  int MAX_OVERHEAD = 32 * 1024;
+  /** The maximum number of bytes that headers add to a command, a batch of entries or a snapshot chunk on the wire. */
+  int MAX_OVERHEAD_BYTES = 32 * 1024;
 
   /**
    * Receives the messages and failures of a transport, on any thread. It must neither block nor
@@ -33,9 +33,11 @@ interface NodeTransport {
     /** The process of a node is not running. May be called repeatedly. */
     void ended(Address node);
 
+    /** A message was dropped before it left this node, because the send queue was full or there was no connection. */
     void notSent(Address to, NodeMessage message);
   }
 
+  /** Starts to receive messages. Must be called once, before the first {@link #send}. */
   void start(Listener listener);
 
   /** The address of this node. */
@@ -56,7 +58,7 @@ interface NodeTransport {
    */
   void send(Address node, NodeMessage message, int bytes);
 
-  /** Whether a small request would be sent at once. */
+  /** Whether a small request to the node would be accepted now: there is a connection, and its send buffer has room. */
   boolean isReady(Address node);
 
   /** Whether there is a connection to the node; true if the transport does not know. */
@@ -64,18 +66,18 @@ interface NodeTransport {
     return true;
   }
 
-  /** Called when a node does not answer, so that its connection can be replaced. */
+  /** Replaces the connection to a node. Called when the node has become unreachable, because the connection may be broken. */
   void reconnect(Address node);
 
   /**
-   * Closes all connections of this library immediately and permanently, as if the process was
+   * Closes the transport's own connections immediately and permanently, as if the process was
    * killed.
    */
   default void disconnect() {}
 
   /** Whether content of this size is sent over the stream for large messages. */
   default boolean isLarge(int bytes) {
-    return bytes + MAX_OVERHEAD > frameLimits().ordinary();
+    return bytes + MAX_OVERHEAD_BYTES > frameLimits().ordinary();
   }
 
   /**
@@ -90,9 +92,9 @@ interface NodeTransport {
     return message instanceof InstallSnapshot ? frameLimits().ordinary() : 0;
   }
 
-  /** The failure for content that exceeds the maximum size; empty when it can be sent. */
-  default Optional<RaftException> tooLarge(int bytes) {
-    return bytes + MAX_OVERHEAD <= frameLimits().largest()
+  /** The error for content of this size if it is too large for a message; otherwise empty. */
+  default Optional<RaftException> errorIfTooLarge(int bytes) {
+    return bytes + MAX_OVERHEAD_BYTES <= frameLimits().largest()
         ? Optional.empty()
         : Optional.of(
             new CommandRefused(
@@ -100,7 +102,7 @@ interface NodeTransport {
                 "The message has "
                     + bytes
                     + " bytes, but at most "
-                    + (frameLimits().largest() - MAX_OVERHEAD)
+                    + (frameLimits().largest() - MAX_OVERHEAD_BYTES)
                     + " bytes can be sent between nodes. Send less at once, or raise "
                     + frameLimits().setting()
                     + " on all nodes."));

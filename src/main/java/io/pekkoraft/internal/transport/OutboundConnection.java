@@ -17,49 +17,49 @@ import java.util.function.LongSupplier;
  * are refused instead of queued, so that they do not pile up for a node that is down. Thread-safe.
  */
 final class OutboundConnection {
-  private static final long MIN_BACKOFF = Duration.ofMillis(50).toNanos();
-  private static final long MAX_BACKOFF = Duration.ofSeconds(1).toNanos();
-  private static final long WARNING_INTERVAL = Duration.ofMinutes(1).toNanos();
+  private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
+  private static final long MAX_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Consumer<OutboundConnection> connector;
-  private final Consumer<String> warning;
+  private final Consumer<String> onWarning;
   private final long maxQueuedBytes;
   private final LongSupplier nanoTime;
 
-  /** Frames that the channel's event loop writes in its next turn, with one flush. */
+  /** The frames that wait for the channel's event loop, which writes them all with one flush. */
   private final Queue<ByteBuf> queue = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
   private volatile Channel channel;
-  private volatile long sentAt;
+  private volatile long lastSentAt;
 
-  // Guarded by this.
+  // The following fields are guarded by this. Times are nanoseconds of the nanoTime clock.
   private boolean isConnecting;
   private boolean isClosed;
-  private long backoff = MIN_BACKOFF;
-  private long connectAfter;
+  private long backoffNanos = MIN_BACKOFF_NANOS;
+  private long nextConnectAt;
   private long connectedAt;
   private boolean hasFailed;
-  private long nextWarning;
+  private long nextWarningAt;
 
   /**
    * @param connector begins to connect, and later calls {@link #connected} or {@link #failed}
-   * @param warning receives the reason once a minute while the node can't be reached
+   * @param onWarning is called with the reason of the last failure, once a minute while the node can't be reached
    * @param maxQueuedBytes the maximum number of bytes that wait to be sent, besides those in the
    *     channel's own buffer
    * @param nanoTime a monotonic clock, in nanoseconds
    */
   OutboundConnection(
       Consumer<OutboundConnection> connector,
-      Consumer<String> warning,
+      Consumer<String> onWarning,
       long maxQueuedBytes,
       LongSupplier nanoTime) {
     this.connector = connector;
-    this.warning = warning;
+    this.onWarning = onWarning;
     this.maxQueuedBytes = maxQueuedBytes;
     this.nanoTime = nanoTime;
-    this.connectAfter = nanoTime.getAsLong();
+    this.nextConnectAt = nanoTime.getAsLong();
   }
 
   /**
@@ -84,7 +84,7 @@ final class OutboundConnection {
 
   /** Sends a frame after {@link #isReady} has returned true. */
   void send(ByteBuf frame) {
-    sentAt = nanoTime.getAsLong();
+    lastSentAt = nanoTime.getAsLong();
     queuedBytes.addAndGet(frame.readableBytes());
     queue.add(frame);
     scheduleFlush();
@@ -93,12 +93,12 @@ final class OutboundConnection {
   private void scheduleFlush() {
     var current = channel;
     if (current == null) {
-      discard();
+      discardQueuedFrames();
     } else if (isFlushScheduled.compareAndSet(false, true)) {
       try {
         current.eventLoop().execute(this::flush);
       } catch (RejectedExecutionException e) { // The actor system is terminating.
-        discard();
+        discardQueuedFrames();
       }
     }
   }
@@ -108,7 +108,7 @@ final class OutboundConnection {
     isFlushScheduled.set(false);
     var current = channel;
     if (current == null) {
-      discard();
+      discardQueuedFrames();
       return;
     }
     for (var frame = queue.poll(); frame != null; frame = queue.poll()) {
@@ -118,7 +118,7 @@ final class OutboundConnection {
     current.flush();
   }
 
-  private void discard() {
+  private void discardQueuedFrames() {
     for (var frame = queue.poll(); frame != null; frame = queue.poll()) {
       queuedBytes.addAndGet(-frame.readableBytes());
       frame.release();
@@ -127,7 +127,7 @@ final class OutboundConnection {
 
   private void connect() {
     synchronized (this) {
-      if (isClosed || isConnecting || nanoTime.getAsLong() - connectAfter < 0) {
+      if (isClosed || isConnecting || nanoTime.getAsLong() - nextConnectAt < 0) {
         return;
       }
       isConnecting = true;
@@ -135,7 +135,7 @@ final class OutboundConnection {
     connector.accept(this);
   }
 
-  /** Uses the channel until it is closed. */
+  /** Records that a connection was established. Its channel is used until it is closed. */
   void connected(Channel established) {
     synchronized (this) {
       isConnecting = false;
@@ -149,28 +149,28 @@ final class OutboundConnection {
     established.closeFuture().addListener((ChannelFuture closed) -> disconnected(established));
   }
 
-  private void disconnected(Channel before) {
-    boolean isShort;
-    var isInUse = nanoTime.getAsLong() - sentAt < MAX_BACKOFF;
+  private void disconnected(Channel closedChannel) {
+    boolean wasShortLived;
+    var wasRecentlyUsed = nanoTime.getAsLong() - lastSentAt < MAX_BACKOFF_NANOS;
     synchronized (this) {
-      if (channel != before) {
+      if (channel != closedChannel) {
         return;
       }
       channel = null;
-      isShort = nanoTime.getAsLong() - connectedAt < MAX_BACKOFF;
-      if (isShort) {
-        scheduleNext(); // Back off, because the other node may close every connection at once.
+      wasShortLived = nanoTime.getAsLong() - connectedAt < MAX_BACKOFF_NANOS;
+      if (wasShortLived) {
+        backOff(); // The other node may be closing every connection immediately.
       } else {
-        connectAfter = nanoTime.getAsLong();
-        backoff = MIN_BACKOFF;
+        nextConnectAt = nanoTime.getAsLong();
+        backoffNanos = MIN_BACKOFF_NANOS;
         hasFailed = false;
       }
     }
-    discard();
-    if (isShort) {
+    discardQueuedFrames();
+    if (wasShortLived) {
       warnIfDue("each connection is closed at once");
-    } else if (isInUse) {
-      connect(); // To find out early whether the node has stopped.
+    } else if (wasRecentlyUsed) {
+      connect(); // A refused connection shows early that the node has stopped.
     }
   }
 
@@ -178,7 +178,7 @@ final class OutboundConnection {
   void failed(String reason) {
     synchronized (this) {
       isConnecting = false;
-      scheduleNext();
+      backOff();
     }
     warnIfDue(reason);
   }
@@ -188,19 +188,19 @@ final class OutboundConnection {
       var now = nanoTime.getAsLong();
       if (!hasFailed) {
         hasFailed = true;
-        nextWarning = now + WARNING_INTERVAL;
+        nextWarningAt = now + WARNING_INTERVAL_NANOS;
       }
-      if (isClosed || now - nextWarning < 0) {
+      if (isClosed || now - nextWarningAt < 0) {
         return;
       }
-      nextWarning = now + WARNING_INTERVAL;
+      nextWarningAt = now + WARNING_INTERVAL_NANOS;
     }
-    warning.accept(reason);
+    onWarning.accept(reason);
   }
 
-  private void scheduleNext() {
-    connectAfter = nanoTime.getAsLong() + backoff;
-    backoff = Math.min(2 * backoff, MAX_BACKOFF);
+  private void backOff() {
+    nextConnectAt = nanoTime.getAsLong() + backoffNanos;
+    backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
   }
 
   /** Closes the channel, so that the next message triggers a new connection. */

@@ -29,21 +29,23 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.pattern.StatusReply;
 
-/** The requests in flight to other nodes. */
+/** Sends requests to other nodes, and completes their futures with a reply or an error. Limits the number of requests in flight. Thread-safe. */
 final class OutboundRequests {
   private final Scheduler scheduler;
   private final NodeTransport nodeTransport;
   private final ClientMessageFormat format;
   private final int maxRequests;
-  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong lastRequestNumber = new AtomicLong();
   private final ConcurrentMap<Long, SentRequest> inFlight = new ConcurrentHashMap<>();
 
   /** The number of requests in flight for each send queue. */
-  private final ConcurrentMap<Queue, AtomicInteger> inFlightByQueue = new ConcurrentHashMap<>();
+  private final ConcurrentMap<SendQueue, AtomicInteger> inFlightByQueue = new ConcurrentHashMap<>();
 
-  private record Queue(Address node, boolean isLarge) {}
+  private record SendQueue(Address node, boolean isLarge) {}
 
   /**
+   * A request in flight.
+   *
    * @param expectsStatus whether the requester expects a {@link StatusReply}
    */
   private record SentRequest(Address node, boolean expectsStatus, CompletableFuture<Object> reply) {
@@ -92,6 +94,8 @@ final class OutboundRequests {
   }
 
   /**
+   * Sends a client request to a peer on another node.
+   *
    * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
    *     in time
    */
@@ -114,6 +118,8 @@ final class OutboundRequests {
   }
 
   /**
+   * Sends a request to a {@link NodeService} of another node.
+   *
    * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
    *     in time
    */
@@ -132,22 +138,22 @@ final class OutboundRequests {
       Function<RequestId, NodeRequest> message) {
     var reply = new CompletableFuture<Object>();
     var request = new SentRequest(node, expectsStatus, reply);
-    var queue = new Queue(node, nodeTransport.isLarge(content.length));
+    var queue = new SendQueue(node, nodeTransport.isLarge(content.length));
     var inQueue = inFlightByQueue.computeIfAbsent(queue, first -> new AtomicInteger());
-    var refusal = refusal(content).or(() -> refusal(queue, inQueue.get()));
+    var refusal = checkCountAndSize(content).or(() -> checkSendQueue(queue, inQueue.get()));
     if (refusal.isPresent()) {
       request.fail(refusal.get());
       return reply;
     }
-    var number = numbers.incrementAndGet();
+    var number = lastRequestNumber.incrementAndGet();
     var nodeRequest = message.apply(new RequestId(nodeTransport.uid(), number));
-    // Before the timer starts, so that the timeout finds the request.
+    // Registered before the timer starts, so that the timeout finds the request.
     inFlight.put(number, request);
     inQueue.incrementAndGet();
     var timer =
-        scheduler.run(nodeRequest.timeout(), () -> late(number, request, nodeRequest.timeout()));
+        scheduler.run(nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
     reply.whenComplete(
-        (received, failure) -> { // Also when the requester has cancelled the future.
+        (received, failure) -> { // Also runs if the requester cancels the future.
           timer.cancel();
           inFlight.remove(number, request);
           inQueue.decrementAndGet();
@@ -156,7 +162,7 @@ final class OutboundRequests {
     return reply;
   }
 
-  private Optional<RaftException> refusal(byte[] content) {
+  private Optional<RaftException> checkCountAndSize(byte[] content) {
     if (inFlight.size() >= maxRequests) {
       return Optional.of(
           new Overloaded(
@@ -165,18 +171,18 @@ final class OutboundRequests {
                   + " requests to other nodes in flight, the limit of"
                   + " pekko-raft.node.max-pending. Send fewer at once, or raise the limit."));
     }
-    return nodeTransport.tooLarge(content.length);
+    return nodeTransport.errorIfTooLarge(content.length);
   }
 
   /** Whether another small request to the node would be accepted. */
   boolean hasRoom(Address node) {
-    var inQueue = inFlightByQueue.get(new Queue(node, false));
+    var inQueue = inFlightByQueue.get(new SendQueue(node, false));
     return inFlight.size() < maxRequests
         && nodeTransport.isReady(node)
         && (inQueue == null || inQueue.get() < nodeTransport.sendQueueLimits().limit(false));
   }
 
-  private Optional<RaftException> refusal(Queue queue, int inQueue) {
+  private Optional<RaftException> checkSendQueue(SendQueue queue, int inQueue) {
     return inQueue < nodeTransport.sendQueueLimits().limit(queue.isLarge())
         ? Optional.empty()
         : Optional.of(
@@ -192,7 +198,7 @@ final class OutboundRequests {
   }
 
   /** Fails a request that was not sent. */
-  void notSent(NodeRequest nodeRequest) {
+  void onRequestNotSent(NodeRequest nodeRequest) {
     var request = inFlight.remove(nodeRequest.id().number());
     if (request != null) {
       request.fail(
@@ -207,7 +213,7 @@ final class OutboundRequests {
     }
   }
 
-  private void late(long number, SentRequest request, Duration timeout) {
+  private void timeOut(long number, SentRequest request, Duration timeout) {
     if (inFlight.remove(number, request)) {
       request
           .reply()
@@ -222,10 +228,12 @@ final class OutboundRequests {
   }
 
   /**
-   * @param malformed called when the reply to a request in flight can't be read
+   * Completes the request that a reply answers.
+   *
+   * @param onMalformed called when the reply to a request in flight can't be read
    * @return whether the request was in flight
    */
-  boolean answered(Address node, Reply reply, Consumer<Exception> malformed) {
+  boolean onReply(Address node, Reply reply, Consumer<Exception> onMalformed) {
     if (reply.id().requesterUid() != nodeTransport.uid()) {
       return false;
     }
@@ -243,8 +251,8 @@ final class OutboundRequests {
     try {
       request.complete(format.readReply(reply.content()));
     } catch (Exception e) { // The requester must get a reply in any case.
-      malformed.accept(e);
-      request.fail(unreadable(node, reply, e));
+      onMalformed.accept(e);
+      request.fail(errorForUnreadableReply(node, reply, e));
     }
     return true;
   }
@@ -253,25 +261,24 @@ final class OutboundRequests {
    * A reply with a result shows that the request was executed, even if the result can't be read.
    * After any other unreadable reply the outcome is unknown.
    */
-  private RaftException unreadable(Address node, Reply reply, Exception cause) {
+  private RaftException errorForUnreadableReply(Address node, Reply reply, Exception cause) {
     var message = "The reply of " + node + " can't be deserialized: " + cause;
     return format.isResult(reply.content()) ? new ResultLost(message) : new OutcomeUnknown(message);
   }
 
-  /** The number of the latest request. */
-  long latest() {
-    return numbers.get();
+  long latestRequestNumber() {
+    return lastRequestNumber.get();
   }
 
   /**
-   * Fails the requests in flight to a node that is lost.
+   * Fails the requests in flight to a node that has become unreachable or has shut down.
    *
-   * @param latest the number of the latest request before the node was lost
+   * @param latestRequestNumber the number of the latest request at that time. Later requests are not failed, because the restarted node may answer them
    */
-  void failRequestsTo(Address node, long latest) {
+  void failRequestsTo(Address node, long latestRequestNumber) {
     inFlight.forEach(
         (number, request) -> {
-          if (number <= latest && request.node().equals(node) && inFlight.remove(number, request)) {
+          if (number <= latestRequestNumber && request.node().equals(node) && inFlight.remove(number, request)) {
             request.fail(
                 new OutcomeUnknown(
                     node + " has not answered the request, which may still take effect."));

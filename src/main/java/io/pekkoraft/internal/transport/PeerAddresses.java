@@ -16,11 +16,10 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * The nodes of each group's peers, from the group's {@link PeerLocator}. Peers that it does not
- * list are known from announcements.
+ * Tells on which node each peer runs, and which nodes may send messages to this one. The address of a peer comes from its group's {@link PeerLocator}. If the locator does not list the peer, the address comes from an announcement of the peer's node.
  */
 final class PeerAddresses {
-  private final ConcurrentMap<String, PeerLocator> groups = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerKey, Address> announced = new ConcurrentHashMap<>();
 
   /**
@@ -31,29 +30,30 @@ final class PeerAddresses {
   /** The locators of all groups, without duplicates: thousands of groups may share one. */
   private volatile Set<PeerLocator> locators = Set.of();
 
-  /** The nodes that the locators allow as clients, keyed by their addresses as text. */
-  private volatile Map<String, Address> possibleClients = Map.of();
+  /** The nodes that may send requests although they may run no peers, keyed by address string. */
+  private volatile Map<String, Address> allowedClients = Map.of();
 
-  /** The nodes in {@link #possibleClients} that have sent a message. */
-  private final Set<Address> clients = ConcurrentHashMap.newKeySet();
+  /** The nodes in {@link #allowedClients} that have sent a message. */
+  private final Set<Address> activeClients = ConcurrentHashMap.newKeySet();
 
-  /** The nodes of listed and announced peers, and the clients, by their addresses as text. */
+  /** The nodes of listed and announced peers, and the active clients, keyed by address string. */
   private volatile Map<String, Address> nodes = Map.of();
 
   synchronized void useLocator(String group, PeerLocator locator) {
-    var before = groups.put(group, locator);
-    if (before != null || !locators.contains(locator)) {
-      locators = Set.copyOf(groups.values());
+    var previous = locatorsByGroup.put(group, locator);
+    if (previous != null || !locators.contains(locator)) {
+      locators = Set.copyOf(locatorsByGroup.values());
       refresh();
     }
   }
 
+  /** Whether the group has a locator. */
   boolean knows(String group) {
-    return groups.containsKey(group);
+    return locatorsByGroup.containsKey(group);
   }
 
   Optional<Address> of(String group, PeerId peer) {
-    var locator = groups.get(group);
+    var locator = locatorsByGroup.get(group);
     if (locator == null) {
       return Optional.empty();
     }
@@ -69,14 +69,14 @@ final class PeerAddresses {
    *
    * @return whether the node of the peer has changed
    */
-  boolean announced(String group, PeerId peer, Address node, Predicate<Address> isReachable) {
+  boolean recordAnnouncement(String group, PeerId peer, Address node, Predicate<Address> isReachable) {
     var peerKey = new PeerKey(group, peer);
     var previous = announced.get(peerKey);
     var isAccepted =
         previous == null
             ? knows(group)
                 && of(group, peer).isEmpty()
-                && announced.size() < groups.size() * Configuration.MAX_PEERS
+                && announced.size() < locatorsByGroup.size() * Configuration.MAX_PEERS
             : !previous.equals(node) && !isReachable.test(previous);
     if (isAccepted) {
       announced.put(peerKey, node);
@@ -95,7 +95,7 @@ final class PeerAddresses {
   }
 
   boolean isMoving(String group, PeerId peer) {
-    var locator = groups.get(group);
+    var locator = locatorsByGroup.get(group);
     return locator != null && locator.isMoving(group, peer);
   }
 
@@ -105,23 +105,23 @@ final class PeerAddresses {
     announced.keySet().stream()
         .filter(peerKey -> peerKey.group().equals(group))
         .forEach(peerKey -> peers.add(peerKey.peer()));
-    Optional.ofNullable(groups.get(group)).ifPresent(locator -> peers.addAll(locator.peers(group)));
+    Optional.ofNullable(locatorsByGroup.get(group)).ifPresent(locator -> peers.addAll(locator.peers(group)));
     return peers;
   }
 
-  /** All nodes of listed and announced peers, and the clients, as of the last {@link #refresh}. */
+  /** All nodes of listed and announced peers, and the active clients, as of the last {@link #refresh}. */
   Collection<Address> nodes() {
     return nodes.values();
   }
 
-  /** The node with that address, if it is known or a client. */
+  /** The node with this address string; empty unless the node runs a known peer or is an allowed client. */
   Optional<Address> node(String address) {
-    return Optional.ofNullable(nodes.get(address)).or(() -> newClient(address));
+    return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));
   }
 
-  private Optional<Address> newClient(String address) {
-    var client = Optional.ofNullable(possibleClients.get(address));
-    if (client.filter(clients::add).isPresent()) {
+  private Optional<Address> admitClient(String address) {
+    var client = Optional.ofNullable(allowedClients.get(address));
+    if (client.filter(activeClients::add).isPresent()) {
       refresh();
     }
     return client;
@@ -133,19 +133,19 @@ final class PeerAddresses {
    * replace that of a later one.
    */
   synchronized void refresh() {
-    var possible = byText(locators.stream().flatMap(locator -> locator.clients().stream()));
-    possibleClients = possible;
-    clients.removeIf(client -> !possible.containsKey(client.toString()));
+    var allowed = indexByString(locators.stream().flatMap(locator -> locator.clients().stream()));
+    allowedClients = allowed;
+    activeClients.removeIf(client -> !allowed.containsKey(client.toString()));
     nodes =
-        byText(
+        indexByString(
             Stream.of(
                     locators.stream().flatMap(locator -> locator.nodes().stream()),
                     announced.values().stream(),
-                    clients.stream())
+                    activeClients.stream())
                 .flatMap(all -> all));
   }
 
-  private static Map<String, Address> byText(Stream<Address> addresses) {
+  private static Map<String, Address> indexByString(Stream<Address> addresses) {
     return addresses
         .distinct()
         .collect(Collectors.toUnmodifiableMap(Address::toString, node -> node));

@@ -19,8 +19,7 @@ import scala.concurrent.CanAwait;
 
 /**
  * An event loop whose tasks may block, for example until a file is synced, if they wrap the call in
- * Scala's {@code blocking}. The loop normally runs on its first thread, and simply waits for a
- * short blocking call. During a long call, a second thread takes over the loop, so that a stalled
+ * Scala's {@code blocking}. The loop normally runs on its primary thread, and simply waits for a short blocking call. If the call takes 10 ms or longer, a standby thread runs the loop until the call returns, so that a stalled
  * disk delays neither heartbeats nor other groups.
  */
 final class PeerEventLoop extends SingleThreadIoEventLoop {
@@ -32,96 +31,95 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
    */
   private static final long MAX_TASK_MILLIS = 1;
 
-  /** When a blocking call has taken this long, the second thread takes over the loop. */
+  /** When a blocking call has taken this long, the standby thread takes over the loop. */
   private static final long LONG_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The value of {@link #runner} while the first thread is in a blocking call and the second has
-   * not taken over. This thread is never started.
+   * The value of {@link #runner} while the primary thread is in a blocking call and the standby thread has not taken over. It is only a marker, and is never started.
    */
   private static final Thread NO_RUNNER = new Thread("no-runner");
 
-  /** The thread that runs the loop; null stands for the first thread. */
+  /** The thread that runs the loop; null stands for the primary thread. */
   private final AtomicReference<Thread> runner = new AtomicReference<>();
 
-  private final SecondThread second = new SecondThread();
-  private volatile boolean hasFirstReturned;
+  private final StandbyThread standby = new StandbyThread();
+  private volatile boolean hasBlockingCallReturned;
 
   // Only the thread that runs the loop uses the following fields.
-  private boolean isReading;
+  private boolean isRunningIo;
 
   /**
-   * @param first starts the first thread. Tasks may block only if that thread comes from the
+   * @param primary starts the primary thread. Tasks may block only if that thread comes from the
    *     factory {@link #threads}
    */
-  PeerEventLoop(IoEventLoopGroup parent, Executor first, IoHandlerFactory io) {
+  PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io) {
     super(
-        parent, first, io, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), MAX_TASK_MILLIS);
+        parent, primary, io, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), MAX_TASK_MILLIS);
   }
 
   static DefaultThreadFactory threads(String name) {
     return new DefaultThreadFactory(name, true) {
       @Override
       protected Thread newThread(Runnable task, String name) {
-        return new FirstThread(task, name);
+        return new PrimaryThread(task, name);
       }
     };
   }
 
   @Override
   protected void run() {
-    if (Thread.currentThread() instanceof FirstThread first) {
-      first.loop = this;
+    if (Thread.currentThread() instanceof PrimaryThread primary) {
+      primary.loop = this;
     }
     super.run();
   }
 
   @Override
   public boolean inEventLoop(Thread thread) {
-    var other = runner.get();
-    return other == null ? super.inEventLoop(thread) : thread == other;
+    var current = runner.get();
+    return current == null ? super.inEventLoop(thread) : thread == current;
   }
 
   @Override
   protected int runIo() {
-    isReading = true;
+    isRunningIo = true;
     try {
       return super.runIo();
     } finally {
-      isReading = false;
+      isRunningIo = false;
     }
   }
 
-  /** Runs a call that may block, on the first thread. */
-  private <T> T block(Function0<T> call) {
-    if (isReading || !inEventLoop() || isShutdown()) {
-      return call.apply(); // Another thread can't take over now.
+  /** Runs a call that may block, on the primary thread. */
+  private <T> T runBlockingCall(Function0<T> call) {
+    if (isRunningIo || !inEventLoop() || isShutdown()) {
+      return call.apply(); // The standby thread can't take over in these states.
     }
-    second.watch();
+    standby.watchBlockingCall();
     try {
       return call.apply();
     } finally {
       if (!runner.compareAndSet(NO_RUNNER, null)) {
-        hasFirstReturned = true;
+        hasBlockingCallReturned = true;
         try {
-          execute(() -> {}); // Wakes the second thread.
+          execute(() -> {}); // Wakes the standby thread.
         } finally {
-          second.hasStopped.acquireUninterruptibly();
+          standby.loopHandedBack.acquireUninterruptibly();
         }
       }
     }
   }
 
-  private static final class FirstThread extends FastThreadLocalThread implements BlockContext {
+  private static final class PrimaryThread extends FastThreadLocalThread implements BlockContext {
     private PeerEventLoop loop;
 
-    private FirstThread(Runnable task, String name) {
+    private PrimaryThread(Runnable task, String name) {
       super(task, name);
     }
 
     @Override
     public <T> T blockOn(Function0<T> call, CanAwait permission) {
-      return loop.block(call);
+      return loop.runBlockingCall(call);
     }
   }
 
@@ -129,26 +127,26 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
    * Runs the loop during long blocking calls. While blocking calls occur, it wakes about every 10
    * ms to check whether the current one has become long.
    */
-  private final class SecondThread extends FastThreadLocalThread implements BlockContext {
-    private final Semaphore hasStopped = new Semaphore(0);
+  private final class StandbyThread extends FastThreadLocalThread implements BlockContext {
+    private final Semaphore loopHandedBack = new Semaphore(0);
 
     /** The time at which the latest blocking call counts as long, by {@link System#nanoTime}. */
     private volatile long takeOverAt;
 
-    private volatile boolean isAsleep;
+    private volatile boolean isParked;
     private boolean isStarted;
 
-    private void watch() {
+    private void watchBlockingCall() {
       takeOverAt = System.nanoTime() + LONG_CALL_NANOS;
       if (!isStarted) {
-        setName(Thread.currentThread().getName() + "-second");
+        setName(Thread.currentThread().getName() + "-standby");
         setDaemon(true);
         start();
         isStarted = true;
         terminationFuture().addListener(ended -> LockSupport.unpark(this));
       }
       runner.set(NO_RUNNER);
-      if (isAsleep) {
+      if (isParked) {
         LockSupport.unpark(this);
       }
     }
@@ -156,18 +154,18 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     @Override
     public void run() {
       while (!isTerminated()) {
-        Thread.interrupted(); // With an interrupt, parking would not wait.
-        var wait = takeOverAt - System.nanoTime();
-        if (wait > 0) {
-          LockSupport.parkNanos(this, wait);
+        Thread.interrupted(); // An interrupt would end the parking at once.
+        var waitNanos = takeOverAt - System.nanoTime();
+        if (waitNanos > 0) {
+          LockSupport.parkNanos(this, waitNanos);
         } else if (runner.compareAndSet(NO_RUNNER, this)) {
           runLoop();
         } else {
-          isAsleep = true;
+          isParked = true;
           if (runner.get() == null) {
             LockSupport.park(this);
           }
-          isAsleep = false;
+          isParked = false;
         }
       }
     }
@@ -178,17 +176,21 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     }
 
     private void runLoop() {
-      while (!hasFirstReturned) {
+      while (!hasBlockingCallReturned) {
         try {
           runIo();
           runAllTasks(TimeUnit.MILLISECONDS.toNanos(MAX_TASK_MILLIS));
         } catch (RuntimeException | Error e) { // For example, there is no memory left.
-          LOG.error("An event loop of the peers failed, and continues", e);
+          LOG.error(
+              "The event loop on thread {} caught an unexpected error, and continues. If it is an"
+                  + " OutOfMemoryError, give the JVM more memory; otherwise report it as a bug",
+              getName(),
+              e);
         }
       }
-      hasFirstReturned = false;
+      hasBlockingCallReturned = false;
       runner.set(null);
-      hasStopped.release();
+      loopHandedBack.release();
     }
   }
 }

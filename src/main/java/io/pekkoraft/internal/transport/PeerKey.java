@@ -2,7 +2,7 @@ package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.PeerId;
 
-/** Identifies a peer among those of all groups. Sorted by group and peer. */
+/** Identifies a peer across all groups. Keys are ordered by group name, then by peer id. */
 public record PeerKey(String group, PeerId peer) implements Comparable<PeerKey> {
   @Override
   public int compareTo(PeerKey other) {

@@ -12,7 +12,7 @@ public interface PeerLocator {
   /** The node on which {@code peer} of {@code group} runs; empty if it is unknown. */
   Optional<Address> of(String group, PeerId peer);
 
-  /** The peers of a group that the locator knows. */
+  /** The group's peers, as far as this locator knows them. */
   default SortedSet<PeerId> peers(String group) {
     return PeerId.setOf();
   }
@@ -30,7 +30,7 @@ public interface PeerLocator {
     return Set.of();
   }
 
-  /** A locator with a fixed node for each peer. */
+  /** A locator with a fixed node for each peer id, the same in all groups. */
   static PeerLocator of(Map<PeerId, Address> nodes) {
     var fixed = Map.copyOf(nodes);
     var all = Set.copyOf(fixed.values());

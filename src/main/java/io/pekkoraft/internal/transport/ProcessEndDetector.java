@@ -6,53 +6,52 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Detects that the process of another node has ended: the node refuses connections, and its own
- * connections to this node have closed. One of these signs alone may come from a firewall or a
- * proxy. When both signs are present, all messages of the node have been received. Thread-safe.
+ * Detects that the process of another node has ended. Two conditions must hold: the node refuses connections, and all its connections to this node have closed. A firewall or a proxy could cause either condition alone. Once both hold, no message from that node is still waiting to be read. Thread-safe.
  */
 final class ProcessEndDetector {
   private final Consumer<Address> onEnd;
 
   /** The number of open connections from each node. */
-  private final Map<String, Integer> inbound = new HashMap<>();
+  private final Map<String, Integer> inboundCounts = new HashMap<>();
 
   /** The nodes that have refused the last connection attempt, keyed by their address as text. */
-  private final Map<String, Address> refusing = new HashMap<>();
+  private final Map<String, Address> refusingNodes = new HashMap<>();
 
   /**
-   * @param onEnd called with a node whose process is not running, perhaps repeatedly
+   * @param onEnd receives each node whose process has ended; may be called more than once for the same node
    */
   ProcessEndDetector(Consumer<Address> onEnd) {
     this.onEnd = onEnd;
   }
 
-  /** A node has connected to this one. */
-  synchronized void opened(String from) {
-    inbound.merge(from, 1, Integer::sum);
+  /** Records that another node has opened a connection to this node. */
+  synchronized void inboundOpened(String from) {
+    inboundCounts.merge(from, 1, Integer::sum);
   }
 
-  /** A connection from a node has closed, and all its messages have been received. */
-  void closed(String from) {
+  /** Records that a connection from another node has closed. All messages on it have been received. */
+  void inboundClosed(String from) {
     Address ended;
     synchronized (this) {
-      inbound.computeIfPresent(from, (node, open) -> open == 1 ? null : open - 1);
-      ended = inbound.containsKey(from) ? null : refusing.get(from);
+      inboundCounts.computeIfPresent(from, (node, open) -> open == 1 ? null : open - 1);
+      ended = inboundCounts.containsKey(from) ? null : refusingNodes.get(from);
     }
     if (ended != null) {
       onEnd.accept(ended);
     }
   }
 
-  /** This node has connected to another one. */
-  synchronized void connected(Address node) {
-    refusing.remove(node.toString());
+  /** Records that another node has accepted a connection from this node. */
+  synchronized void outboundConnected(Address node) {
+    refusingNodes.remove(node.toString());
   }
 
-  void refused(Address node) {
+  /** Records that another node has refused a connection from this node. */
+  void outboundRefused(Address node) {
     boolean hasEnded;
     synchronized (this) {
-      refusing.put(node.toString(), node);
-      hasEnded = !inbound.containsKey(node.toString());
+      refusingNodes.put(node.toString(), node);
+      hasEnded = !inboundCounts.containsKey(node.toString());
     }
     if (hasEnded) {
       onEnd.accept(node);

@@ -29,24 +29,20 @@ import org.apache.pekko.serialization.SerializationExtension;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Connects this actor system to the other nodes that run peers. It is started by {@link #get} and
- * needs Pekko's remoting, which {@code include "pekko-raft-node"} in the application's
- * configuration enables with suitable settings. Thread-safe.
+ * Connects this actor system to the other nodes that run peers. The first call of {@link #get} starts this extension. It needs Pekko's remoting: add {@code include "pekko-raft-node"} to the application's configuration to enable remoting with suitable settings. Thread-safe.
  */
 public final class RaftNode implements Extension {
   private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
 
   /**
-   * How long to wait for requests that other nodes sent before they knew of this node's shutdown,
-   * and how often to check whether all are answered.
+   * How often a node that is shutting down checks whether it has answered all requests. The first check also waits this long, so that requests which are still on their way can arrive.
    */
-  private static final Duration LINGER = Duration.ofMillis(50);
+  private static final Duration SHUTDOWN_CHECK_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * The interval of the cleanup that forgets peers which were not announced again since its last
-   * run.
+   * How often announced peers are cleaned up. A peer is forgotten if it was not announced again during the last interval.
    */
-  private static final Duration MAX_SILENCE_OF_PEERS = Duration.ofMinutes(10);
+  private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
   private final Scheduler scheduler;
   private final ExecutionContextExecutor dispatcher;
@@ -54,7 +50,7 @@ public final class RaftNode implements Extension {
   private final NodeSettings settings;
   private final NodeTransport nodeTransport;
   private final Optional<HeartbeatCoalescer> heartbeatCoalescer;
-  private final UnansweredHeartbeats unanswered = new UnansweredHeartbeats();
+  private final UnansweredHeartbeats unansweredHeartbeats = new UnansweredHeartbeats();
   private final PeerAddresses peerAddresses = new PeerAddresses();
   private final NodeFailureDetector nodeFailureDetector;
   private final OutboundRequests outboundRequests;
@@ -80,21 +76,21 @@ public final class RaftNode implements Extension {
     this.nodeFailureDetector =
         new NodeFailureDetector(nodeTransport, peerAddresses, settings, System::nanoTime);
     this.outboundRequests =
-        new OutboundRequests(this::later, nodeTransport, format, settings.maxPending());
+        new OutboundRequests(this::scheduleOnce, nodeTransport, format, settings.maxPending());
     this.inboundRequests =
         new InboundRequests(
-            this::later, nodeTransport, format, settings.maxPending(), dropCounters);
+            this::scheduleOnce, nodeTransport, format, settings.maxPending(), dropCounters);
     this.inboundMessageHandler =
         new InboundMessageHandler(
             peerAddresses,
             outboundRequests,
             inboundRequests,
             nodeFailureDetector,
-            unanswered,
+            unansweredHeartbeats,
             dropCounters,
             settings.acceptNewcomers());
     this.heartbeatCoalescer = settings.heartbeatWait().map(this::heartbeatCoalescer);
-    nodeFailureDetector.subscribe(this::failLostRequests);
+    nodeFailureDetector.subscribe(this::failRequestsToLostNode);
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
@@ -103,7 +99,7 @@ public final class RaftNode implements Extension {
     scheduler.scheduleWithFixedDelay(
         Duration.ZERO, settings.pingInterval(), nodeFailureDetector::tick, dispatcher);
     scheduler.scheduleWithFixedDelay(
-        MAX_SILENCE_OF_PEERS, MAX_SILENCE_OF_PEERS, peerAddresses::forgetSilentPeers, dispatcher);
+        ANNOUNCEMENT_CLEANUP_INTERVAL, ANNOUNCEMENT_CLEANUP_INTERVAL, peerAddresses::forgetSilentPeers, dispatcher);
   }
 
   private static Address reachableAddress(ExtendedActorSystem system) {
@@ -129,8 +125,8 @@ public final class RaftNode implements Extension {
   private HeartbeatCoalescer heartbeatCoalescer(Duration wait) {
     return new HeartbeatCoalescer(
         nodeTransport::send,
-        nodeTransport.frameLimits().ordinary() - NodeTransport.MAX_OVERHEAD,
-        sending -> later(wait, sending));
+        nodeTransport.frameLimits().ordinary() - NodeTransport.MAX_OVERHEAD_BYTES,
+        flush -> scheduleOnce(wait, flush));
   }
 
   private final class TransportListener implements NodeTransport.Listener {
@@ -146,21 +142,21 @@ public final class RaftNode implements Extension {
 
     @Override
     public void ended(Address node) {
-      nodeFailureDetector.ended(node);
+      nodeFailureDetector.onProcessEnded(node);
     }
 
     @Override
     public void notSent(Address to, NodeMessage message) {
       if (message instanceof NodeMessage.NodeRequest nodeRequest
           && nodeRequest.id().requesterUid() == nodeTransport.uid()) {
-        outboundRequests.notSent(nodeRequest);
+        outboundRequests.onRequestNotSent(nodeRequest);
       } else if (message instanceof NodeMessage.Reply reply && nodeFailureDetector.hasPinged(to)) {
-        inboundRequests.notSent(to, reply);
+        inboundRequests.onReplyNotSent(to, reply);
       }
     }
   }
 
-  private Cancellable later(Duration delay, Runnable task) {
+  private Cancellable scheduleOnce(Duration delay, Runnable task) {
     return scheduler.scheduleOnce(delay, task, dispatcher);
   }
 
@@ -170,40 +166,40 @@ public final class RaftNode implements Extension {
    */
   private CompletionStage<Done> leave() {
     nodeFailureDetector.announceLeaving();
-    var ended = new CompletableFuture<Done>();
+    var done = new CompletableFuture<Done>();
     try {
-      later(LINGER, () -> endWhenAllIsAnswered(ended, System.nanoTime()));
-    } catch (IllegalStateException e) { // The actor system was terminated directly.
-      ended.complete(Done.done());
+      scheduleOnce(SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, System.nanoTime()));
+    } catch (IllegalStateException e) { // The scheduler has already stopped.
+      done.complete(Done.done());
     }
-    return ended;
+    return done;
   }
 
-  private void endWhenAllIsAnswered(CompletableFuture<Done> ended, long since) {
-    if (inboundRequests.isPending()
-        && System.nanoTime() - since < settings.shutdownTimeout().toNanos()) {
-      later(LINGER, () -> endWhenAllIsAnswered(ended, since));
+  private void completeWhenRequestsAnswered(CompletableFuture<Done> done, long startNanos) {
+    if (inboundRequests.hasRequestsInFlight()
+        && System.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
+      scheduleOnce(SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, startNanos));
     } else {
-      ended.complete(Done.done());
+      done.complete(Done.done());
     }
   }
 
   /**
-   * Fails the requests in flight to a node that does not answer any more. A node that shuts down
-   * gets the shutdown timeout to answer them.
+   * Fails the requests in flight to a node that does not answer any more. If the node has announced its shutdown, the requests fail only after the shutdown timeout, because it may still answer them.
    */
-  private void failLostRequests(NodeEvent event) {
-    var latest = outboundRequests.latest();
+  private void failRequestsToLostNode(NodeEvent event) {
+    var latestRequestNumber = outboundRequests.latestRequestNumber();
     if (event instanceof NodeEvent.Unreachable unreachable) {
-      outboundRequests.failRequestsTo(unreachable.node(), latest);
-      if (nodeFailureDetector.uidOf(unreachable.node()).isEmpty()) { // Otherwise it has restarted.
+      outboundRequests.failRequestsTo(unreachable.node(), latestRequestNumber);
+      // A node that still has a uid was restarted, and its connection already works.
+      if (nodeFailureDetector.uidOf(unreachable.node()).isEmpty()) {
         nodeTransport.reconnect(unreachable.node());
       }
     } else if (event instanceof NodeEvent.Leaving leaving) {
       try {
-        later(
+        scheduleOnce(
             settings.shutdownTimeout(),
-            () -> outboundRequests.failRequestsTo(leaving.node(), latest));
+            () -> outboundRequests.failRequestsTo(leaving.node(), latestRequestNumber));
       } catch (IllegalStateException e) {
         // This actor system is terminating, which ends all requests.
       }
@@ -270,10 +266,10 @@ public final class RaftNode implements Extension {
     return peerAddresses.of(group, peer);
   }
 
-  /** Sends a message without waiting for a reply. */
+  /** Sends a message to a peer on another node, without waiting for a reply. A reply to a coalesced heartbeat may be delayed, to be coalesced too. */
   public void send(Address node, String group, PeerId to, Envelope envelope) {
     var delivery = delivery(group, to, envelope);
-    if (unanswered.removeIfAnsweredBy(delivery)) {
+    if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
       sendCoalesced(node, delivery);
     } else {
       nodeTransport.send(node, delivery, nodeTransport.sizeOf(envelope.message()));
@@ -297,12 +293,12 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a peer on another node.
    *
-   * @param request its {@code replyTo} is ignored; the future gets the reply
-   * @param timeout the timeout, at most one day
+   * @param request the request. Its {@code replyTo} is ignored, because the returned future gets the reply
+   * @param timeout how long to wait for the reply; limited to one day
    * @return the peer's reply. Fails with a {@link java.util.concurrent.TimeoutException} after
    *     {@code timeout}. If the node can't be reached or restarts meanwhile, a {@code
    *     ClientMessage.Request} is answered with an error {@code StatusReply}; for any other
-   *     message, the future fails at once. Callbacks must not block
+   *     message, the future fails at once. Callbacks on the future must not block
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
@@ -317,8 +313,7 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>A request may be overtaken by later ones if Artery sends it as a large message, or if it has
-   * failed with an unknown outcome.
+   * <p>A request may arrive after later ones in two cases: Artery sends it as a large message, or it has already failed with an unknown outcome and is still on its way.
    *
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the peer that served the request,
    *     or with the failure; fails like {@link #ask}
@@ -333,17 +328,19 @@ public final class RaftNode implements Extension {
     return outboundRequests.hasRoom(node);
   }
 
-  /** Whether the process of another node that had this uid has certainly ended. */
+  /** Whether the node's process with this uid has certainly ended. */
   public boolean hasEnded(Address node, long uid) {
     return nodeFailureDetector.hasEnded(node, uid);
   }
 
-  /** The uid of a node; empty when it does not answer. */
+  /** The uid of a node; empty if the node is not reachable. */
   public Optional<Long> uidOf(Address node) {
     return nodeFailureDetector.uidOf(node);
   }
 
   /**
+   * Subscribes to changes in the reachability of other nodes.
+   *
    * @param listener receives the events of all other nodes, on any thread
    */
   public void subscribe(Consumer<NodeEvent> listener) {
@@ -356,6 +353,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
+   * Checks that a group's settings are compatible with the settings of this node.
+   *
    * @throws IllegalArgumentException when the messages of a group with these settings would be too
    *     large to be sent between nodes, or its heartbeats would be delayed too much
    */

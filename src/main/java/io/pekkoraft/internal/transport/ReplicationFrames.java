@@ -18,15 +18,14 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The content of the most frequent frames: {@link AppendEntries} and {@link AppendAccepted}. The
- * format of a frame type never changes; a new format gets a new frame type.
+ * Writes and reads {@link AppendEntries} and {@link AppendAccepted} for the TCP transport. These are the most frequent messages, so they are written directly into the frame's buffer, without the general serializer. The format of a frame type never changes; a new format gets a new frame type.
  */
 final class ReplicationFrames {
   static final int APPEND_ENTRIES = 101;
   static final int APPEND_ACCEPTED = 102;
 
-  /** The maximum size of the fields besides the names and the entries. */
-  private static final int FIXED_BYTES = 128;
+  /** The maximum size of all fields together, except the entries and the names of the group and the peers. */
+  private static final int MAX_FIXED_FIELDS_BYTES = 128;
 
   private ReplicationFrames() {}
 
@@ -47,7 +46,7 @@ final class ReplicationFrames {
   static int size(PeerDelivery delivery) {
     var entries =
         delivery.message() instanceof AppendEntries append ? append.entries().packed().size() : 0;
-    return FIXED_BYTES
+    return MAX_FIXED_FIELDS_BYTES
         + entries
         + delivery.group().length()
         + delivery.sender().value().length()
@@ -82,14 +81,14 @@ final class ReplicationFrames {
     var group = readName(in);
     var sender = PeerId.of(readName(in));
     var to = PeerId.of(readName(in));
-    var id = GroupId.of(in.readLong());
+    var groupId = GroupId.of(in.readLong());
     var term = Term.of(in.readLong());
     var message =
-        type == APPEND_ENTRIES ? readEntries(sender, term, in) : readAccepted(sender, term, in);
-    return new PeerDelivery(from, group, sender, to, new Envelope(id, message));
+        type == APPEND_ENTRIES ? readAppendEntries(sender, term, in) : readAppendAccepted(sender, term, in);
+    return new PeerDelivery(from, group, sender, to, new Envelope(groupId, message));
   }
 
-  private static PeerMessage readEntries(PeerId sender, Term term, ByteBuf in) {
+  private static PeerMessage readAppendEntries(PeerId sender, Term term, ByteBuf in) {
     var previous = LogPosition.of(in.readLong(), in.readLong());
     var committed = LogIndex.of(in.readLong());
     var round = in.readLong();
@@ -98,7 +97,7 @@ final class ReplicationFrames {
     return new AppendEntries(sender, term, previous, entries, committed, round, lease);
   }
 
-  private static PeerMessage readAccepted(PeerId sender, Term term, ByteBuf in) {
+  private static PeerMessage readAppendAccepted(PeerId sender, Term term, ByteBuf in) {
     return new AppendAccepted(
         sender, term, LogIndex.of(in.readLong()), in.readLong(), Incarnation.of(in.readLong()));
   }

@@ -3,10 +3,9 @@ package io.pekkoraft.internal.transport;
 import com.typesafe.config.Config;
 
 /**
- * The maximum number of requests in flight from one node to another. Artery drops messages when its
- * send queue between them is full.
+ * The maximum number of requests in flight from one node to another. These limits exist because Artery drops messages when its send queue to a node is full.
  *
- * <p>The limit is a third of the queue, because replies and Raft's own messages need room as well.
+ * <p>Each limit is a third of the queue's capacity, because replies and messages between peers use the same queue.
  *
  * @param ordinary the limit for requests that fit an ordinary frame
  * @param large the limit for requests on the stream for large messages
@@ -31,6 +30,7 @@ record SendQueueLimits(int ordinary, int large) {
     return isLarge ? large : ordinary;
   }
 
+  /** The name of Artery's setting for the capacity of the queue. */
   static String setting(boolean isLarge) {
     return isLarge ? LARGE : ORDINARY;
   }

@@ -14,10 +14,10 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A {@link RaftException} on the wire, with its type and data. Its cause is not sent.
+ * The form in which a {@link RaftException} is sent to another node. The cause of the exception is not sent.
  *
  * @param leader the leader that a {@link NotLeader} names; otherwise empty
- * @param reason the name of the reason of a {@link ChangeRefused} or a {@link CommandRefused};
+ * @param reason the name of the {@code Reason} constant, for a {@link ChangeRefused} or a {@link CommandRefused};
  *     otherwise empty
  */
 record SerializedRaftException(
@@ -32,10 +32,10 @@ record SerializedRaftException(
     SESSION_EXPIRED(SessionExpired.class),
     RESULT_LOST(ResultLost.class);
 
-    private final Class<?> exception;
+    private final Class<?> exceptionClass;
 
-    Type(Class<?> exception) {
-      this.exception = exception;
+    Type(Class<?> exceptionClass) {
+      this.exceptionClass = exceptionClass;
     }
   }
 
@@ -45,7 +45,7 @@ record SerializedRaftException(
    */
   static SerializedRaftException of(Throwable failure) {
     var type =
-        Arrays.stream(Type.values()).filter(one -> one.exception.isInstance(failure)).findFirst();
+        Arrays.stream(Type.values()).filter(candidate -> candidate.exceptionClass.isInstance(failure)).findFirst();
     return new SerializedRaftException(
         type.orElse(Type.OUTCOME_UNKNOWN),
         type.isPresent() ? String.valueOf(failure.getMessage()) : failure.toString(),
@@ -70,13 +70,13 @@ record SerializedRaftException(
     return switch (type) {
       case NOT_LEADER -> new NotLeader(message, leader);
       case CHANGE_REFUSED ->
-          reasonOf(ChangeRefused.Reason.values())
+          parseReason(ChangeRefused.Reason.values())
               .<RaftException>map(known -> new ChangeRefused(known, message))
-              .orElseGet(this::notUnderstood);
+              .orElseGet(this::unknownReasonError);
       case COMMAND_REFUSED ->
-          reasonOf(CommandRefused.Reason.values())
+          parseReason(CommandRefused.Reason.values())
               .<RaftException>map(known -> new CommandRefused(known, message))
-              .orElseGet(this::notUnderstood);
+              .orElseGet(this::unknownReasonError);
       case OVERLOADED -> new Overloaded(message);
       case OUTCOME_UNKNOWN -> new OutcomeUnknown(message);
       case COMMAND_FAILED -> new CommandFailed(message, null);
@@ -85,11 +85,11 @@ record SerializedRaftException(
     };
   }
 
-  private <R extends Enum<R>> Optional<R> reasonOf(R[] known) {
-    return Arrays.stream(known).filter(one -> reason.equals(Optional.of(one.name()))).findFirst();
+  private <R extends Enum<R>> Optional<R> parseReason(R[] known) {
+    return Arrays.stream(known).filter(candidate -> reason.equals(Optional.of(candidate.name()))).findFirst();
   }
 
-  private OutcomeUnknown notUnderstood() {
+  private OutcomeUnknown unknownReasonError() {
     return new OutcomeUnknown(
         "The request was refused for a reason that this node does not know ("
             + reason.orElse("none given")

@@ -19,8 +19,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 
 /**
- * Netty's implementation of sockets: epoll if {@code netty-transport-native-epoll} is available for
- * this system, otherwise the JDK's.
+ * The Netty classes for one socket implementation. {@link #best} selects epoll if {@code netty-transport-native-epoll} is available on this system, and otherwise the JDK's NIO.
  */
 record Sockets(
     IoHandlerFactory ioHandlers,
@@ -44,8 +43,8 @@ record Sockets(
   }
 
   EventLoopGroup newLoops(String threadName, int threads) {
-    // Only a single loop lets tasks block. With several loops, a blocking task would delay the
-    // groups on its loop even while the other loops are idle.
+    // Tasks may block only if there is a single loop. With several loops, a blocking task would
+    // delay the groups on its loop even while the other loops are idle.
     var factory =
         threads == 1
             ? PeerEventLoop.threads(threadName)
@@ -59,10 +58,9 @@ record Sockets(
   }
 
   /**
-   * Closes a connection when sent data is not acknowledged for this long. Without epoll, the
-   * operating system decides, which may take many minutes.
+   * Sets {@code TCP_USER_TIMEOUT}, which closes a connection if sent data is not acknowledged within {@code millis}. Has no effect without epoll. The operating system's timeout then applies, which may be many minutes.
    */
-  void limitUnacknowledged(Bootstrap bootstrap, int millis) {
+  void setTcpUserTimeout(Bootstrap bootstrap, int millis) {
     if (client != NioSocketChannel.class) { // Epoll's classes may be missing.
       bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, millis);
     }

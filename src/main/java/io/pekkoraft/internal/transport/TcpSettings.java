@@ -11,13 +11,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
- * The settings {@code pekko-raft.node.tcp}, see {@code reference.conf}. Public for {@link
- * SettingsReader}.
+ * The settings of the library's TCP transport, under {@code pekko-raft.node.tcp}; see {@code reference.conf}. This record is public only so that {@link SettingsReader} can create it.
  *
- * @param portOffset the number that is added to a node's Artery port to get its port for these
- *     connections
- * @param maxFrameBytes the maximum size of a message, in bytes
- * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node
+ * @param portOffset the number that is added to a node's Artery port to get the port of its TCP transport; from -65534 to 65534, and not 0
+ * @param maxFrameBytes the maximum size of a message, in bytes; from 1 MiB to 1 GiB
+ * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node; from 1 MiB to 1 GiB
  */
 public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes) {
   private static final String TRANSPORT = "pekko-raft.node.transport";
@@ -32,15 +30,15 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
   static final String MAX_FRAME_SIZE = TCP + ".max-frame-size";
 
   public TcpSettings {
-    requireBytes("max-frame-size", maxFrameBytes);
-    requireBytes("send-buffer-size", sendBufferBytes);
+    requireSizeInRange("max-frame-size", maxFrameBytes);
+    requireSizeInRange("send-buffer-size", sendBufferBytes);
     if (portOffset == 0 || Math.abs(portOffset) > 65_534) {
       throw new IllegalArgumentException(
           TCP + ".port-offset = " + portOffset + ": it must be from -65534 to 65534, and not 0.");
     }
   }
 
-  private static void requireBytes(String key, int bytes) {
+  private static void requireSizeInRange(String key, int bytes) {
     if (bytes < MIN_BYTES || bytes > MAX_BYTES) {
       throw new IllegalArgumentException(
           TCP + "." + key + " = " + bytes + " bytes: it must be from 1 MiB to 1 GiB.");
@@ -68,7 +66,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
   }
 
   /**
-   * The host and port on which the node {@code self} listens. Like Artery's, they can differ from
+   * The host and port on which the node {@code self} listens. As with Artery, they can differ from
    * the address that the other nodes know, for example behind NAT.
    *
    * @throws IllegalArgumentException when the port is out of range, or when this machine's own host
@@ -82,7 +80,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
         isDefaultPort ? port(self) : port(self, Integer.parseInt(port)));
   }
 
-  /** Resolves the special values of Artery's setting, as Artery does. */
+  /** Resolves the special values of Artery's {@code bind.hostname} in the same way as Artery. */
   private static String bindHost(String setting, Address self) {
     try {
       return switch (setting) {

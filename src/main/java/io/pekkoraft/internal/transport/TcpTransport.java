@@ -36,8 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages over TCP connections of its own, one for each pair of nodes and direction. This
- * takes less processor time than Artery. {@link FrameFormat} describes the bytes; the first frame
+ * Sends messages over the library's own TCP connections, which takes less CPU time than Artery. Two nodes have two connections, one for each direction. {@link FrameFormat} describes the bytes; the first frame
  * of a connection is a {@link Hello}.
  */
 final class TcpTransport implements NodeTransport {
@@ -48,9 +47,10 @@ final class TcpTransport implements NodeTransport {
    * An inbound connection is closed after this time without data. Nodes ping each other, so such a
    * connection is dead.
    */
-  private static final int MAX_SILENCE_SECONDS = 30;
+  private static final int READ_TIMEOUT_SECONDS = 30;
 
-  private static final int UNACKNOWLEDGED_MILLIS = 5000;
+  /** An outbound connection is closed if sent data is not acknowledged within this time. */
+  private static final int TCP_USER_TIMEOUT_MILLIS = 5000;
 
   private final String self;
   private final long uid;
@@ -59,7 +59,7 @@ final class TcpTransport implements NodeTransport {
   private final Optional<SocketAddress> localAddress;
   private final Optional<NodeTls> tls;
   private final FrameFormat format;
-  private final Executor blocking;
+  private final Executor blockingExecutor;
   private final Sockets sockets = Sockets.best();
   private final EventLoops loops;
 
@@ -82,7 +82,7 @@ final class TcpTransport implements NodeTransport {
   private volatile Listener listener;
 
   /**
-   * @throws IllegalArgumentException when the node has no port for these connections, or a
+   * @throws IllegalArgumentException when this node's Artery port plus the port offset is out of range, or a
    *     certificate is invalid
    */
   TcpTransport(ExtendedActorSystem system, Address self, long uid, TcpSettings settings) {
@@ -93,8 +93,8 @@ final class TcpTransport implements NodeTransport {
     this.bindAddress = settings.bindAddress(system.settings().config(), self);
     this.localAddress = TcpSettings.localAddress(system.settings().config());
     this.format = new FrameFormat(new NodeMessageSerializer(system));
-    this.blocking = RaftDispatchers.blocking(Adapter.toTyped(system));
-    this.tls = NodeTls.of(system.settings().config(), blocking);
+    this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
+    this.tls = NodeTls.of(system.settings().config(), blockingExecutor);
     this.loops = EventLoops.acquire(system.settings());
     this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
     system.registerOnTermination(this::disconnect);
@@ -109,7 +109,7 @@ final class TcpTransport implements NodeTransport {
             .channel(sockets.server())
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childHandler(initializer(this::addInbound))
+            .childHandler(initializer(this::setUpInbound))
             .bind(bindAddress)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
@@ -152,20 +152,20 @@ final class TcpTransport implements NodeTransport {
     };
   }
 
-  private void addInbound(ChannelPipeline pipeline) {
+  private void setUpInbound(ChannelPipeline pipeline) {
     channels.add(pipeline.channel());
     var connection = new InboundConnection(self, format, listener, processEndDetector);
     pipeline.addLast(
-        new ReadTimeoutHandler(MAX_SILENCE_SECONDS),
-        new FrameDecoder(settings.maxFrameBytes(), connection::isGreeted),
+        new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
+        new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
         connection);
     tls.ifPresent(
         nodeTls ->
             ClusterCheckHandler.addTo(pipeline.channel(), nodeTls.serverEngine())
-                .exceptionally(failure -> refused(pipeline.channel(), failure)));
+                .exceptionally(failure -> rejectInbound(pipeline.channel(), failure)));
   }
 
-  private Void refused(Channel channel, Throwable failure) {
+  private Void rejectInbound(Channel channel, Throwable failure) {
     listener.malformed(String.valueOf(channel.remoteAddress()), failure);
     channel.close();
     return null;
@@ -179,7 +179,7 @@ final class TcpTransport implements NodeTransport {
     if (connection == null) {
       connection = outbound.computeIfAbsent(node, this::newConnection);
     }
-    // Heartbeats and votes may use more of the buffer, so that they are not lost behind entries.
+    // Heartbeats and votes may use more of the buffer, so that they are not dropped when entries fill it.
     var isUrgent = bytes == 0 || message instanceof NodeMessage.CoalescedMessages;
     if (connection.isReady(isUrgent)) {
       connection.send(format.write(message));
@@ -204,7 +204,7 @@ final class TcpTransport implements NodeTransport {
     var created =
         new OutboundConnection(
             connection -> connect(node, connection),
-            reason -> warn(node, reason),
+            reason -> warnUnreachable(node, reason),
             settings.sendBufferBytes(),
             System::nanoTime);
     if (isClosed.get()) {
@@ -214,23 +214,23 @@ final class TcpTransport implements NodeTransport {
   }
 
   /**
-   * Resolves the host name again for each attempt, because a restarted node may have a different IP
+   * Starts a connection attempt. The host name is resolved again for each attempt, because a restarted node may have a different IP
    * address.
    */
   private void connect(Address node, OutboundConnection connection) {
     CompletableFuture.supplyAsync(
-            () -> new InetSocketAddress(node.host().get(), settings.port(node)), blocking)
+            () -> new InetSocketAddress(node.host().get(), settings.port(node)), blockingExecutor)
         .thenAccept(resolved -> connect(node, resolved, connection))
         .exceptionally(
             failure -> {
-              failed(node, connection, Causes.unwrapped(failure));
+              onConnectFailed(node, connection, Causes.unwrapped(failure));
               return null;
             });
   }
 
   private void connect(Address node, InetSocketAddress resolved, OutboundConnection connection) {
     var bootstrap = new Bootstrap();
-    sockets.limitUnacknowledged(bootstrap, UNACKNOWLEDGED_MILLIS);
+    sockets.setTcpUserTimeout(bootstrap, TCP_USER_TIMEOUT_MILLIS);
     bootstrap
         .group(loops.group())
         .channel(sockets.client())
@@ -240,25 +240,25 @@ final class TcpTransport implements NodeTransport {
         .option(
             ChannelOption.WRITE_BUFFER_WATER_MARK,
             new WriteBufferWaterMark(settings.sendBufferBytes() / 2, settings.sendBufferBytes()))
-        .handler(initializer(this::addOutbound))
+        .handler(initializer(this::setUpOutbound))
         .connect(resolved, localAddress.orElse(null))
         .addListener(
             (ChannelFuture connected) -> {
               if (!connected.isSuccess()) {
-                failed(node, connection, connected.cause());
+                onConnectFailed(node, connection, connected.cause());
                 return;
               }
               try {
-                secure(node, connected.channel(), connection);
+                handshake(node, connected.channel(), connection);
               } catch (RuntimeException | LinkageError e) {
                 connected.channel().close();
-                failed(node, connection, e);
+                onConnectFailed(node, connection, e);
               }
             });
   }
 
   /** Sets up an outbound connection. It needs no decoder, because only this node sends on it. */
-  private void addOutbound(ChannelPipeline pipeline) {
+  private void setUpOutbound(ChannelPipeline pipeline) {
     channels.add(pipeline.channel());
     pipeline.addLast(
         new ChannelInboundHandlerAdapter() {
@@ -270,48 +270,49 @@ final class TcpTransport implements NodeTransport {
         });
   }
 
-  private void secure(Address node, Channel channel, OutboundConnection connection) {
+  /** Completes the TLS handshake, if TLS is enabled, and then sends the hello. */
+  private void handshake(Address node, Channel channel, OutboundConnection connection) {
     if (tls.isEmpty()) {
-      greet(node, channel, connection);
+      sendHello(node, channel, connection);
       return;
     }
     ClusterCheckHandler.addTo(channel, tls.get().clientEngine())
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
-                greet(node, channel, connection);
+                sendHello(node, channel, connection);
               } else {
                 channel.close();
-                failed(node, connection, failure);
+                onConnectFailed(node, connection, failure);
               }
             });
   }
 
-  private void greet(Address node, Channel channel, OutboundConnection connection) {
+  private void sendHello(Address node, Channel channel, OutboundConnection connection) {
     var hello = new Hello(self, node.toString());
     channel
         .writeAndFlush(FrameFormat.write(Hello.TYPE, hello.toBytes()))
         .addListener(
-            (ChannelFuture greeted) -> {
-              if (greeted.isSuccess()) {
-                processEndDetector.connected(node);
+            (ChannelFuture written) -> {
+              if (written.isSuccess()) {
+                processEndDetector.outboundConnected(node);
                 connection.connected(channel);
               } else {
                 channel.close();
-                failed(node, connection, greeted.cause());
+                onConnectFailed(node, connection, written.cause());
               }
             });
   }
 
-  private void failed(Address node, OutboundConnection connection, Throwable failure) {
+  private void onConnectFailed(Address node, OutboundConnection connection, Throwable failure) {
     LOG.debug("Can't connect to {}", node, failure);
     if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
-      processEndDetector.refused(node);
+      processEndDetector.outboundRefused(node);
     }
     connection.failed(failure.toString());
   }
 
-  private void warn(Address node, String reason) {
+  private void warnUnreachable(Address node, String reason) {
     LOG.warn(
         "Can't reach the peers on {} at port {}: {}. This port is the node's Artery port plus"
             + " pekko-raft.node.tcp.port-offset. If the node is running, check that no firewall"

@@ -97,8 +97,8 @@ class ClientMessageFormatTest {
   }
 
   @Test
-  @DisplayName("each request can be read back, with another replyTo")
-  void roundTrip() throws IOException {
+  @DisplayName("each request can be read back, and gets the replyTo that the reader supplies")
+  void requestsRoundTrip() throws IOException {
     for (var request : requests().toList()) {
       ActorRef<Object> ignored = ignoreRef();
       assertThat(format.readRequest(format.write(request), ignored)).isEqualTo(request);
@@ -117,28 +117,28 @@ class ClientMessageFormatTest {
   }
 
   @Test
-  @DisplayName("the format supports all requests except those that stay on their node")
-  void complete() {
-    var kinds =
+  @DisplayName("the format supports all requests except those that are never sent to another node")
+  void coversAllRemoteRequests() {
+    var allTypes =
         Stream.of(ClientMessage.class)
-            .flatMap(ClientMessageFormatTest::leaves)
+            .flatMap(ClientMessageFormatTest::concreteTypes)
             .map(Class::getSimpleName)
             .collect(Collectors.toSet());
-    var written =
+    var coveredTypes =
         requests().map(request -> request.getClass().getSimpleName()).collect(Collectors.toSet());
-    written.addAll(Set.of("PrepareToStop", "Inspect"));
-    assertThat(written).isEqualTo(kinds);
+    coveredTypes.addAll(Set.of("PrepareToStop", "Inspect"));
+    assertThat(coveredTypes).isEqualTo(allTypes);
   }
 
-  private static Stream<Class<?>> leaves(Class<?> type) {
+  private static Stream<Class<?>> concreteTypes(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(ClientMessageFormatTest::leaves)
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(ClientMessageFormatTest::concreteTypes)
         : Stream.of(type);
   }
 
   @Test
   @DisplayName("each reply can be read back")
-  void replies() throws IOException {
+  void repliesRoundTrip() throws IOException {
     for (var value :
         List.of(
             "result",
@@ -212,25 +212,25 @@ class ClientMessageFormatTest {
 
   @Test
   @DisplayName("each error keeps its type, message, reason and leader")
-  void errors() throws IOException {
-    var kinds = Set.of(RaftException.class.getPermittedSubclasses());
+  void errorsRoundTrip() throws IOException {
+    var allTypes = Set.of(RaftException.class.getPermittedSubclasses());
     var errors =
         List.of(
-            new NotLeader("not me", Optional.of(P2)),
+            new NotLeader("p2 is the leader", Optional.of(P2)),
             new NotLeader("no leader", Optional.empty()),
             new ChangeRefused(ChangeRefused.Reason.STALE, "stale"),
             new RaftException.Overloaded("full"),
-            new CommandRefused(CommandRefused.Reason.TOO_LARGE, "no read"),
+            new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large"),
             new RaftException.OutcomeUnknown("unknown outcome"),
-            new RaftException.CommandFailed("broke", new IllegalStateException("x")),
-            new RaftException.SessionExpired("gone"),
+            new RaftException.CommandFailed("command failed", new IllegalStateException("x")),
+            new RaftException.SessionExpired("session expired"),
             new RaftException.ResultLost("lost"));
-    assertThat(errors.stream().map(Object::getClass).collect(Collectors.toSet())).isEqualTo(kinds);
+    assertThat(errors.stream().map(Object::getClass).collect(Collectors.toSet())).isEqualTo(allTypes);
     for (var error : errors) {
       var read = (StatusReply<?>) format.readReply(format.writeReply(StatusReply.error(error)));
       assertThat(read.getError()).hasSameClassAs(error).hasMessage(error.getMessage());
-      if (error instanceof NotLeader elsewhere) {
-        assertThat(((NotLeader) read.getError()).leader()).isEqualTo(elsewhere.leader());
+      if (error instanceof NotLeader notLeader) {
+        assertThat(((NotLeader) read.getError()).leader()).isEqualTo(notLeader.leader());
       } else if (error instanceof ChangeRefused refused) {
         assertThat(((ChangeRefused) read.getError()).reason()).isEqualTo(refused.reason());
       } else if (error instanceof CommandRefused refused) {
@@ -241,7 +241,7 @@ class ClientMessageFormatTest {
 
   @Test
   @DisplayName("a command that can't be serialized is rejected, and so are malformed bytes")
-  void malformed() {
+  void rejectsUnserializableAndMalformed() {
     assertThatThrownBy(
             () -> format.write(new ClientMessage.Propose<>(new Command<Long>() {}, ignoreRef())))
         .isInstanceOf(RuntimeException.class);

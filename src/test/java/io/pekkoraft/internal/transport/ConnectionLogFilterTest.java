@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.internal.transport.ConnectionLogFilter.Windows;
+import io.pekkoraft.internal.transport.ConnectionLogFilter.RateLimiter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,10 +27,10 @@ class ConnectionLogFilterTest {
   @DisplayName("if a connection fails every second, there is one warning a minute")
   void warnsOnceAMinute() {
     var now = new AtomicLong(Long.MAX_VALUE - 5);
-    var windows = new Windows(now::get);
+    var rateLimiter = new RateLimiter(now::get);
     var warnings = 0;
     for (var attempt = 0; attempt < 600; attempt++) {
-      warnings += windows.isOpen() ? 1 : 0;
+      warnings += rateLimiter.allowsWarning() ? 1 : 0;
       now.addAndGet(Duration.ofSeconds(1).toNanos());
     }
     assertThat(warnings).isEqualTo(10);

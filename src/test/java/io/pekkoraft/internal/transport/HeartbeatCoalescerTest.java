@@ -91,7 +91,7 @@ class HeartbeatCoalescerTest {
   @Test
   @DisplayName("a later message of a peer replaces its earlier message that still waits")
   void laterMessageReplacesWaitingOne() {
-    var heartbeatCoalescer = coalescer(2 * HeartbeatCoalescer.bytes(delivery("a", 1)));
+    var heartbeatCoalescer = coalescer(2 * HeartbeatCoalescer.maxSize(delivery("a", 1)));
     for (var term = 1; term <= 1000; term++) {
       heartbeatCoalescer.add(NODE_2, delivery("a", term));
       heartbeatCoalescer.add(NODE_2, delivery("b", term));
@@ -107,7 +107,7 @@ class HeartbeatCoalescerTest {
   @DisplayName(
       "messages that exceed the maximum size are sent in several parts, without further delay")
   void splitsAtMaximumSize() {
-    var deliveryBytes = HeartbeatCoalescer.bytes(delivery("0", 1));
+    var deliveryBytes = HeartbeatCoalescer.maxSize(delivery("0", 1));
     var heartbeatCoalescer = coalescer(3 * deliveryBytes);
     for (var i = 0; i < 8; i++) {
       heartbeatCoalescer.add(NODE_2, delivery("" + i, 1));

@@ -90,7 +90,7 @@ class InboundRequestsTest {
   }
 
   private void call(InboundRequests inboundRequests, long number) {
-    inboundRequests.asked(
+    inboundRequests.onRequest(
         requester,
         new ServiceRequest(
             requester.toString(), new RequestId(77, number), "service", 5_000, new byte[0]));
@@ -127,13 +127,13 @@ class InboundRequestsTest {
     var inboundRequests = inboundRequests();
     var halfOfLimit = new byte[InboundRequests.MAX_UNSENT_BYTES / 2];
     for (var number = 1; number <= 10; number++) {
-      inboundRequests.notSent(
+      inboundRequests.onReplyNotSent(
           requester, new Reply(requester.toString(), new RequestId(77, number), halfOfLimit));
     }
     assertThat(timers.all()).hasSize(2);
 
     timers.all().get(0).task().run();
-    inboundRequests.notSent(
+    inboundRequests.onReplyNotSent(
         requester, new Reply(requester.toString(), new RequestId(77, 11), halfOfLimit));
     assertThat(timers.all()).hasSize(3);
   }
@@ -146,7 +146,7 @@ class InboundRequestsTest {
     call(inboundRequests, 2);
     for (var port = 1; port <= InboundRequests.MAX_NODES; port++) {
       var node = new Address("pekko", "nodes", "restarted", port);
-      inboundRequests.asked(
+      inboundRequests.onRequest(
           node,
           new ServiceRequest(node.toString(), new RequestId(port, 1), "service", 5, new byte[0]));
     }
@@ -160,15 +160,15 @@ class InboundRequestsTest {
   void timesOutIfServiceNeverReplies() throws Exception {
     var inboundRequests = inboundRequests();
     call(inboundRequests, 1);
-    assertThat(inboundRequests.isPending()).isTrue();
+    assertThat(inboundRequests.hasRequestsInFlight()).isTrue();
 
     assertThat(timers.all().get(0).delay()).hasSeconds(5);
     timers.all().get(0).task().run();
-    assertThat(inboundRequests.isPending()).isFalse();
+    assertThat(inboundRequests.hasRequestsInFlight()).isFalse();
 
     // A later reply of the service is not sent.
     serviceReplies.get(0).complete(StatusReply.success(P1));
-    assertThat(inboundRequests.isPending()).isFalse();
+    assertThat(inboundRequests.hasRequestsInFlight()).isFalse();
     call(inboundRequests, 2);
     serviceReplies.get(1).complete(StatusReply.success(P1));
     assertThat(awaitReply(2).getValue()).isEqualTo(P1);

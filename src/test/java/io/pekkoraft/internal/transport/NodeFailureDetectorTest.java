@@ -85,7 +85,7 @@ class NodeFailureDetectorTest {
     var nodeFailureDetector = nodeFailureDetector();
     nodeFailureDetector.subscribe(events::add);
     nodeFailureDetector.tick();
-    nodeFailureDetector.answered(NODE, new Pong(NODE.toString(), 7, nowNanos));
+    nodeFailureDetector.onPong(NODE, new Pong(NODE.toString(), 7, nowNanos));
 
     advanceMillis(600);
     assertThat(nodeFailureDetector.uidOf(NODE)).contains(7L);

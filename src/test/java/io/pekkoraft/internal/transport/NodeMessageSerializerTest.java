@@ -110,7 +110,7 @@ class NodeMessageSerializerTest {
       var delivery = new PeerDelivery(FROM, "g".repeat(128), id, id, envelope(message));
       var bytes =
           serializer().toBinary(new CoalescedMessages(FROM, List.of(delivery))).length - emptyBytes;
-      assertThat(bytes).isLessThanOrEqualTo(HeartbeatCoalescer.bytes(delivery));
+      assertThat(bytes).isLessThanOrEqualTo(HeartbeatCoalescer.maxSize(delivery));
     }
   }
 

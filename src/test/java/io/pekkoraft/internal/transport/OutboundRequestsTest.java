@@ -79,7 +79,7 @@ class OutboundRequestsTest {
   }
 
   private boolean replyTo(OutboundRequests outboundRequests, long number, byte[] content) {
-    return outboundRequests.answered(
+    return outboundRequests.onReply(
         NODE, new Reply(NODE.toString(), new RequestId(UID, number), content), malformed::add);
   }
 
@@ -149,7 +149,7 @@ class OutboundRequestsTest {
     assertThat(replyTo(outboundRequests, 2, new byte[0])).isTrue();
     assertThat(errorOf(answered)).isInstanceOf(NotLeader.class);
     cancelled.cancel(false);
-    outboundRequests.failRequestsTo(NODE, outboundRequests.latest());
+    outboundRequests.failRequestsTo(NODE, outboundRequests.latestRequestNumber());
     assertThat(errorOf(toLostNode)).isInstanceOf(OutcomeUnknown.class);
 
     assertThat(outboundRequests.size()).isZero();
@@ -189,7 +189,7 @@ class OutboundRequestsTest {
   void droppedRequestIsOverloaded() throws Exception {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var dropped = propose(outboundRequests);
-    outboundRequests.notSent(
+    outboundRequests.onRequestNotSent(
         new NodeMessage.ServiceRequest(
             SELF.toString(), new RequestId(UID, 1), "any", 1, new byte[0]));
     assertThat(errorOf(dropped)).isInstanceOf(Overloaded.class);
@@ -208,12 +208,12 @@ class OutboundRequestsTest {
             replyBytes("session-id", 0xf6));
     for (var content : contents) {
       var reply = propose(outboundRequests);
-      assertThat(replyTo(outboundRequests, outboundRequests.latest(), content)).isTrue();
+      assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), content)).isTrue();
       assertThat(errorOf(reply)).isInstanceOf(OutcomeUnknown.class);
     }
     assertThat(malformed).hasSize(contents.size());
     var result = propose(outboundRequests);
-    assertThat(replyTo(outboundRequests, outboundRequests.latest(), replyBytes("result", 1)))
+    assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), replyBytes("result", 1)))
         .isTrue();
     assertThat(errorOf(result)).isInstanceOf(ResultLost.class);
     assertThat(malformed).hasSize(contents.size() + 1);

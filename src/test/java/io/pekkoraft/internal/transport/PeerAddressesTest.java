@@ -57,11 +57,11 @@ class PeerAddressesTest {
   void addsAnnouncedPeerOnce() {
     var p1 = PeerId.of("p1");
     var p9 = PeerId.of("p9");
-    assertThat(peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true)).isFalse();
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of(p1, PEER_NODE)));
-    assertThat(peerAddresses.announced("kv", p1, CLIENT_NODE, node -> false)).isFalse();
-    assertThat(peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true)).isTrue();
-    assertThat(peerAddresses.announced("kv", p9, CLIENT_NODE, node -> false)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p1, CLIENT_NODE, node -> false)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true)).isTrue();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> false)).isFalse();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
     assertThat(peerAddresses.node(CLIENT_NODE.toString())).contains(CLIENT_NODE);
   }
@@ -72,10 +72,10 @@ class PeerAddressesTest {
   void announcedPeerCanMove() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
-    peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true);
-    assertThat(peerAddresses.announced("kv", p9, PEER_NODE, CLIENT_NODE::equals)).isFalse();
+    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, CLIENT_NODE::equals)).isFalse();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
-    assertThat(peerAddresses.announced("kv", p9, PEER_NODE, PEER_NODE::equals)).isTrue();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, PEER_NODE::equals)).isTrue();
     assertThat(peerAddresses.of("kv", p9)).contains(PEER_NODE);
     assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
   }
@@ -85,9 +85,9 @@ class PeerAddressesTest {
   void forgetsSilentPeer() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
-    peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true);
+    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
     peerAddresses.forgetSilentPeers();
-    peerAddresses.announced("kv", p9, CLIENT_NODE, node -> true);
+    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
     peerAddresses.forgetSilentPeers();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
 

@@ -20,24 +20,24 @@ class ProcessEndDetectorTest {
       "a process has ended when its node refuses connections and has closed all connections that it"
           + " opened")
   void endedIfRefusingAndAllConnectionsClosed() {
-    detector.opened(NODE_NAME);
-    detector.opened(NODE_NAME);
-    detector.refused(NODE);
-    detector.closed(NODE_NAME);
+    detector.inboundOpened(NODE_NAME);
+    detector.inboundOpened(NODE_NAME);
+    detector.outboundRefused(NODE);
+    detector.inboundClosed(NODE_NAME);
     assertThat(ended).isEmpty();
-    detector.closed(NODE_NAME);
+    detector.inboundClosed(NODE_NAME);
     assertThat(ended).containsExactly(NODE);
   }
 
   @Test
   @DisplayName("a node that closes its connections but accepts new ones is running")
   void runningIfAcceptingConnections() {
-    detector.opened(NODE_NAME);
-    detector.refused(NODE);
-    detector.connected(NODE);
-    detector.closed(NODE_NAME);
+    detector.inboundOpened(NODE_NAME);
+    detector.outboundRefused(NODE);
+    detector.outboundConnected(NODE);
+    detector.inboundClosed(NODE_NAME);
     assertThat(ended).isEmpty();
-    detector.refused(NODE);
+    detector.outboundRefused(NODE);
     assertThat(ended).containsExactly(NODE);
   }
 }

@@ -68,7 +68,7 @@ class RequestDeduplicatorTest {
   void remembersOnlyRecentUids() {
     for (var uid = 1; uid <= 1000; uid++) {
       assertThat(recordIfNew(uid, 1)).isTrue();
-      for (var earlierUid = Math.max(1, uid - 1 - RequestDeduplicator.MAX_FORMER);
+      for (var earlierUid = Math.max(1, uid - 1 - RequestDeduplicator.MAX_RETIRED_UIDS);
           earlierUid < uid - 1;
           earlierUid++) {
         assertThat(recordIfNew(earlierUid, 2)).isFalse();

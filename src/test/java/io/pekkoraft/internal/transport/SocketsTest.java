@@ -36,7 +36,7 @@ class SocketsTest {
       var bestMethod = type.getDeclaredMethod("best");
       var limitMethod =
           type.getDeclaredMethod(
-              "limitUnacknowledged", loader.loadClass(Bootstrap.class.getName()), int.class);
+              "setTcpUserTimeout", loader.loadClass(Bootstrap.class.getName()), int.class);
       var clientMethod = type.getDeclaredMethod("client");
       Stream.of(bestMethod, limitMethod, clientMethod)
           .forEach(method -> method.setAccessible(true));
