@@ -37,7 +37,7 @@ final class DataVerifier {
    */
   record Peer(
       PeerName name,
-      Optional<JournalVerifier.Found> recovered,
+      Optional<JournalVerifier.Summary> recovered,
       long events,
       long journalBytes,
       long snapshotBytes,
@@ -107,7 +107,7 @@ final class DataVerifier {
     journal.read(id, collector);
     var recovered = collector.recovered();
     var files = SnapshotDirectory.list(directoryOf(name));
-    var currentSnapshot = recovered.flatMap(JournalVerifier.Found::snapshot);
+    var currentSnapshot = recovered.flatMap(JournalVerifier.Summary::snapshot);
     currentSnapshot.ifPresent(meta -> verifySnapshot(name, meta.id(), meta.length(), collector));
     // Only an intact journal shows which snapshot files are unused.
     if (collector.damages.isEmpty() && recovered.isPresent()) {
@@ -179,12 +179,12 @@ final class DataVerifier {
       damages.add(reason);
     }
 
-    private Optional<JournalVerifier.Found> recovered() {
+    private Optional<JournalVerifier.Summary> recovered() {
       if (!damages.isEmpty()) {
         return Optional.empty();
       }
       try {
-        return Optional.of(journalVerifier.found());
+        return Optional.of(journalVerifier.summary());
       } catch (IllegalStateException e) {
         damage(e.getMessage());
         return Optional.empty();

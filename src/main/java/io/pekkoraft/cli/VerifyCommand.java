@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.cli.DataVerifier.Peer;
 import io.pekkoraft.cli.DataVerifier.Report;
-import io.pekkoraft.internal.storage.JournalVerifier.Found;
+import io.pekkoraft.internal.storage.JournalVerifier.Summary;
 import io.pekkoraft.internal.util.PrintableText;
 import java.io.PrintWriter;
 import picocli.CommandLine.Command;
@@ -72,10 +72,10 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         peer.name().group(),
         peer.name().peer(),
         recovered.map(each -> each.term().toString()).orElse(null),
-        recovered.flatMap(Found::votedFor).map(PeerId::value).orElse(null),
+        recovered.flatMap(Summary::votedFor).map(PeerId::value).orElse(null),
         recovered.map(each -> each.base().index().next().toString()).orElse(null),
         recovered.map(each -> each.last().index().toString()).orElse(null),
-        recovered.flatMap(Found::snapshot).map(each -> each.position().toString()).orElse(null),
+        recovered.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
         peer.events(),
         peer.journalBytes() + peer.snapshotBytes(),
         peer.damages().isEmpty() ? "sound" : "damaged");
@@ -104,7 +104,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     return json;
   }
 
-  private static void putRecoveredState(ObjectNode json, Found recovered) {
+  private static void putRecoveredState(ObjectNode json, Summary recovered) {
     json.put("term", recovered.term().value())
         .put("votedFor", recovered.votedFor().map(PeerId::value).orElse(null))
         .put("firstIndex", recovered.base().index().next().value())

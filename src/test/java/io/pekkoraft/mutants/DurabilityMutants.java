@@ -57,7 +57,7 @@ final class DurabilityMutants {
                 Story.CHAOS,
                 edit(
                     "internal/storage/RecoveredState.java",
-                    "recovering = recovering.slice(0, (int) kept);",
+                    "replayedEntries = replayedEntries.slice(0, (int) kept);",
                     ""))
             .withFirstSeed(7),
         mutant(

@@ -222,7 +222,7 @@ final class PeerSnapshots {
                               + failed.reason()))));
     }
     requester = Optional.empty();
-    peer.memory().answered();
+    peer.memory().finishedFreeing();
   }
 
   /**
@@ -268,7 +268,7 @@ final class PeerSnapshots {
       discardLog(List.of());
       takeIfDue();
       if (!taking) {
-        peer.memory().answered();
+        peer.memory().finishedFreeing();
       }
     }
   }
@@ -286,10 +286,10 @@ final class PeerSnapshots {
    */
   boolean mustRejectEntries() {
     var cannotApply = peer.applyRetry().failure().isPresent();
-    return cannotApply && peer.sharedMemory().isScarce()
+    return cannotApply && peer.sharedMemory().isNearlyFull()
         || (cannotApply || taking || failedAt.isPresent())
             && (state.log().bytes() / 2 > peer.settings().snapshots().maxLogBytes()
-                || peer.sharedMemory().isOverdrawn());
+                || peer.sharedMemory().isFarExceeded());
   }
 
   boolean isLogFull() {
@@ -346,7 +346,7 @@ final class PeerSnapshots {
     }
     var kept = new TreeSet<SnapshotId>();
     sending.forEach(meta -> kept.add(meta.id()));
-    workers.reader().tell(new SnapshotReader.Keep(List.copyOf(kept)));
+    workers.reader().tell(new SnapshotReader.KeepOpen(List.copyOf(kept)));
     inEffect.ifPresent(meta -> kept.add(meta.id()));
     workers.writer().tell(new SnapshotWriter.Retain(List.copyOf(kept)));
   }

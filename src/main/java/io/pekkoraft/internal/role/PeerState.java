@@ -328,6 +328,6 @@ final class PeerState {
   }
 
   void updateMemoryAccount() {
-    memory.holds(log.heapBytes() + store.heapBytes());
+    memory.setUsedBytes(log.heapBytes() + store.heapBytes());
   }
 }

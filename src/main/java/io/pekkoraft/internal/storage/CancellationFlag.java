@@ -7,8 +7,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Aborts the reading or writing of a snapshot when the peer stops. Otherwise the restarted peer
- * would have to wait for the snapshot directory.
+ * Aborts the reading or writing of a snapshot when the peer stops. Otherwise the snapshot directory would stay locked until the operation ends, and a restarted peer would have to wait for it.
  */
 public final class CancellationFlag {
   private volatile boolean isCancelled;
@@ -18,9 +17,9 @@ public final class CancellationFlag {
     isCancelled = true;
   }
 
-  private void check() throws IOException {
+  private void throwIfCancelled() throws IOException {
     if (isCancelled) {
-      throw new IOException("The peer has stopped.");
+      throw new IOException("Reading or writing the snapshot was cancelled, because the peer has stopped.");
     }
   }
 
@@ -28,13 +27,13 @@ public final class CancellationFlag {
     return new FilterOutputStream(out) {
       @Override
       public void write(int value) throws IOException {
-        check();
+        throwIfCancelled();
         out.write(value);
       }
 
       @Override
       public void write(byte[] array, int offset, int length) throws IOException {
-        check();
+        throwIfCancelled();
         out.write(array, offset, length);
       }
     };
@@ -44,13 +43,13 @@ public final class CancellationFlag {
     return new FilterInputStream(in) {
       @Override
       public int read() throws IOException {
-        check();
+        throwIfCancelled();
         return super.read();
       }
 
       @Override
       public int read(byte[] array, int offset, int length) throws IOException {
-        check();
+        throwIfCancelled();
         return super.read(array, offset, length);
       }
     };

@@ -5,8 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Computes how many of a journal's newest events are still needed. The first needed event is the
- * oldest of these:
+ * Computes how many of a journal's newest events a peer needs for its recovery. Older events can be deleted. The first needed event is the oldest of these:
  *
  * <ul>
  *   <li>the first event that contains an entry of the log
@@ -15,55 +14,53 @@ import java.util.Deque;
  * </ul>
  */
 final class EventRetention {
-  private final Deque<Run> runs = new ArrayDeque<>();
+  private final Deque<EventEntries> eventsWithEntries = new ArrayDeque<>();
 
-  /** The number of events so far, which is also the number of the newest one. */
+  /** The number of events so far. Events are numbered from 1, so this also identifies the newest one. */
   private long count;
 
-  /** The number of the last {@link StoreEvent.Compacted}; initially that of the first event. */
+  /** The event number of the last {@link StoreEvent.Compacted}; 1 if there is none. */
   private long lastCompaction = 1;
 
   /**
-   * The oldest event whose entries were all truncated since the last compaction. It is still
-   * needed, because a replay checks later events against the end of the log that this event
-   * produced.
+   * The number of the oldest event whose entries were all truncated since the last compaction; {@code Long.MAX_VALUE} if there is none. A replay still needs this event: without its entries, later appends and truncations would not match the last index of the log.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 
-  /** The entries of one event that are still in the log. */
-  private record Run(long event, LogIndex first, LogIndex last) {}
+  /** The number of an event, and the range of its entries that have not been truncated. */
+  private record EventEntries(long event, LogIndex first, LogIndex last) {}
 
-  /** Counts an event. Has to be called before its effect on the log is recorded. */
+  /** Counts an event. Must be called for each event, before the method that records its effect on the log. */
   void countEvent() {
     count++;
   }
 
   void appended(LogIndex first, LogIndex last) {
-    runs.addLast(new Run(count, first, last));
+    eventsWithEntries.addLast(new EventEntries(count, first, last));
   }
 
   void truncatedFrom(LogIndex index) {
-    while (!runs.isEmpty() && runs.peekLast().first().isAtLeast(index)) {
-      oldestTruncated = Math.min(oldestTruncated, runs.removeLast().event());
+    while (!eventsWithEntries.isEmpty() && eventsWithEntries.peekLast().first().isAtLeast(index)) {
+      oldestTruncated = Math.min(oldestTruncated, eventsWithEntries.removeLast().event());
     }
-    if (!runs.isEmpty() && runs.peekLast().last().isAtLeast(index)) {
-      var cut = runs.removeLast();
-      runs.addLast(new Run(cut.event(), cut.first(), index.previous()));
+    if (!eventsWithEntries.isEmpty() && eventsWithEntries.peekLast().last().isAtLeast(index)) {
+      var shortened = eventsWithEntries.removeLast();
+      eventsWithEntries.addLast(new EventEntries(shortened.event(), shortened.first(), index.previous()));
     }
   }
 
   void compactedThrough(LogIndex index) {
     lastCompaction = count;
     oldestTruncated = Long.MAX_VALUE;
-    while (!runs.isEmpty() && index.isAtLeast(runs.peekFirst().last())) {
-      runs.removeFirst();
+    while (!eventsWithEntries.isEmpty() && index.isAtLeast(eventsWithEntries.peekFirst().last())) {
+      eventsWithEntries.removeFirst();
     }
   }
 
   long neededEvents() {
     var oldest = Math.min(lastCompaction, oldestTruncated);
-    if (!runs.isEmpty()) {
-      oldest = Math.min(oldest, runs.peekFirst().event());
+    if (!eventsWithEntries.isEmpty()) {
+      oldest = Math.min(oldest, eventsWithEntries.peekFirst().event());
     }
     return count - oldest + 1;
   }

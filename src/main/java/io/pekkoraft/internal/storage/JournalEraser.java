@@ -11,17 +11,16 @@ import org.apache.pekko.persistence.RecoveryCompleted;
 
 /**
  * Deletes the journal of a peer that has stopped and is no longer a member of its group. If a peer
- * with the same name is added to the group later, it starts as a new one.
+ * with the same name is added to the group later, it starts with an empty journal, as a new incarnation.
  */
 public record JournalEraser(RaftStore store) {
   /**
    * The actor that deletes the journal and then stops.
    *
-   * @param ended called at the end: with the error if the journal could not be deleted, otherwise
-   *     with an empty value
+   * @param onDone receives the error if the journal could not be deleted, and an empty value if it was deleted
    */
-  public Props props(Consumer<Optional<Throwable>> ended) {
-    return Props.create(PersistentEraser.class, () -> new PersistentEraser(ended));
+  public Props props(Consumer<Optional<Throwable>> onDone) {
+    return Props.create(PersistentEraser.class, () -> new PersistentEraser(onDone));
   }
 
   /**
@@ -29,10 +28,10 @@ public record JournalEraser(RaftStore store) {
    * the fields of this class are set.
    */
   private final class PersistentEraser extends AbstractPersistentActor {
-    private final Consumer<Optional<Throwable>> ended;
+    private final Consumer<Optional<Throwable>> onDone;
 
-    private PersistentEraser(Consumer<Optional<Throwable>> ended) {
-      this.ended = ended;
+    private PersistentEraser(Consumer<Optional<Throwable>> onDone) {
+      this.onDone = onDone;
     }
 
     @Override
@@ -47,7 +46,7 @@ public record JournalEraser(RaftStore store) {
 
     @Override
     public String snapshotPluginId() {
-      return RaftStore.NO_SNAPSHOTS;
+      return RaftStore.NO_SNAPSHOT_STORE;
     }
 
     /** Replays no events; only the last sequence number is needed. */
@@ -66,18 +65,18 @@ public record JournalEraser(RaftStore store) {
     @Override
     public Receive createReceive() {
       return receiveBuilder()
-          .match(DeleteMessagesSuccess.class, deleted -> end(Optional.empty()))
-          .match(DeleteMessagesFailure.class, failed -> end(Optional.of(failed.cause())))
+          .match(DeleteMessagesSuccess.class, deleted -> finish(Optional.empty()))
+          .match(DeleteMessagesFailure.class, failed -> finish(Optional.of(failed.cause())))
           .build();
     }
 
     @Override
     public void onRecoveryFailure(Throwable cause, scala.Option<Object> event) {
-      end(Optional.of(cause));
+      finish(Optional.of(cause));
     }
 
-    private void end(Optional<Throwable> failure) {
-      ended.accept(failure);
+    private void finish(Optional<Throwable> failure) {
+      onDone.accept(failure);
       getContext().stop(getSelf());
     }
   }

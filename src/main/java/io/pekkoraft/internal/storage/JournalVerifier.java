@@ -20,13 +20,13 @@ public final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();
 
   /**
-   * The state that a peer would recover.
+   * A summary of the state that a peer would recover from the journal.
    *
-   * @param snapshot the snapshot that the peer needs
+   * @param snapshot the snapshot that the peer would load; empty if the log was never compacted
    * @param base the position before the first entry of the log
    * @param last the last position in the log
    */
-  public record Found(
+  public record Summary(
       Optional<PeerIdentity> identity,
       Term term,
       Optional<PeerId> votedFor,
@@ -45,20 +45,20 @@ public final class JournalVerifier {
   }
 
   private static EntriesAppended withoutPayloads(EntriesAppended appended) {
-    var bare =
+    var emptied =
         appended.entries().entries().stream()
             .map(entry -> new LogEntry(entry.term(), entry.kind(), Bytes.EMPTY))
             .toList();
-    return new EntriesAppended(appended.first(), EntryBatch.pack(bare));
+    return new EntriesAppended(appended.first(), EntryBatch.pack(emptied));
   }
 
   /**
-   * Returns the result. Must be called only once, after the last event.
+   * Checks the log as a whole, and returns the summary. Must be called only once, after the last event.
    *
    * @throws IllegalStateException if the beginning of the log is missing, the terms of its entries
    *     decrease (§5.3), or an entry has a later term than the peer
    */
-  public Found found() {
+  public Summary summary() {
     var recovered = state.toRecovered();
     var term = recovered.base().term();
     var index = recovered.base().index();
@@ -73,7 +73,7 @@ public final class JournalVerifier {
       throw new IllegalStateException(
           "The log ends in term " + term + ", but the peer's term is only " + recovered.term());
     }
-    return new Found(
+    return new Summary(
         recovered.identity(),
         recovered.term(),
         recovered.votedFor(),

@@ -13,8 +13,7 @@ import org.apache.pekko.actor.typed.Extension;
  * Limits the bytes that all peers of an actor system together hold in their logs and in writes that
  * wait for the disk ({@code pekko-raft.memory-budget}).
  *
- * <p>Before the budget is used up, peers are asked to take snapshots, so that they can discard
- * entries. When it is used up, leaders refuse commands. Followers may still accept entries, because
+ * <p>When more than half of the budget is used, peers are asked to take snapshots, so that they can discard entries. When the whole budget is used, leaders refuse commands. Followers may still accept entries, because
  * a group that cannot commit cannot discard entries either.
  *
  * <p>Thread-safe.
@@ -28,7 +27,7 @@ public final class MemoryBudget implements Extension {
    */
   private static final int AUTO_HEAP_DIVISOR = 4;
 
-  /** An account ignores smaller changes, so that most updates take no lock. */
+  /** The smallest change of a peer's usage that is recorded. Smaller changes are ignored, so that most updates take no lock. */
   private static final long MIN_CHANGE_BYTES = 64 * 1024;
 
   private static final ExtensionKey<MemoryBudget> ID =
@@ -43,11 +42,12 @@ public final class MemoryBudget implements Extension {
 
   private volatile long used;
 
-  /** The total size in bytes that the peers could not free. */
+  /** The sum of the bytes that the peers could not free when they were last asked to. */
   private long unfreeable;
 
   /**
-   * @param max the budget in bytes
+   * @param max the budget in bytes, at least 64 KiB
+   * @throws IllegalArgumentException if {@code max} is smaller
    */
   public MemoryBudget(long max) {
     if (max < MIN_CHANGE_BYTES) {
@@ -62,9 +62,9 @@ public final class MemoryBudget implements Extension {
     return ID.apply(system);
   }
 
-  static MemoryBudget of(Config config, long heap) {
+  static MemoryBudget of(Config config, long heapBytes) {
     return new MemoryBudget(
-        config.getString(KEY).equals("auto") ? heap / AUTO_HEAP_DIVISOR : config.getBytes(KEY));
+        config.getString(KEY).equals("auto") ? heapBytes / AUTO_HEAP_DIVISOR : config.getBytes(KEY));
   }
 
   /** A budget without a limit. */
@@ -88,30 +88,28 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * Whether three quarters of the budget are used. A follower that cannot apply an entry then
-   * accepts no more entries. The rest of the budget is reserved for other peers: if this peer used
-   * all of it, the leaders of all groups would refuse commands.
+   * Whether at least three quarters of the budget are used. A follower that cannot apply an entry then
+   * accepts no more entries. The rest of the budget is reserved for other peers: if that follower used the whole budget, the leaders of all groups would refuse commands.
    */
-  public boolean isScarce() {
+  public boolean isNearlyFull() {
     return used >= max / 4 * 3;
   }
 
   /**
-   * Whether the budget is exceeded by half. Followers that are taking a snapshot, or whose last
-   * snapshot failed, then accept no more entries.
+   * Whether at least 150% of the budget is used. Followers that are taking a snapshot, or whose last snapshot failed, then accept no more entries.
    */
-  public boolean isOverdrawn() {
+  public boolean isFarExceeded() {
     return used - max >= max / 2;
   }
 
   /**
-   * Opens the account of a peer.
+   * Opens an account, with which a peer reports the memory that it holds.
    *
-   * @param makeRoom asks the peer to take a snapshot if {@link Account#isAsked} is true. It is
+   * @param requestSnapshot asks the peer to take a snapshot if {@link Account#isAsked} is true. It is
    *     called on any thread and must not block
    */
-  public synchronized Account open(Runnable makeRoom) {
-    var account = new Account(makeRoom);
+  public synchronized Account open(Runnable requestSnapshot) {
+    var account = new Account(requestSnapshot);
     accounts.add(account);
     return account;
   }
@@ -124,7 +122,7 @@ public final class MemoryBudget implements Extension {
   public void requireRoom() {
     if (isFull()) {
       if (askedPeers == 0) {
-        askForRoom(max / 2);
+        askToFreeMemory(max / 2);
       }
       throw new RaftException.Overloaded(
           "The memory budget is used up: logs and writes that wait for the disk take "
@@ -138,44 +136,43 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * Asks peers to free memory, the largest first.
+   * Asks peers to free memory, beginning with the peer that holds the most.
    *
-   * @param goal the number of bytes that may remain in use afterwards
+   * @param targetBytes the number of bytes that may remain in use afterwards
    */
-  private synchronized void askForRoom(long goal) {
-    var expected = used;
+  private synchronized void askToFreeMemory(long targetBytes) {
+    var expectedBytes = used;
     for (var account : accounts) {
-      expected -= account.asked ? account.bytes - account.unfreeable : 0;
+      expectedBytes -= account.asked ? account.bytes - account.unfreeable : 0;
     }
-    while (expected > goal) {
-      var next = largest();
+    while (expectedBytes > targetBytes) {
+      var next = nextAccountToAsk();
       if (next == null) {
         return;
       }
       next.asked = true;
       askedPeers++;
-      next.askedThisTurn = true;
-      expected -= next.bytes - next.unfreeable;
-      next.makeRoom.run();
+      next.askedThisRound = true;
+      expectedBytes -= next.bytes - next.unfreeable;
+      next.requestSnapshot.run();
     }
   }
 
   /**
-   * The largest account that was not asked in the current turn. If all were asked, returns null and
-   * starts a new turn. Accounts below half of the average are skipped, because their snapshots
+   * The largest account whose peer was not asked in the current round. If all eligible peers were asked, returns null and starts a new round. Accounts with less than half of the average size are not eligible, because their snapshots
    * would free very little. Memory that cannot be freed does not count in the average, so that one
    * large account does not exclude all small ones.
    */
-  private Account largest() {
+  private Account nextAccountToAsk() {
     var minBytes = (used - unfreeable) / accounts.size() / 2;
     var eligible =
         accounts.stream().filter(account -> !account.asked && account.bytes >= minBytes).toList();
     var next =
         eligible.stream()
-            .filter(account -> !account.askedThisTurn)
+            .filter(account -> !account.askedThisRound)
             .max(Comparator.comparingLong(account -> account.bytes));
     if (next.isEmpty()) {
-      eligible.forEach(account -> account.askedThisTurn = false);
+      eligible.forEach(account -> account.askedThisRound = false);
     }
     return next.orElse(null);
   }
@@ -187,11 +184,11 @@ public final class MemoryBudget implements Extension {
     if (bytes < account.unfreeable) {
       setUnfreeable(account, bytes);
     }
-    // The goal is the memory that cannot be freed plus half of the rest of the budget. With a lower
-    // goal, each write would trigger a snapshot.
-    var goal = max / 2 + unfreeable / 2;
-    if (grows && used > goal) {
-      askForRoom(goal);
+    // The target is the memory that cannot be freed plus half of the rest of the budget. With a
+    // lower target, each write would trigger a snapshot.
+    var targetBytes = max / 2 + unfreeable / 2;
+    if (grows && used > targetBytes) {
+      askToFreeMemory(targetBytes);
     }
   }
 
@@ -202,39 +199,39 @@ public final class MemoryBudget implements Extension {
 
   /** The memory that one peer holds. Used by one thread at a time. */
   public final class Account {
-    private final Runnable makeRoom;
+    private final Runnable requestSnapshot;
     private long bytes;
     private volatile boolean asked;
 
     /**
-     * Whether the peer was asked to free memory in the current turn. A turn ends when all eligible
+     * Whether the peer was asked to free memory in the current round. A round ends when all eligible
      * peers have been asked.
      */
-    private boolean askedThisTurn;
+    private boolean askedThisRound;
 
     /** The size in bytes that remained when the peer had freed as much as it could. */
     private long unfreeable;
 
-    private Account(Runnable makeRoom) {
-      this.makeRoom = makeRoom;
+    private Account(Runnable requestSnapshot) {
+      this.requestSnapshot = requestSnapshot;
     }
 
     /** Updates the number of bytes that the peer holds. */
-    public void holds(long now) {
-      if (Math.abs(now - bytes) >= MIN_CHANGE_BYTES) {
-        change(this, now);
+    public void setUsedBytes(long usedBytes) {
+      if (Math.abs(usedBytes - bytes) >= MIN_CHANGE_BYTES) {
+        change(this, usedBytes);
       }
     }
 
     /**
-     * Whether the peer was asked to free memory and has not {@linkplain #answered answered} yet.
+     * Whether the peer was asked to free memory and has not {@linkplain #finishedFreeing finished} yet.
      */
     public boolean isAsked() {
       return asked;
     }
 
     /** Records that the peer has freed as much memory as it could. */
-    public void answered() {
+    public void finishedFreeing() {
       if (asked) {
         synchronized (MemoryBudget.this) {
           asked = false;
@@ -247,7 +244,7 @@ public final class MemoryBudget implements Extension {
     /** Closes the account when the peer stops. */
     public void close() {
       synchronized (MemoryBudget.this) {
-        answered(); // Under the lock, because another thread may be asking this peer.
+        finishedFreeing(); // Under the lock, because another thread may be asking this peer.
         if (accounts.remove(this)) {
           change(this, 0);
         }

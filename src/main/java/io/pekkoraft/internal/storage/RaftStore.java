@@ -23,15 +23,14 @@ import org.slf4j.LoggerFactory;
  * them itself, because a persistent actor handles no messages while it persists, and the peer must
  * keep receiving heartbeats.
  *
- * <p>It is a classic actor, because a typed one deletes only events that a snapshot in Pekko's
- * snapshot store includes.
+ * <p>The store is a classic persistent actor. A typed one can delete events only after it has saved a snapshot in Pekko's snapshot store, which peers do not use.
  *
  * @param persistenceId identifies the journal
  * @param journalPluginId the path of the journal plugin in the configuration
  */
 public record RaftStore(String persistenceId, String journalPluginId) {
-  /** Peers write snapshots to files, and not to Pekko's snapshot store. */
-  static final String NO_SNAPSHOTS = "pekko.persistence.no-snapshot-store";
+  /** The id of the plugin that disables Pekko's snapshot store. Peers write their snapshots to files instead. */
+  static final String NO_SNAPSHOT_STORE = "pekko.persistence.no-snapshot-store";
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftStore.class);
 
@@ -39,9 +38,11 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   @FunctionalInterface
   public interface Factory {
     /**
-     * @param peer the parent of the store
+     * Spawns the store as a child of the peer.
+     *
+     * @param peer the context of the peer
      * @param replyTo receives {@link SelfMessage.Recovered} first, then {@link Stored} for each
-     *     write. If it receives {@link StoreFailed}, the store has stopped, and it is unknown
+     *     write. After {@link StoreFailed}, the store has stopped, and it is unknown
      *     whether the last write is on disk
      */
     ActorRef<Write> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
@@ -50,7 +51,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   /**
    * Writes all {@code events} or none.
    *
-   * @param staged the number of the last of these events, which {@link Stored} confirms
+   * @param staged the number that the {@link StoreWriter} gave to the last of these events; {@link Stored} repeats it
    */
   public record Write(long staged, List<StoreEvent> events) {}
 
@@ -58,7 +59,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
     return "raft|" + group + "/" + peer.value();
   }
 
-  /** See {@link Factory}. */
+  /** Spawns the store as a child of the peer, as {@link Factory#spawn} describes. */
   public ActorRef<Write> spawn(
       ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher) {
     var props =
@@ -74,7 +75,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   private final class PersistentStore extends AbstractPersistentActor {
     private final ActorRef<SelfMessage> peer;
     private final RecoveredState state = new RecoveredState();
-    private int unconfirmed;
+    private int unconfirmedEvents;
 
     private PersistentStore(ActorRef<SelfMessage> peer) {
       this.peer = peer;
@@ -92,7 +93,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
 
     @Override
     public String snapshotPluginId() {
-      return NO_SNAPSHOTS;
+      return NO_SNAPSHOT_STORE;
     }
 
     @Override
@@ -122,12 +123,12 @@ public record RaftStore(String persistenceId, String journalPluginId) {
       return receiveBuilder()
           .match(Write.class, this::onWrite)
           .match(DeleteMessagesSuccess.class, deleted -> {})
-          .match(DeleteMessagesFailure.class, this::onNotDeleted)
+          .match(DeleteMessagesFailure.class, this::onDeleteFailed)
           .build();
     }
 
     /**
-     * Persists the events. If one of them contradicts the state, none is written and the store
+     * Persists the events. If one of them contradicts the earlier events, none is written and the store
      * fails.
      */
     private void onWrite(Write write) {
@@ -137,11 +138,11 @@ public record RaftStore(String persistenceId, String journalPluginId) {
         fail(e);
         return;
       }
-      unconfirmed = write.events().size();
+      unconfirmedEvents = write.events().size();
       persistAll(
           write.events(),
           event -> { // Pekko calls this once for each event, after all of them are written.
-            if (--unconfirmed == 0) {
+            if (--unconfirmedEvents == 0) {
               onStored(write);
             }
           });
@@ -149,14 +150,14 @@ public record RaftStore(String persistenceId, String journalPluginId) {
 
     private void onStored(Write write) {
       peer.tell(new Stored(write.staged()));
-      var unneeded = lastSequenceNr() - state.neededEvents();
-      if (unneeded > 0
+      var lastUnneeded = lastSequenceNr() - state.neededEvents();
+      if (lastUnneeded > 0
           && write.events().stream().anyMatch(StoreEvent.Compacted.class::isInstance)) {
-        deleteMessages(unneeded);
+        deleteMessages(lastUnneeded);
       }
     }
 
-    private void onNotDeleted(DeleteMessagesFailure failed) {
+    private void onDeleteFailed(DeleteMessagesFailure failed) {
       LOG.warn(
           "Could not delete the events of persistence id {} up to sequence number {}. This is tried"
               + " again after the next snapshot. If it fails again, check the journal: {}",
@@ -165,7 +166,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
           failed.cause().toString());
     }
 
-    // Failures. The peer logs them.
+    // These overrides replace Pekko's log messages, because the peer logs the failures.
 
     @Override
     public void onPersistFailure(Throwable cause, Object event, long sequenceNr) {

@@ -24,12 +24,9 @@ import io.pekkoraft.internal.storage.StoreEvent.VoteCast;
 import java.util.Optional;
 
 /**
- * The state that results from a journal's events. It contains the entries only until the peer has
- * taken them over.
+ * The persistent state of a peer, computed from the events of its journal. During the replay, this object also collects the log entries, until {@link #toRecovered} hands them to the peer. After that, it only serves to validate new events and to tell which old ones can be deleted.
  *
- * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
- * entries may then have any index, and a later {@link Compacted} event contains the position before
- * the log's first entry.
+ * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed entry may then have any index. A later {@link Compacted} event tells where the log begins.
  */
 final class RecoveredState {
   private Optional<PeerIdentity> identity = Optional.empty();
@@ -38,9 +35,13 @@ final class RecoveredState {
   private Optional<PeerId> votedFor = Optional.empty();
   private long leaseNanos;
   private Optional<SnapshotMeta> snapshot = Optional.empty();
+
+  /** The position before the first entry of the log. */
   private LogPosition base = LogPosition.ORIGIN;
   private LogIndex last = LogIndex.ZERO;
-  private EntryList recovering = new EntryList();
+
+  /** The entries that were replayed so far; null after {@link #toRecovered}. */
+  private EntryList replayedEntries = new EntryList();
 
   /** The index of the first replayed entry after {@code base}. */
   private LogIndex first = LogIndex.of(1);
@@ -62,14 +63,14 @@ final class RecoveredState {
           Optional.of(
               new PeerIdentity(identity.get().incarnation(), joined.group(), joined.founded()));
     } else if (event instanceof GroupForced forced) {
-      force(forced.identity());
+      applyGroupForced(forced.identity());
     } else if (event instanceof TermStarted started) {
       check(started.term().isNewerThan(term), event);
       term = started.term();
       votedFor = Optional.empty();
     } else if (event instanceof VoteCast vote) {
-      var free = votedFor.isEmpty() && vote.term().equals(term);
-      check(free || vote.term().isNewerThan(term), event);
+      var canVote = votedFor.isEmpty() && vote.term().equals(term);
+      check(canVote || vote.term().isNewerThan(term), event);
       term = vote.term();
       votedFor = Optional.of(vote.candidate());
     } else if (event instanceof LeasePromised promised) {
@@ -87,7 +88,7 @@ final class RecoveredState {
    * Applies a {@code GroupForced} event: replaces the configuration in the snapshot, and turns the
    * configuration entries of the log into no-ops.
    */
-  private void force(PeerIdentity forced) {
+  private void applyGroupForced(PeerIdentity forced) {
     identity = Optional.of(forced);
     snapshot =
         snapshot.map(
@@ -99,9 +100,9 @@ final class RecoveredState {
                         new VersionedConfiguration(meta.position().index(), forced.founded())),
                     meta.length(),
                     meta.checksum()));
-    if (recovering != null) {
-      recovering =
-          recovering.replace(LogEntry.Kind.CONFIGURATION, entry -> LogEntry.noOp(entry.term()));
+    if (replayedEntries != null) {
+      replayedEntries =
+          replayedEntries.replace(LogEntry.Kind.CONFIGURATION, entry -> LogEntry.noOp(entry.term()));
     }
   }
 
@@ -113,8 +114,8 @@ final class RecoveredState {
     }
     last = appended.last();
     retention.appended(appended.first(), appended.last());
-    if (recovering != null) {
-      recovering.add(appended.entries());
+    if (replayedEntries != null) {
+      replayedEntries.add(appended.entries());
     }
   }
 
@@ -123,7 +124,7 @@ final class RecoveredState {
    * the oldest events may have been deleted.
    */
   private boolean isBeginningUnknown() {
-    return recovering != null && snapshot.isEmpty() && recovering.isEmpty();
+    return replayedEntries != null && snapshot.isEmpty() && replayedEntries.isEmpty();
   }
 
   private void truncate(LogTruncated truncated) {
@@ -138,9 +139,9 @@ final class RecoveredState {
   private void keepThrough(LogIndex index) {
     last = index;
     first = first.min(index.next());
-    if (recovering != null) {
+    if (replayedEntries != null) {
       var kept = index.value() - first.value() + 1;
-      recovering = recovering.slice(0, (int) kept);
+      replayedEntries = replayedEntries.slice(0, (int) kept);
     }
   }
 
@@ -149,7 +150,7 @@ final class RecoveredState {
     check(
         !term.isNewerThan(compacted.term())
             && through.isAtLeast(base.index())
-            && (recovering != null || through.isAtLeast(first.previous())),
+            && (replayedEntries != null || through.isAtLeast(first.previous())),
         compacted);
     identity = Optional.of(compacted.identity());
     term = compacted.term();
@@ -158,23 +159,23 @@ final class RecoveredState {
     snapshot = Optional.of(compacted.snapshot());
     base = compacted.base();
     retention.compactedThrough(through);
-    if (recovering != null) {
-      var known = Math.max(0, through.value() - first.value() + 1);
-      var gone = Math.min(recovering.size(), known);
-      recovering = recovering.slice((int) gone, recovering.size());
+    if (replayedEntries != null) {
+      var compactedCount = Math.max(0, through.value() - first.value() + 1);
+      var removedCount = Math.min(replayedEntries.size(), compactedCount);
+      replayedEntries = replayedEntries.slice((int) removedCount, replayedEntries.size());
     }
-    first = recovering == null || recovering.isEmpty() ? through.next() : first.max(through.next());
+    first = replayedEntries == null || replayedEntries.isEmpty() ? through.next() : first.max(through.next());
     last = last.max(through);
   }
 
-  /** The number of the newest events that are needed to recover this state. */
+  /** How many of the newest events are needed to recover this state. */
   long neededEvents() {
     return retention.neededEvents();
   }
 
-  /** The recovered state for the peer, which takes over the entries. */
+  /** Hands the recovered state, including the entries, to the peer. May be called only once. */
   Recovered toRecovered() {
-    if (recovering == null) {
+    if (replayedEntries == null) {
       throw new IllegalStateException(
           "The recovered entries can be taken only once, but toRecovered was called again.");
     }
@@ -186,13 +187,13 @@ final class RecoveredState {
               + base
               + ". Replace the peer");
     }
-    var recovered = new Recovered(term, votedFor, leaseNanos, snapshot, base, recovering, identity);
-    recovering = null;
+    var recovered = new Recovered(term, votedFor, leaseNanos, snapshot, base, replayedEntries, identity);
+    replayedEntries = null;
     return recovered;
   }
 
-  private void check(boolean follows, StoreEvent event) {
-    if (!follows) {
+  private void check(boolean isConsistent, StoreEvent event) {
+    if (!isConsistent) {
       throw new IllegalStateException(
           "The event "
               + event

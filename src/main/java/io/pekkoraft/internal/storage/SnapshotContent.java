@@ -13,11 +13,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * The content of a snapshot: the client sessions, followed by the state in its own format. Below,
- * {@code size:4} is a field of 4 bytes, the size of the sessions.
+ * Writes and reads the content of a snapshot: the client sessions, followed by the state machine's state.
  *
  * <pre>
- *   version:1 size:4 sessions state...
+ *   version   1 byte
+ *   size      4 bytes  the size of the session table in bytes
+ *   sessions           the encoded session table
+ *   state              as the application's SnapshotFormat writes it
  * </pre>
  */
 final class SnapshotContent {
@@ -42,7 +44,7 @@ final class SnapshotContent {
     return new State(format.read(in), sessions);
   }
 
-  /** Reads the whole content and discards it. */
+  /** Checks that the content can be decoded, without keeping the result. */
   static void verify(SnapshotFormat<Object> format, InputStream in) throws IOException {
     SessionTable.decode(readSessions(in));
     format.verify(in);

@@ -20,20 +20,22 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Reads chunks of snapshots that a leader sends to followers. It is separate from the {@link
+ * Reads the snapshot chunks that a leader sends to its followers (§7). This actor is separate from the {@link
  * SnapshotWriter}, so that followers do not wait while the leader writes its next snapshot.
  */
 public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Command> {
   private final Supplier<SnapshotStore> store;
   private final ActorRef<SelfMessage> peer;
-  private final SortedMap<SnapshotId, SnapshotStore.Reading> open = new TreeMap<>();
+  private final SortedMap<SnapshotId, SnapshotStore.Reading> openSnapshots = new TreeMap<>();
 
+  /** The requests of the peer. */
   public sealed interface Command {}
 
+  /** Reads one chunk, whose offset and size the slice gives. The reply is {@link SliceRead} or {@link SliceNotRead}. */
   public record Read(SnapshotId id, Slice slice) implements Command {}
 
-  /** Closes all snapshots except these. */
-  public record Keep(Collection<SnapshotId> ids) implements Command {}
+  /** Closes all open snapshots except those in {@code ids}. */
+  public record KeepOpen(Collection<SnapshotId> ids) implements Command {}
 
   private SnapshotReader(
       ActorContext<Command> context, Supplier<SnapshotStore> store, ActorRef<SelfMessage> peer) {
@@ -51,7 +53,7 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessage(Read.class, this::onRead)
-        .onMessage(Keep.class, this::onKeep)
+        .onMessage(KeepOpen.class, this::onKeepOpen)
         .onSignal(PostStop.class, stop -> onStop())
         .build();
   }
@@ -59,7 +61,7 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   private Behavior<Command> onRead(Read read) {
     var slice = read.slice();
     try {
-      var reading = open.computeIfAbsent(read.id(), id -> store.get().read(id));
+      var reading = openSnapshots.computeIfAbsent(read.id(), id -> store.get().read(id));
       peer.tell(new SliceRead(slice, reading.read(slice.offset(), slice.size())));
     } catch (RuntimeException e) {
       peer.tell(new SliceNotRead(slice, SnapshotException.reason(e)));
@@ -67,11 +69,11 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
     return this;
   }
 
-  private Behavior<Command> onKeep(Keep keep) {
-    open.entrySet()
+  private Behavior<Command> onKeepOpen(KeepOpen request) {
+    openSnapshots.entrySet()
         .removeIf(
             reading -> {
-              var unwanted = !keep.ids().contains(reading.getKey());
+              var unwanted = !request.ids().contains(reading.getKey());
               if (unwanted) {
                 reading.getValue().close();
               }
@@ -81,7 +83,7 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   }
 
   private Behavior<Command> onStop() {
-    open.values().forEach(SnapshotStore.Reading::close);
+    openSnapshots.values().forEach(SnapshotStore.Reading::close);
     return this;
   }
 }

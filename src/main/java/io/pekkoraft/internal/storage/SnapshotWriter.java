@@ -39,19 +39,19 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
-/** Reads and writes the snapshots of a peer, on a thread that may block (§7). */
+/** Does the blocking work on a peer's snapshots (§7): writes the peer's own snapshots, stores those from a leader, loads snapshots and deletes old ones. It also computes the digests of the state, because that requires serializing the state as well. */
 public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Command> {
   private final Supplier<SnapshotStore> storeSupplier;
   private final SnapshotFormat<Object> format;
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
-  private Optional<SnapshotStore> opened = Optional.empty();
+  private Optional<SnapshotStore> openedStore = Optional.empty();
   private Optional<SnapshotStore.Receiving> receiving = Optional.empty();
 
   /** The snapshots that the peer needed when it last sent {@link Load} or {@link Retain}. */
   private Collection<SnapshotId> retained = List.of();
 
-  /** New snapshots that the peer may not have known when it last sent {@link Retain}. */
+  /** Snapshots that were taken or received so recently that the last {@link Retain} may not list them. */
   private final SortedSet<SnapshotId> newSnapshots = new TreeSet<>();
 
   /** The requests of the peer. */
@@ -68,9 +68,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   public record Take(CapturedState state, Bytes configuration) implements Command {}
 
   /**
-   * Computes the digest of the peer's own state, which the leader compares.
+   * Computes the digest of the peer's own state. The leader compares the peers' digests to detect state divergence.
    *
-   * @param maxSize the maximum size in bytes; a larger state has no digest
+   * @param maxSize the maximum size of the state in bytes; no digest is computed for a larger state
    */
   public record Digest(LogIndex index, Object state, long maxSize) implements Command {}
 
@@ -82,10 +82,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /** Writes a chunk of the snapshot that is being received. */
   public record Append(Attempt attempt, long offset, Bytes content) implements Command {}
 
-  /** Commits the snapshot that was received, and reads it. */
+  /** Commits the snapshot that was received, and loads its state. */
   public record Finish(Attempt attempt) implements Command {}
 
-  /** Deletes all snapshots except these and new ones that the peer may not know yet. */
+  /** Deletes all snapshots except those in {@code ids} and new ones that the peer may not know of yet. */
   public record Retain(Collection<SnapshotId> ids) implements Command {}
 
   private SnapshotWriter(
@@ -130,10 +130,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private SnapshotStore store() {
-    if (opened.isEmpty()) {
-      opened = Optional.of(storeSupplier.get());
+    if (openedStore.isEmpty()) {
+      openedStore = Optional.of(storeSupplier.get());
     }
-    return opened.get();
+    return openedStore.get();
   }
 
   private Behavior<Command> onLoad(Load load) {
@@ -146,7 +146,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e), e);
     }
     retained = List.of(id);
-    deleteOthers();
+    deleteUnneeded();
     peer.tell(new Loaded(load.meta(), state));
     return this;
   }
@@ -164,7 +164,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           take.state(), format, cancellationFlag.wrap(new SnapshotOutputStream(writing)));
       var meta = writing.commit();
       verify(meta.id());
-      peer.tell(new Taken(remember(meta)));
+      peer.tell(new Taken(recordAsNew(meta)));
     } catch (IOException | RuntimeException e) {
       peer.tell(new NotTaken(position, SnapshotException.reason(e)));
     } finally {
@@ -174,7 +174,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Releases a frozen state. An exception from the application's code is only logged: it might
+   * Releases the immutable view of the state that was captured for a snapshot or a digest. An exception from the application's code is only logged: it might
    * occur on all peers, and must not stop them.
    */
   private void release(Object frozen) {
@@ -199,8 +199,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try (var reading = store().read(id)) {
       SnapshotContent.verify(format, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     } catch (IOException | RuntimeException e) {
-      // Deletes this snapshot, unless one that is still needed has the same id.
-      deleteOthers();
+      // Deletes the unreadable snapshot, unless the peer still needs a snapshot with the same id.
+      deleteUnneeded();
       throw new SnapshotException(
           "the snapshot was written, but can't be read back: " + SnapshotException.reason(e), e);
     }
@@ -262,7 +262,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       closeReceiving();
       // Throws if the snapshot cannot be read, so the peer never uses it.
       var state = read(meta.id());
-      peer.tell(new Received(finish.attempt(), remember(meta), state));
+      peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));
     } catch (IOException | RuntimeException e) {
       closeReceiving();
       peer.tell(new NotReceived(finish.attempt(), SnapshotException.reason(e)));
@@ -270,25 +270,24 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  private SnapshotMeta remember(SnapshotMeta meta) {
+  private SnapshotMeta recordAsNew(SnapshotMeta meta) {
     newSnapshots.add(meta.id());
     return meta;
   }
 
   /**
    * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer
-   * retains a later one: the peer may have sent this request before it learned of the new snapshot,
-   * and its journal may refer to that snapshot by now.
+   * retains a later one: the peer may have sent this request before it learned of the new snapshot. By now, the peer's journal may refer to the new snapshot.
    */
   private Behavior<Command> onRetain(Retain retain) {
     retained = retain.ids();
-    var known = retained.stream().map(SnapshotId::position).map(LogPosition::index);
-    known.max(LogIndex::compareTo).ifPresent(this::forgetBefore);
-    deleteOthers();
+    var retainedIndexes = retained.stream().map(SnapshotId::position).map(LogPosition::index);
+    retainedIndexes.max(LogIndex::compareTo).ifPresent(this::forgetNewSnapshotsBefore);
+    deleteUnneeded();
     return this;
   }
 
-  private void deleteOthers() {
+  private void deleteUnneeded() {
     var kept = new ArrayList<>(retained);
     kept.addAll(newSnapshots);
     try {
@@ -297,7 +296,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       getContext()
           .getLog()
           .warn(
-              "{} could not delete old snapshots, and tries again with the next one. If this"
+              "{} could not delete old snapshots, and tries again after the next snapshot. If this"
                   + " repeats, check the permissions of the snapshot directory: {}",
               peerPath(),
               SnapshotException.reason(e));
@@ -308,7 +307,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return peer.path().toStringWithoutAddress();
   }
 
-  private void forgetBefore(LogIndex index) {
+  private void forgetNewSnapshotsBefore(LogIndex index) {
     newSnapshots.removeIf(id -> index.isAfter(id.position().index()));
   }
 
@@ -319,7 +318,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   private Behavior<Command> onStop() {
     closeReceiving();
-    opened.ifPresent(SnapshotStore::close);
+    openedStore.ifPresent(SnapshotStore::close);
     return this;
   }
 }

@@ -12,8 +12,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The events that wait for the next write, numbered 1, 2, 3, ... They are merged before they are
- * written: consecutive entries become one event, and a {@code VoteCast} replaces a directly
+ * The store events that wait to be written to the journal. Events are numbered from 1, in the order in which they are added. They are merged before they are written: consecutive {@code EntriesAppended} events become one event, and a {@code VoteCast} replaces a directly
  * preceding {@code TermStarted} of the same term.
  */
 final class StagedEvents {
@@ -32,7 +31,7 @@ final class StagedEvents {
    *
    * @param through the number of its last event
    */
-  record Taken(List<StoreEvent> events, long through) {}
+  record NextWrite(List<StoreEvent> events, long through) {}
 
   void add(StoreEvent event) {
     lastNumber++;
@@ -48,10 +47,9 @@ final class StagedEvents {
   }
 
   /**
-   * The last index of a log that ends at {@code last}, after the waiting truncations have been
-   * applied to it.
+   * Applies the waiting truncations to a log that ends at {@code last}, and returns its new last index.
    */
-  LogIndex lastRemaining(LogIndex last) {
+  LogIndex lastIndexAfterTruncations(LogIndex last) {
     var kept = last;
     for (var next : waiting) {
       if (next.event() instanceof LogTruncated truncated) {
@@ -78,9 +76,9 @@ final class StagedEvents {
    * Removes and returns the oldest events, with at most {@code maxBytes} of entries. The first
    * event is taken even if it is larger.
    */
-  Taken take(long maxBytes) {
+  NextWrite take(long maxBytes) {
     var events = new ArrayList<StoreEvent>();
-    var run = new ArrayList<EntriesAppended>();
+    var consecutiveAppends = new ArrayList<EntriesAppended>();
     var size = 0L;
     var through = 0L;
     while (!waiting.isEmpty() && (through == 0 || size + waiting.peekFirst().size() <= maxBytes)) {
@@ -88,22 +86,23 @@ final class StagedEvents {
       size += next.size();
       through = next.number();
       if (next.event() instanceof EntriesAppended appended) {
-        run.add(appended);
+        consecutiveAppends.add(appended);
       } else {
-        endRun(run, events);
+        mergeAppends(consecutiveAppends, events);
         events.add(next.event());
       }
     }
-    endRun(run, events);
+    mergeAppends(consecutiveAppends, events);
     bytes -= size;
-    return new Taken(events, through);
+    return new NextWrite(events, through);
   }
 
-  private static void endRun(List<EntriesAppended> run, List<StoreEvent> events) {
-    if (!run.isEmpty()) {
-      var entries = EntryBatch.concat(run.stream().map(EntriesAppended::entries).toList());
-      events.add(new EntriesAppended(run.get(0).first(), entries));
-      run.clear();
+  /** Merges the appends into one event, adds that event to {@code events}, and clears the list of appends. */
+  private static void mergeAppends(List<EntriesAppended> consecutiveAppends, List<StoreEvent> events) {
+    if (!consecutiveAppends.isEmpty()) {
+      var entries = EntryBatch.concat(consecutiveAppends.stream().map(EntriesAppended::entries).toList());
+      events.add(new EntriesAppended(consecutiveAppends.get(0).first(), entries));
+      consecutiveAppends.clear();
     }
   }
 }

@@ -20,7 +20,7 @@ public sealed interface StoreEvent {
   /** The first event that a new peer writes. */
   record PeerCreated(Incarnation incarnation) implements StoreEvent {}
 
-  /** The group {@code by} knows this peer under another incarnation. */
+  /** The group {@code by} has reported an incarnation mismatch: it knows a peer with this name, but with another journal. */
   record IncarnationMismatch(GroupId by) implements StoreEvent {}
 
   /**
@@ -44,8 +44,9 @@ public sealed interface StoreEvent {
   record VoteCast(Term term, PeerId candidate) implements StoreEvent {}
 
   /**
-   * The peer has promised leaders not to vote for the duration of a lease, each time for at most
-   * {@code nanos} nanoseconds (thesis §6.4.1).
+   * The peer may have promised a leader not to vote while that leader's lease lasts (thesis §6.4.1). The peer must keep this promise after a restart.
+   *
+   * @param nanos the longest duration of such a promise, in nanoseconds
    */
   record LeasePromised(long nanos) implements StoreEvent {}
 
@@ -67,7 +68,7 @@ public sealed interface StoreEvent {
    * A snapshot replaces the log up to {@code base} (§7). This event repeats everything that the
    * journal contains besides entries, so that older events can be deleted.
    *
-   * @param lease as in {@link LeasePromised}
+   * @param lease the longest duration of a lease promise, in nanoseconds; see {@link LeasePromised}
    * @param base the position before the first remaining entry; at most the position of {@code
    *     snapshot}
    */

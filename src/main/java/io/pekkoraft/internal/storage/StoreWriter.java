@@ -9,7 +9,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Collects the events of a peer and sends them to its store, with one write in progress at a time.
- * Events are numbered. A message that relies on persistent state, such as a vote or an
+ * An event is staged while it waits for its write, and durable once the store has confirmed that write. Events are numbered from 1. A message that relies on persistent state, such as a vote or an
  * acknowledgement, must wait until the corresponding event is durable.
  */
 public final class StoreWriter {
@@ -19,37 +19,37 @@ public final class StoreWriter {
   private final LongSupplier nanoTime;
 
   /** The number of the last event that was sent to the store. */
-  private long sent;
+  private long lastSentEvent;
 
   private long sentAtNanos;
 
   /** The number of the last event that is on disk. */
-  private long stored;
+  private long lastStoredEvent;
 
   /** The size of the entries in the current write; 0 if there is none. */
   private long writingBytes;
 
   /** The last index of the log after all events that were sent to the store. */
-  private LogIndex lastSent;
+  private LogIndex lastSentIndex;
 
-  private LogIndex lastDurable;
+  private LogIndex lastDurableIndex;
 
   /**
    * @param maxWriteBytes the maximum size of the entries in one write; a larger batch is written
    *     alone
-   * @param recovered the last index of the log on disk
+   * @param recoveredIndex the last index of the log on disk
    * @param nanoTime a monotonic clock, in nanoseconds
    */
   public StoreWriter(
       ActorRef<RaftStore.Write> store,
       long maxWriteBytes,
-      LogIndex recovered,
+      LogIndex recoveredIndex,
       LongSupplier nanoTime) {
     this.store = store;
     this.maxWriteBytes = maxWriteBytes;
     this.nanoTime = nanoTime;
-    this.lastSent = recovered;
-    this.lastDurable = recovered;
+    this.lastSentIndex = recoveredIndex;
+    this.lastDurableIndex = recoveredIndex;
   }
 
   /** Adds an event to the next write. */
@@ -57,7 +57,7 @@ public final class StoreWriter {
     staged.add(event);
     if (event instanceof LogTruncated truncated) {
       // Truncated entries no longer count as durable, although they are still on disk.
-      lastDurable = lastDurable.min(truncated.first().previous());
+      lastDurableIndex = lastDurableIndex.min(truncated.first().previous());
     }
   }
 
@@ -68,12 +68,12 @@ public final class StoreWriter {
 
   /** Whether all events up to {@code number} are on disk. */
   public boolean isDurable(long number) {
-    return stored >= number;
+    return lastStoredEvent >= number;
   }
 
   /** The last index of the log that is on disk. */
   public LogIndex durableIndex() {
-    return lastDurable;
+    return lastDurableIndex;
   }
 
   /** The size in bytes of the staged entries. */
@@ -84,7 +84,7 @@ public final class StoreWriter {
   /**
    * The approximate memory in bytes of all events that are not on disk yet. Events that are being
    * written are in memory three times: as a batch, serialized, and as the journal's record. Staged
-   * events usually share their batches with the in-memory log. They count nevertheless, because
+   * events usually share their batches with the in-memory log. They are still counted, because
    * compaction may remove a batch from the log before it is written.
    */
   public long heapBytes() {
@@ -93,10 +93,10 @@ public final class StoreWriter {
 
   /** Whether a write is in progress. */
   public boolean isWriting() {
-    return sent > stored;
+    return lastSentEvent > lastStoredEvent;
   }
 
-  /** The start of the last write, in nanoseconds of the clock. */
+  /** The time at which the last write started, by the monotonic clock, in nanoseconds. */
   public long writingSince() {
     return sentAtNanos;
   }
@@ -107,31 +107,31 @@ public final class StoreWriter {
       return;
     }
     writingBytes = staged.bytes();
-    var taken = staged.take(maxWriteBytes);
+    var write = staged.take(maxWriteBytes);
     writingBytes -= staged.bytes();
-    sent = taken.through();
+    lastSentEvent = write.through();
     sentAtNanos = nanoTime.getAsLong();
-    for (var event : taken.events()) {
+    for (var event : write.events()) {
       if (event instanceof EntriesAppended appended) {
-        lastSent = appended.last();
+        lastSentIndex = appended.last();
       } else if (event instanceof LogTruncated truncated) {
-        lastSent = truncated.first().previous();
+        lastSentIndex = truncated.first().previous();
       } else if (event instanceof Compacted compacted) {
-        lastSent = lastSent.max(compacted.base().index());
+        lastSentIndex = lastSentIndex.max(compacted.base().index());
       }
     }
-    store.tell(new RaftStore.Write(sent, taken.events()));
+    store.tell(new RaftStore.Write(lastSentEvent, write.events()));
   }
 
-  /** Records that the store has confirmed a write, and starts the next one. */
+  /** Records that the store has confirmed the events up to {@code number}, and starts the next write. */
   public void stored(long number) {
-    if (number != sent) {
+    if (number != lastSentEvent) {
       throw new IllegalStateException(
-          "The store has confirmed write " + number + ", but the last write was " + sent + ".");
+          "The store has confirmed the events up to " + number + ", but the last write ended with event " + lastSentEvent + ".");
     }
-    stored = number;
+    lastStoredEvent = number;
     writingBytes = 0;
-    lastDurable = staged.lastRemaining(lastSent);
+    lastDurableIndex = staged.lastIndexAfterTruncations(lastSentIndex);
     flush();
   }
 }

@@ -22,7 +22,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
-import io.pekkoraft.internal.storage.SnapshotReader.Keep;
+import io.pekkoraft.internal.storage.SnapshotReader.KeepOpen;
 import io.pekkoraft.internal.storage.SnapshotWriter.Retain;
 import io.pekkoraft.internal.storage.SnapshotWriter.Take;
 import io.pekkoraft.internal.storage.StoreEvent.Compacted;
@@ -111,8 +111,8 @@ class LeaderCompactionTest {
       leader.snapshotReads();
       var newer = snapshot(at(2, 9), "more");
       leader.receives(new Taken(newer));
-      assertThat(leader.snapshotReads(Keep.class))
-          .containsExactly(new Keep(List.of(SNAPSHOT.id())));
+      assertThat(leader.snapshotReads(KeepOpen.class))
+          .containsExactly(new KeepOpen(List.of(SNAPSHOT.id())));
       assertThat(leader.snapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(SNAPSHOT.id(), newer.id())));
       leader.receives(reply(LENGTH, Decision.INSTALLED));
@@ -127,7 +127,7 @@ class LeaderCompactionTest {
       leader.snapshotWrites();
       leader.snapshotReads();
       leader.receives(append(3, P3, at(1, 5)));
-      assertThat(leader.snapshotReads(Keep.class)).containsExactly(new Keep(List.of()));
+      assertThat(leader.snapshotReads(KeepOpen.class)).containsExactly(new KeepOpen(List.of()));
       assertThat(leader.snapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(SNAPSHOT.id())));
     }

@@ -40,8 +40,8 @@ class SharedMemoryTest {
    * Sends large entries until the peer rejects one. The peer's snapshot never finishes meanwhile.
    */
   private void fillsMemory(PeerUnderTest peer) {
-    otherPeers.holds(1200 * KIB);
-    otherPeers.answered();
+    otherPeers.setUsedBytes(1200 * KIB);
+    otherPeers.finishedFreeing();
     var last = 0L;
     while (last < 40 && peer.lastIndex() == last) {
       receivesLargeEntry(peer, ++last);
@@ -58,8 +58,8 @@ class SharedMemoryTest {
     receivesLargeEntry(peer, 2);
     assertThat(peer.snapshotWrites(Take.class)).isEmpty();
 
-    otherPeers.holds(900 * KIB);
-    otherPeers.answered();
+    otherPeers.setUsedBytes(900 * KIB);
+    otherPeers.finishedFreeing();
     receivesLargeEntry(peer, 3);
     assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
     peer.receives(new Taken(snapshot(at(1, 3), "state")));
@@ -71,13 +71,13 @@ class SharedMemoryTest {
   @DisplayName("a leader refuses commands while the shared memory is used up")
   void leaderRefuses() {
     var peer = given().inTerm(1).sharing(budget).leader();
-    otherPeers.holds(2000 * KIB);
+    otherPeers.setUsedBytes(2000 * KIB);
     var refused = peer.receivesProposal("a").receiveMessage();
     assertThat(refused.getError())
         .isInstanceOf(Overloaded.class)
         .hasMessageContaining("pekko-raft.memory-budget");
 
-    otherPeers.holds(0);
+    otherPeers.setUsedBytes(0);
     assertThat(peer.receivesProposal("b").hasMessages()).isFalse();
     assertThat(peer.lastIndex()).isEqualTo(2);
   }
@@ -103,7 +103,7 @@ class SharedMemoryTest {
         .containsExactly(LogIndex.ZERO);
 
     peer.receives(new Taken(snapshot(at(1, 1), "state")));
-    otherPeers.holds(0);
+    otherPeers.setUsedBytes(0);
     receivesLargeEntry(peer, last + 1);
     assertThat(peer.lastIndex()).isEqualTo(last + 1);
   }

@@ -14,7 +14,7 @@ class CancellationFlagTest {
 
   @Test
   @DisplayName("after a cancellation, writing a single byte fails")
-  void write() throws IOException {
+  void cancelFailsWrite() throws IOException {
     var written = new ByteArrayOutputStream();
     var out = flag.wrap(written);
     out.write(1);
@@ -25,7 +25,7 @@ class CancellationFlagTest {
 
   @Test
   @DisplayName("after a cancellation, reading a single byte fails")
-  void read() throws IOException {
+  void cancelFailsRead() throws IOException {
     var in = flag.wrap(new ByteArrayInputStream(new byte[] {1, 2}));
     assertThat(in.read()).isEqualTo(1);
     flag.cancel();

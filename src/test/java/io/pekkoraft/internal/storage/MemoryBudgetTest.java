@@ -25,75 +25,76 @@ class MemoryBudgetTest {
   }
 
   @Test
-  @DisplayName("the budget is the size in the setting, or a quarter of the heap with auto")
-  void size() {
+  @DisplayName("the budget is the configured size, or a quarter of the heap if the setting is auto")
+  void sizeFromSetting() {
     var auto = ConfigFactory.load();
     assertThat(MemoryBudget.of(auto, 600 * MIB).max()).isEqualTo(150 * MIB);
 
-    var given = ConfigFactory.parseString("pekko-raft.memory-budget = 64 MiB");
-    assertThat(MemoryBudget.of(given, 600 * MIB).max()).isEqualTo(64 * MIB);
+    var explicit = ConfigFactory.parseString("pekko-raft.memory-budget = 64 MiB");
+    assertThat(MemoryBudget.of(explicit, 600 * MIB).max()).isEqualTo(64 * MIB);
   }
 
   @Test
-  @DisplayName("a budget that is too small is rejected with the name of the setting")
-  void tooSmall() {
+  @DisplayName("a budget that is too small is rejected, and the error names the setting")
+  void rejectsTooSmallBudget() {
     assertThatThrownBy(() -> new MemoryBudget(1)).hasMessageContaining("pekko-raft.memory-budget");
   }
 
   @Test
   @DisplayName(
-      "above half of the budget, the largest logs are compacted, and only as many as needed")
+      "when more than half of the budget is used, the largest logs are compacted, but only as many as needed")
   void asksTheLargest() {
     var small = open("small");
     var large = open("large");
     var larger = open("larger");
-    small.holds(5 * MIB);
-    large.holds(20 * MIB);
-    larger.holds(25 * MIB);
+    small.setUsedBytes(5 * MIB);
+    large.setUsedBytes(20 * MIB);
+    larger.setUsedBytes(25 * MIB);
     assertThat(asked).isEmpty();
 
-    small.holds(6 * MIB);
+    small.setUsedBytes(6 * MIB);
     assertThat(asked).containsExactly("larger");
     assertThat(larger.isAsked()).isTrue();
-    small.holds(7 * MIB);
+    small.setUsedBytes(7 * MIB);
     assertThat(asked).hasSize(1);
 
-    large.holds(45 * MIB);
+    large.setUsedBytes(45 * MIB);
     assertThat(asked).containsExactly("larger", "large");
     assertThat(small.isAsked()).isFalse();
   }
 
   @Test
   @DisplayName(
-      "a peer that stops while it is asked to compact does not prevent later requests to others")
+      "a peer that stops while it is asked to compact does not prevent others from being asked later")
   void stopsWhileAsked() throws InterruptedException {
     var large = open("large");
-    large.holds(60 * MIB);
-    large.answered();
+    large.setUsedBytes(60 * MIB);
+    large.finishedFreeing();
     var stopping = open("stopping");
-    stopping.holds(9 * MIB);
-    var stop = new Thread(stopping::close);
-    var next =
+    stopping.setUsedBytes(9 * MIB);
+    var closingThread = new Thread(stopping::close);
+    // When this peer is asked, it waits until "stopping" blocks on the budget's lock in close().
+    var blocking =
         budget.open(
             () -> {
-              if (stop.getState() == Thread.State.NEW) {
-                stop.start();
-                while (stop.getState() != Thread.State.BLOCKED) {
+              if (closingThread.getState() == Thread.State.NEW) {
+                closingThread.start();
+                while (closingThread.getState() != Thread.State.BLOCKED) {
                   Thread.onSpinWait();
                 }
               }
             });
-    next.holds(11 * MIB);
+    blocking.setUsedBytes(11 * MIB);
     var last = open("last");
-    last.holds(20 * MIB);
-    last.answered();
+    last.setUsedBytes(20 * MIB);
+    last.finishedFreeing();
     assertThatThrownBy(budget::requireRoom).isInstanceOf(Overloaded.class);
     assertThat(asked).containsExactly("large", "last", "stopping");
-    stop.join();
-    next.answered();
+    closingThread.join();
+    blocking.finishedFreeing();
 
-    large.holds(69 * MIB);
-    large.answered();
+    large.setUsedBytes(69 * MIB);
+    large.finishedFreeing();
     asked.clear();
     assertThatThrownBy(budget::requireRoom).isInstanceOf(Overloaded.class);
     assertThat(asked).isNotEmpty();
@@ -101,21 +102,21 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "if the largest log can't be compacted, the next one is, and the largest one again later")
+      "if the largest log can't be compacted, the next largest is compacted, and the largest is retried later")
   void asksInTurn() {
     var stuck = open("stuck");
     var other = open("other");
-    stuck.holds(50 * MIB);
-    other.holds(20 * MIB);
+    stuck.setUsedBytes(50 * MIB);
+    other.setUsedBytes(20 * MIB);
     assertThat(asked).containsExactly("stuck");
 
-    stuck.answered();
-    other.holds(31 * MIB);
+    stuck.finishedFreeing();
+    other.setUsedBytes(31 * MIB);
     assertThat(asked).containsExactly("stuck", "other");
 
-    other.answered();
+    other.finishedFreeing();
     for (var size = 32; size < 50; size++) {
-      other.holds(size * MIB);
+      other.setUsedBytes(size * MIB);
     }
     assertThat(asked).startsWith("stuck", "other", "stuck");
   }
@@ -124,21 +125,21 @@ class MemoryBudgetTest {
   @DisplayName(
       "if a large log can't be compacted, small logs are compacted so that commands are still"
           + " accepted")
-  void smallLogsToo() {
+  void asksSmallPeersIfLargeOneCannotFree() {
     var stuck = open("stuck");
     var small = IntStream.range(0, 8).mapToObj(i -> open("small")).toList();
-    stuck.holds(80 * MIB);
-    stuck.answered();
+    stuck.setUsedBytes(80 * MIB);
+    stuck.finishedFreeing();
 
     for (var round = 0; round < 5; round++) {
-      small.forEach(one -> one.holds(5 * MIB / 2));
-      stuck.answered();
+      small.forEach(account -> account.setUsedBytes(5 * MIB / 2));
+      stuck.finishedFreeing();
       small.stream()
           .filter(MemoryBudget.Account::isAsked)
           .forEach(
-              one -> {
-                one.holds(0);
-                one.answered();
+              account -> {
+                account.setUsedBytes(0);
+                account.finishedFreeing();
               });
       assertThatCode(budget::requireRoom).doesNotThrowAnyException();
     }
@@ -146,30 +147,30 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName("memory that can't be freed does not cause compactions with each write")
-  void asksSeldom() {
+  void unfreeableMemoryRaisesThreshold() {
     var stuck = open("stuck");
     var other = open("other");
-    stuck.holds(60 * MIB);
-    stuck.answered();
-    other.holds(15 * MIB);
+    stuck.setUsedBytes(60 * MIB);
+    stuck.finishedFreeing();
+    other.setUsedBytes(15 * MIB);
     assertThat(asked).containsExactly("stuck");
 
-    other.holds(25 * MIB);
+    other.setUsedBytes(25 * MIB);
     assertThat(asked).containsExactly("stuck", "other");
   }
 
   @Test
-  @DisplayName("while the budget is used up, commands are refused with the name of the setting")
-  void full() {
+  @DisplayName("while the budget is used up, commands are refused, and the error names the setting")
+  void refusesCommandsWhenFull() {
     var one = open("one");
     var two = open("two");
-    one.holds(60 * MIB);
+    one.setUsedBytes(60 * MIB);
     assertThatCode(budget::requireRoom).doesNotThrowAnyException();
-    two.holds(40 * MIB);
+    two.setUsedBytes(40 * MIB);
     assertThatThrownBy(budget::requireRoom)
         .isInstanceOf(Overloaded.class)
         .hasMessageContaining(100 * MIB + " bytes (pekko-raft.memory-budget)");
-    assertThat(budget.isOverdrawn()).isFalse();
+    assertThat(budget.isFarExceeded()).isFalse();
 
     one.close();
     assertThat(budget.used()).isEqualTo(40 * MIB);
@@ -178,10 +179,10 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName("a refused command also causes compactions")
-  void refusalsAsk() {
+  void refusalRequestsCompaction() {
     var one = open("one");
-    one.holds(100 * MIB);
-    one.answered();
+    one.setUsedBytes(100 * MIB);
+    one.finishedFreeing();
     asked.clear();
     for (var i = 0; i < 4; i++) {
       assertThatThrownBy(budget::requireRoom).isInstanceOf(Overloaded.class);

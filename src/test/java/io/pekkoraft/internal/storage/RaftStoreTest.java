@@ -45,14 +45,14 @@ import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftStoreTest {
-  private static final AtomicInteger STORES = new AtomicInteger();
+  private static final AtomicInteger STORE_COUNTER = new AtomicInteger();
   private static final PeerId P2 = PeerId.of("p2");
 
   private final ActorTestKit kit =
       ActorTestKit.create(
           PersistenceTestKitPlugin.getInstance().config().withFallback(ConfigFactory.load()));
   private final PersistenceTestKit journal = PersistenceTestKit.create(kit.system());
-  private String id;
+  private String persistenceId;
   private TestProbe<SelfMessage> peer;
   private ActorRef<RaftStore.Write> store;
   private ActorRef<Void> parent;
@@ -64,14 +64,14 @@ class RaftStoreTest {
 
   @BeforeEach
   void open() {
-    id = "store-" + STORES.incrementAndGet();
+    persistenceId = "store-" + STORE_COUNTER.incrementAndGet();
     peer = kit.createTestProbe();
     start();
   }
 
   private void start() {
     var spawned = new CompletableFuture<ActorRef<RaftStore.Write>>();
-    var raftStore = new RaftStore(id, "pekko.persistence.testkit.journal");
+    var raftStore = new RaftStore(persistenceId, "pekko.persistence.testkit.journal");
     parent =
         kit.spawn(
             Behaviors.setup(
@@ -83,7 +83,7 @@ class RaftStoreTest {
     store = spawned.join();
   }
 
-  private Recovered load() {
+  private Recovered expectRecovered() {
     return peer.expectMessageClass(Recovered.class);
   }
 
@@ -96,6 +96,7 @@ class RaftStoreTest {
     store.tell(new RaftStore.Write(number, List.of(events)));
   }
 
+  /** An event with one entry for each of the terms, beginning at the index {@code first}. */
   private static EntriesAppended entries(long first, long... terms) {
     var entries =
         Arrays.stream(terms)
@@ -106,8 +107,8 @@ class RaftStoreTest {
 
   @Test
   @DisplayName("an empty journal has term 0, no vote and no entries")
-  void empty() {
-    assertThat(load())
+  void recoversEmptyJournal() {
+    assertThat(expectRecovered())
         .isEqualTo(
             new Recovered(
                 Term.ZERO,
@@ -121,15 +122,15 @@ class RaftStoreTest {
 
   @Test
   @DisplayName("confirmed events are recovered after a restart")
-  void recovers() {
-    load();
+  void recoversConfirmedEvents() {
+    expectRecovered();
     write(1, new VoteCast(Term.of(1), P2), entries(1, 1, 1, 1));
     write(2, new TermStarted(Term.of(2)), new LogTruncated(LogIndex.of(2)), entries(2, 2));
     peer.expectMessage(new Stored(1));
     peer.expectMessage(new Stored(2));
     kit.stop(parent);
     start();
-    var recovered = load();
+    var recovered = expectRecovered();
 
     assertThat(recovered.term()).isEqualTo(Term.of(2));
     assertThat(recovered.votedFor()).isEmpty();
@@ -140,49 +141,49 @@ class RaftStoreTest {
   @Test
   @DisplayName("a batch of entries is one event")
   void batchIsOneEvent() {
-    load();
+    expectRecovered();
     write(1, entries(1, 1, 1, 1));
     peer.expectMessage(new Stored(1));
-    journal.expectNextPersisted(id, entries(1, 1, 1, 1));
-    journal.expectNothingPersisted(id);
+    journal.expectNextPersisted(persistenceId, entries(1, 1, 1, 1));
+    journal.expectNothingPersisted(persistenceId);
   }
 
   @Test
-  @DisplayName("a write that would leave a gap is not persisted and stops the store")
+  @DisplayName("a write that would leave a gap in the log is not persisted and stops the store")
   void refusesAGap() {
-    load();
+    expectRecovered();
     write(1, entries(1, 1));
     peer.expectMessage(new Stored(1));
     write(2, entries(3, 1));
     expectFailure();
 
     start();
-    assertThat(load().entries()).hasSize(1);
+    assertThat(expectRecovered().entries()).hasSize(1);
   }
 
   @Test
   @DisplayName("a decreasing term and a second vote in a term are not persisted and stop the store")
   void refusesInvalidEvents() {
-    load();
+    expectRecovered();
     write(1, new VoteCast(Term.of(2), P2));
     peer.expectMessage(new Stored(1));
     write(2, new VoteCast(Term.of(2), PeerId.of("p3")));
     expectFailure();
 
     start();
-    load();
+    expectRecovered();
     write(1, new TermStarted(Term.of(1)));
     expectFailure();
 
     start();
-    assertThat(load().votedFor()).contains(P2);
+    assertThat(expectRecovered().votedFor()).contains(P2);
   }
 
   @Test
   @DisplayName("a failed write is never confirmed and stops the store")
   void failedWrite() {
-    load();
-    journal.failNextPersisted(id);
+    expectRecovered();
+    journal.failNextPersisted(persistenceId);
     write(1, entries(1, 1));
     expectFailure();
 
@@ -192,8 +193,8 @@ class RaftStoreTest {
   @Test
   @DisplayName("a rejected write is never confirmed and stops the store")
   void rejectedWrite() {
-    load();
-    journal.rejectNextPersisted(id);
+    expectRecovered();
+    journal.rejectNextPersisted(persistenceId);
     write(1, entries(1, 1));
     expectFailure();
 
@@ -203,17 +204,17 @@ class RaftStoreTest {
   @Test
   @DisplayName("a journal without its first events stops the store, and the peer is notified")
   void missingBeginning() {
-    load();
+    expectRecovered();
     kit.stop(parent);
-    journal.persistForRecovery(id, List.of(entries(5, 1)));
+    journal.persistForRecovery(persistenceId, List.of(entries(5, 1)));
     start();
     expectFailure();
   }
 
-  private static Compacted compacted(long snapshot, long base) {
-    var meta = new SnapshotMeta(LogPosition.of(1, snapshot), Bytes.EMPTY, 0, 0);
+  private static Compacted compacted(long snapshotIndex, long baseIndex) {
+    var meta = new SnapshotMeta(LogPosition.of(1, snapshotIndex), Bytes.EMPTY, 0, 0);
     var identity = new PeerIdentity(Incarnation.of(7), GroupId.of(8), Configuration.NONE);
-    return new Compacted(identity, Term.of(1), Optional.of(P2), 0, meta, LogPosition.of(1, base));
+    return new Compacted(identity, Term.of(1), Optional.of(P2), 0, meta, LogPosition.of(1, baseIndex));
   }
 
   private void expectStored(int writes) {
@@ -225,15 +226,15 @@ class RaftStoreTest {
   private void awaitEventsInJournal(int events) {
     peer.awaitAssert(
         () -> {
-          assertThat(journal.persistedInStorage(id)).hasSize(events);
+          assertThat(journal.persistedInStorage(persistenceId)).hasSize(events);
           return null;
         });
   }
 
   @Test
   @DisplayName("§7 compacted entries are deleted from the journal, and the others are recovered")
-  void deletes() {
-    load();
+  void deletesCompactedEvents() {
+    expectRecovered();
     write(1, new VoteCast(Term.of(1), P2));
     write(2, entries(1, 1));
     write(3, entries(2, 1));
@@ -244,7 +245,7 @@ class RaftStoreTest {
     expectStored(6);
     kit.stop(parent);
     start();
-    var recovered = load();
+    var recovered = expectRecovered();
 
     assertThat(recovered.term()).isEqualTo(Term.of(1));
     assertThat(recovered.votedFor()).contains(P2);
@@ -255,7 +256,7 @@ class RaftStoreTest {
   @Test
   @DisplayName("§7 an event is kept as long as the log has one of its entries")
   void keepsEventsOfTheLog() {
-    load();
+    expectRecovered();
     write(1, entries(1, 1));
     write(2, entries(2, 1, 1));
     write(3, compacted(3, 2));
@@ -263,16 +264,16 @@ class RaftStoreTest {
     expectStored(3);
     kit.stop(parent);
     start();
-    var recovered = load();
+    var recovered = expectRecovered();
 
     assertThat(recovered.base()).isEqualTo(LogPosition.of(1, 2));
     assertThat(recovered.entries()).hasSize(1);
   }
 
   @Test
-  @DisplayName("§7 after a leader's snapshot beyond the end of the log, the log continues after it")
-  void beyondTheEnd() {
-    load();
+  @DisplayName("§7 if a leader's snapshot ends beyond the log, the log continues after the snapshot")
+  void snapshotBeyondEndOfLog() {
+    expectRecovered();
     write(1, entries(1, 1));
     write(2, compacted(9, 9));
     awaitEventsInJournal(1);
@@ -280,7 +281,7 @@ class RaftStoreTest {
     expectStored(3);
     kit.stop(parent);
     start();
-    var recovered = load();
+    var recovered = expectRecovered();
 
     assertThat(recovered.base()).isEqualTo(LogPosition.of(1, 9));
     assertThat(recovered.entries()).hasSize(1);
@@ -288,12 +289,12 @@ class RaftStoreTest {
 
   @Test
   @DisplayName(
-      "§7 a failed deletion does not stop the store, and the next one deletes these events as well")
+      "§7 a failed deletion does not stop the store, and the next deletion includes its events")
   void failedDeletion() {
-    load();
+    expectRecovered();
     write(1, entries(1, 1));
     write(2, entries(2, 1));
-    journal.failNextDelete(id);
+    journal.failNextDelete(persistenceId);
     LoggingTestKit.warn("Could not delete the events")
         .expect(
             kit.system(),
@@ -301,7 +302,7 @@ class RaftStoreTest {
               write(3, compacted(1, 1));
               return null;
             });
-    assertThat(journal.persistedInStorage(id)).hasSize(3);
+    assertThat(journal.persistedInStorage(persistenceId)).hasSize(3);
 
     write(4, compacted(2, 2));
     awaitEventsInJournal(1);

@@ -28,55 +28,55 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** After deletions, the remaining events lead to the same state as all events. */
+/** Tests that deleting unneeded events from a journal does not change the recovered state. */
 class RecoveredStateTest {
   private static final Term TERM = Term.of(1);
   private static final PeerIdentity IDENTITY =
       new PeerIdentity(Incarnation.of(7), GroupId.of(8), Configuration.NONE);
 
-  /** The journal on disk and the store that writes to it. */
+  /** Simulates the events on disk, and the state of the running store that writes them. */
   private static final class Journal {
     private final List<StoreEvent> events = new ArrayList<>();
-    private final RecoveredState live = new RecoveredState();
-    private long last;
+    private final RecoveredState storeState = new RecoveredState();
+    private long lastIndex;
     private long base;
 
     Journal() {
-      live.toRecovered();
+      storeState.toRecovered();
       persist(new PeerCreated(IDENTITY.incarnation()));
       persist(new GroupJoined(IDENTITY.group(), IDENTITY.founded()));
       persist(new TermStarted(TERM));
     }
 
     private void persist(StoreEvent event) {
-      live.apply(event);
+      storeState.apply(event);
       events.add(event);
     }
 
     void append(int count) {
       persist(
           new EntriesAppended(
-              LogIndex.of(last + 1),
+              LogIndex.of(lastIndex + 1),
               EntryBatch.pack(Collections.nCopies(count, LogEntry.noOp(TERM)))));
-      last += count;
+      lastIndex += count;
     }
 
     void truncateFrom(long first) {
       persist(new LogTruncated(LogIndex.of(first)));
-      last = first - 1;
+      lastIndex = first - 1;
     }
 
-    /** A leader's snapshot may end after the log. */
+    /** Compacts the log. With a leader's snapshot, {@code through} may be beyond the last index. */
     void compact(long through) {
       base = through;
-      last = Math.max(last, through);
+      lastIndex = Math.max(lastIndex, through);
       var meta = new SnapshotMeta(LogPosition.of(1, through), Bytes.EMPTY, 0, 0);
       persist(new Compacted(IDENTITY, TERM, Optional.empty(), 0, meta, LogPosition.of(1, through)));
     }
 
-    /** The store may delete events long after a compaction. */
+    /** Deletes the unneeded events. A separate step, because the store may delete them long after a compaction. */
     void deleteUnneeded() {
-      events.subList(0, events.size() - (int) live.neededEvents()).clear();
+      events.subList(0, events.size() - (int) storeState.neededEvents()).clear();
     }
 
     void assertRecoverable() {
@@ -86,7 +86,7 @@ class RecoveredStateTest {
       assertThat(recovered.term()).isEqualTo(TERM);
       assertThat(recovered.identity()).contains(IDENTITY);
       assertThat(recovered.base().index().value()).isEqualTo(base);
-      assertThat(recovered.entries()).hasSize((int) (last - base));
+      assertThat(recovered.entries()).hasSize((int) (lastIndex - base));
     }
   }
 
@@ -105,7 +105,7 @@ class RecoveredStateTest {
   }
 
   @Test
-  @DisplayName("a truncation of entries from before and after a compaction can be replayed")
+  @DisplayName("a truncation can be replayed if it removes entries that were appended before and after a compaction")
   void truncationAfterCompaction() {
     var journal = new Journal();
     journal.append(1);
@@ -134,12 +134,12 @@ class RecoveredStateTest {
   private static void assertRecoverableAfterEachStep(SplittableRandom random) {
     var journal = new Journal();
     for (var step = 0; step < 30; step++) {
-      if (random.nextInt(3) > 0 || journal.last == journal.base) {
+      if (random.nextInt(3) > 0 || journal.lastIndex == journal.base) {
         journal.append(1 + random.nextInt(4));
       } else if (random.nextBoolean()) {
-        journal.truncateFrom(journal.base + 1 + random.nextLong(journal.last - journal.base));
+        journal.truncateFrom(journal.base + 1 + random.nextLong(journal.lastIndex - journal.base));
       } else {
-        journal.compact(journal.base + random.nextLong(journal.last - journal.base + 3));
+        journal.compact(journal.base + random.nextLong(journal.lastIndex - journal.base + 3));
       }
       if (random.nextInt(3) == 0) {
         journal.deleteUnneeded();

@@ -34,7 +34,7 @@ class SnapshotContentTest {
         }
       };
 
-  private static byte[] written() throws IOException {
+  private static byte[] validContent() throws IOException {
     var out = new ByteArrayOutputStream();
     SnapshotContent.write(
         new CapturedState(LogPosition.of(1, 5), "the state", SESSIONS), FORMAT, out);
@@ -44,7 +44,7 @@ class SnapshotContentTest {
   @Test
   @DisplayName("sessions and state can be read back")
   void roundTrip() throws IOException {
-    var state = SnapshotContent.read(FORMAT, new ByteArrayInputStream(written()));
+    var state = SnapshotContent.read(FORMAT, new ByteArrayInputStream(validContent()));
     assertThat(state.machineState()).isEqualTo("the state");
     assertThat(state.sessions()).isEqualTo(SESSIONS);
   }
@@ -52,18 +52,18 @@ class SnapshotContentTest {
   @Test
   @DisplayName("truncated content is an error, wherever it ends")
   void endsTooEarly() throws IOException {
-    var whole = written();
+    var whole = validContent();
     for (var length = 0; length < whole.length; length++) {
-      var cut = new ByteArrayInputStream(Arrays.copyOf(whole, length));
-      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, cut), "the first %d bytes", length)
+      var truncated = new ByteArrayInputStream(Arrays.copyOf(whole, length));
+      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, truncated), "the first %d bytes", length)
           .isInstanceOf(IOException.class);
     }
   }
 
   @Test
-  @DisplayName("the error for another version names it")
-  void version() throws IOException {
-    var newer = written();
+  @DisplayName("the error for an unknown format version names that version")
+  void unknownVersion() throws IOException {
+    var newer = validContent();
     newer[0] = 2;
     assertThatThrownBy(() -> SnapshotContent.read(FORMAT, new ByteArrayInputStream(newer)))
         .isInstanceOf(IOException.class)
@@ -71,11 +71,11 @@ class SnapshotContentTest {
   }
 
   @Test
-  @DisplayName("an invalid size of the sessions is an error")
+  @DisplayName("a negative or too large size of the session table is an error")
   void invalidSize() throws IOException {
-    for (var first : new byte[] {(byte) 0x7f, (byte) 0xff}) {
-      var invalid = written();
-      invalid[1] = first;
+    for (var highestByte : new byte[] {(byte) 0x7f, (byte) 0xff}) {
+      var invalid = validContent();
+      invalid[1] = highestByte;
       assertThatThrownBy(() -> SnapshotContent.read(FORMAT, new ByteArrayInputStream(invalid)))
           .isInstanceOf(IOException.class);
     }

@@ -50,8 +50,7 @@ class SnapshotWriterTest {
   private BehaviorTestKit<SnapshotWriter.Command> writer;
 
   /**
-   * The format of a state that is a text; "unwritable" can't be written, and "unreadable" can't be
-   * read.
+   * The format for states that are strings. Writing fails for the state "unwritable", and reading fails for the state "unreadable".
    */
   private static final class TextFormat implements SnapshotFormat<Object> {
     private boolean isReadable = true;
@@ -60,7 +59,7 @@ class SnapshotWriterTest {
     @Override
     public void write(Object state, OutputStream out) throws IOException {
       if (state.equals("unwritable")) {
-        throw new IOException("on purpose");
+        throw new IOException("injected failure");
       }
       out.write(state.toString().getBytes(StandardCharsets.US_ASCII));
     }
@@ -69,7 +68,7 @@ class SnapshotWriterTest {
     public Object read(InputStream in) throws IOException {
       var state = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
       if (!isReadable || state.equals("unreadable")) {
-        throw new IOException("on purpose");
+        throw new IOException("injected failure");
       }
       return state;
     }
@@ -77,7 +76,7 @@ class SnapshotWriterTest {
     @Override
     public void release(Object frozen) {
       if (!isReleasable) {
-        throw new IllegalStateException("on purpose");
+        throw new IllegalStateException("injected failure");
       }
     }
   }
@@ -95,20 +94,20 @@ class SnapshotWriterTest {
     store.close();
   }
 
-  private static SnapshotWriter.Take take(long index, String state) {
+  private static SnapshotWriter.Take takeRequest(long index, String state) {
     return new SnapshotWriter.Take(
         new CapturedState(LogPosition.of(1, index), state, new SessionTable().encode()),
         Bytes.EMPTY);
   }
 
-  private SnapshotMeta taken(long index, String state) {
-    writer.run(take(index, state));
+  private SnapshotMeta takeSnapshot(long index, String state) {
+    writer.run(takeRequest(index, state));
     return ((Taken) peer.receiveMessage()).meta();
   }
 
   private static byte[] content(String state) throws IOException {
     var content = new ByteArrayOutputStream();
-    SnapshotContent.write(take(1, state).state(), new TextFormat(), content);
+    SnapshotContent.write(takeRequest(1, state).state(), new TextFormat(), content);
     return content.toByteArray();
   }
 
@@ -117,7 +116,7 @@ class SnapshotWriterTest {
         LogPosition.of(1, index), Bytes.EMPTY, content.length, Checksum.of(Bytes.wrap(content)));
   }
 
-  private List<Long> committed() throws IOException {
+  private List<Long> committedIndexes() throws IOException {
     return SnapshotDirectory.list(directory).stream()
         .filter(item -> item.kind() == SnapshotDirectory.Kind.COMMITTED)
         .flatMap(item -> item.id().stream())
@@ -134,7 +133,7 @@ class SnapshotWriterTest {
   @Test
   @DisplayName("a snapshot is on disk when the peer is notified, and can be loaded")
   void takesAndLoads() {
-    var meta = taken(5, "state");
+    var meta = takeSnapshot(5, "state");
     assertThat(SnapshotDirectory.check(directory, meta.id())).isEqualTo(meta);
 
     writer.run(new SnapshotWriter.Load(meta));
@@ -142,8 +141,8 @@ class SnapshotWriterTest {
   }
 
   @Test
-  @DisplayName("the error for a snapshot that can't be loaded names it")
-  void notLoaded() {
+  @DisplayName("the error for a snapshot that can't be loaded names the snapshot and the cause")
+  void loadErrorNamesSnapshot() {
     var content = new byte[] {99, 1, 2, 3, 4, 5};
     var meta = meta(9, content);
     try (var receiving = store.receive(meta)) {
@@ -157,8 +156,8 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName("a snapshot that can't be written leaves no file, and the peer is notified")
-  void notTaken() throws IOException {
-    writer.run(take(5, "unwritable"));
+  void failedWriteLeavesNoFile() throws IOException {
+    writer.run(takeRequest(5, "unwritable"));
     assertThat(peer.receiveMessage())
         .isInstanceOfSatisfying(
             NotTaken.class,
@@ -168,37 +167,37 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName("a snapshot that can be written but not read back is refused and deleted")
-  void notReadable() throws IOException {
-    taken(4, "before");
-    writer.run(take(5, "unreadable"));
+  void deletesUnreadableSnapshot() throws IOException {
+    takeSnapshot(4, "before");
+    writer.run(takeRequest(5, "unreadable"));
 
     assertThat(((NotTaken) peer.receiveMessage()).reason()).contains("can't be read back");
-    assertThat(committed()).containsExactly(4L);
+    assertThat(committedIndexes()).containsExactly(4L);
   }
 
   @Test
   @DisplayName(
-      "the snapshot in effect is kept if the same state is written again and can't be read back")
-  void keepsSnapshotInEffect() throws IOException {
-    var inEffect = taken(5, "state");
-    writer.run(new SnapshotWriter.Retain(List.of(inEffect.id())));
+      "the current snapshot is kept if the same state is written again and can't be read back")
+  void keepsCurrentSnapshot() throws IOException {
+    var current = takeSnapshot(5, "state");
+    writer.run(new SnapshotWriter.Retain(List.of(current.id())));
     format.isReadable = false;
-    writer.run(take(5, "state"));
+    writer.run(takeRequest(5, "state"));
 
     assertThat(peer.receiveMessage()).isInstanceOf(NotTaken.class);
-    assertThat(committed()).containsExactly(5L);
+    assertThat(committedIndexes()).containsExactly(5L);
   }
 
   @Test
   @DisplayName("a snapshot is taken although the application can't release the frozen state")
-  void notReleased() {
+  void toleratesFailedRelease() {
     format.isReleasable = false;
 
-    taken(5, "state");
+    takeSnapshot(5, "state");
   }
 
   @Test
-  @DisplayName("a snapshot from a leader is read when it is complete")
+  @DisplayName("a snapshot from a leader is loaded when it is complete")
   void receives() throws IOException {
     var content = content("from a leader");
     var meta = meta(9, content);
@@ -216,7 +215,7 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName("a received snapshot whose content has another checksum than announced is rejected")
-  void otherContent() throws IOException {
+  void rejectsWrongChecksum() throws IOException {
     var content = content("from a leader");
     var meta = meta(9, content("from a lEader"));
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta));
@@ -225,7 +224,7 @@ class SnapshotWriterTest {
     writer.run(new SnapshotWriter.Finish(ATTEMPT));
 
     assertThat(peer.receiveMessage()).isInstanceOf(NotReceived.class);
-    assertThat(committed()).isEmpty();
+    assertThat(committedIndexes()).isEmpty();
   }
 
   @Test
@@ -246,58 +245,58 @@ class SnapshotWriterTest {
           + " the disk")
   void unknownVersionIsDeleted() throws IOException {
     var content = new byte[] {99, 1, 2, 3, 4, 5};
-    var before = taken(5, "before");
+    var before = takeSnapshot(5, "before");
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta(9, content)));
     writer.run(new SnapshotWriter.Append(ATTEMPT, 0, Bytes.wrap(content)));
     writer.run(new SnapshotWriter.Finish(ATTEMPT));
     writer.run(new SnapshotWriter.Retain(List.of(before.id())));
 
-    assertThat(committed()).containsExactly(5L);
+    assertThat(committedIndexes()).containsExactly(5L);
   }
 
   @Test
   @DisplayName("snapshots that the peer does not retain are deleted")
-  void retains() throws IOException {
-    taken(5, "old");
-    var meta = taken(8, "new");
+  void deletesUnretainedSnapshots() throws IOException {
+    takeSnapshot(5, "old");
+    var meta = takeSnapshot(8, "new");
     writer.run(new SnapshotWriter.Retain(List.of(meta.id())));
 
-    assertThat(committed()).containsExactly(8L);
+    assertThat(committedIndexes()).containsExactly(8L);
   }
 
   @Test
   @DisplayName("a new snapshot of which the peer has not been notified yet is not deleted")
   void keepsNewSnapshots() throws IOException {
-    var before = taken(5, "before");
+    var before = takeSnapshot(5, "before");
     // The peer sends this request before it is notified of the new snapshots.
     var request = new SnapshotWriter.Retain(List.of(before.id()));
-    var own = taken(8, "own");
+    var own = takeSnapshot(8, "own");
     var content = content("a leader's");
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta(9, content)));
     writer.run(new SnapshotWriter.Append(ATTEMPT, 0, Bytes.wrap(content)));
     writer.run(new SnapshotWriter.Finish(ATTEMPT));
     writer.run(request);
-    assertThat(committed()).containsExactly(9L, 8L, 5L);
+    assertThat(committedIndexes()).containsExactly(9L, 8L, 5L);
 
     writer.run(new SnapshotWriter.Retain(List.of(own.id())));
-    assertThat(committed()).containsExactly(9L, 8L);
+    assertThat(committedIndexes()).containsExactly(9L, 8L);
   }
 
   @Test
   @DisplayName("a new snapshot at the same position as a retained one is not deleted")
   void keepsAnotherAtThatPosition() throws IOException {
-    var before = taken(5, "before");
-    taken(5, "replacement");
+    var before = takeSnapshot(5, "before");
+    takeSnapshot(5, "replacement");
     writer.run(new SnapshotWriter.Retain(List.of(before.id())));
 
-    assertThat(committed()).containsExactly(5L, 5L);
+    assertThat(committedIndexes()).containsExactly(5L, 5L);
   }
 
   @Test
   @DisplayName("once the peer has stopped, a snapshot is aborted and leaves no file")
   void cancelled() throws IOException {
     cancellationFlag.cancel();
-    writer.run(take(5, "state"));
+    writer.run(takeRequest(5, "state"));
 
     assertThat(peer.receiveMessage()).isInstanceOf(NotTaken.class);
     assertNoSnapshotFile();
@@ -306,14 +305,14 @@ class SnapshotWriterTest {
   @Test
   @DisplayName(
       "a directory that can't be opened is reported like a failed write, and opened again later")
-  void noDirectory() {
+  void retriesOpeningDirectory() {
     var attempts = new AtomicInteger();
-    var late =
+    var retryingWriter =
         BehaviorTestKit.create(
             SnapshotWriter.create(
                 () -> {
                   if (attempts.getAndIncrement() == 0) {
-                    throw new IllegalStateException("on purpose");
+                    throw new IllegalStateException("injected failure");
                   }
                   return store;
                 },
@@ -321,10 +320,10 @@ class SnapshotWriterTest {
                 cancellationFlag,
                 peer.getRef()));
 
-    late.run(take(5, "state"));
+    retryingWriter.run(takeRequest(5, "state"));
     assertThat(peer.receiveMessage()).isInstanceOf(NotTaken.class);
 
-    late.run(take(5, "state"));
+    retryingWriter.run(takeRequest(5, "state"));
     assertThat(peer.receiveMessage()).isInstanceOf(Taken.class);
   }
 }

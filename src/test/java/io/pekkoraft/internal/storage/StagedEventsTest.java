@@ -7,7 +7,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.log.EntryBatch;
-import io.pekkoraft.internal.storage.StagedEvents.Taken;
+import io.pekkoraft.internal.storage.StagedEvents.NextWrite;
 import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
 import io.pekkoraft.internal.storage.StoreEvent.LogTruncated;
 import io.pekkoraft.internal.storage.StoreEvent.TermStarted;
@@ -44,7 +44,7 @@ class StagedEventsTest {
   }
 
   @Test
-  @DisplayName("a term and the vote directly after it are merged into one event")
+  @DisplayName("a vote replaces a TermStarted event of the same term only if it follows that event directly")
   void mergesTheVote() {
     assertThat(merged(new TermStarted(Term.of(2)), new VoteCast(Term.of(2), P1)))
         .containsExactly(new VoteCast(Term.of(2), P1));
@@ -78,25 +78,25 @@ class StagedEventsTest {
     for (var first = 1; first <= 5; first++) {
       staged.add(appended(first, 1));
     }
-    var one = ENTRY.packedSize();
-    assertThat(staged.bytes()).isEqualTo(5L * one);
-    assertThat(staged.take(2L * one)).isEqualTo(new Taken(List.of(appended(1, 2)), 2));
-    assertThat(staged.take(1)).isEqualTo(new Taken(List.of(appended(3, 1)), 3));
+    var entryBytes = ENTRY.packedSize();
+    assertThat(staged.bytes()).isEqualTo(5L * entryBytes);
+    assertThat(staged.take(2L * entryBytes)).isEqualTo(new NextWrite(List.of(appended(1, 2)), 2));
+    assertThat(staged.take(1)).isEqualTo(new NextWrite(List.of(appended(3, 1)), 3));
 
     staged.add(new TermStarted(Term.of(2)));
     assertThat(staged.take(Long.MAX_VALUE))
-        .isEqualTo(new Taken(List.of(appended(4, 2), new TermStarted(Term.of(2))), 6));
+        .isEqualTo(new NextWrite(List.of(appended(4, 2), new TermStarted(Term.of(2))), 6));
     assertThat(staged.bytes()).isZero();
   }
 
   @Test
   @DisplayName("entries on disk do not count as durable if a waiting truncation removes them")
-  void lastRemaining() {
+  void lastIndexAfterTruncations() {
     var events = new StagedEvents();
-    assertThat(events.lastRemaining(LogIndex.of(64))).isEqualTo(LogIndex.of(64));
+    assertThat(events.lastIndexAfterTruncations(LogIndex.of(64))).isEqualTo(LogIndex.of(64));
 
     events.add(new StoreEvent.LogTruncated(LogIndex.of(61)));
-    assertThat(events.lastRemaining(LogIndex.of(64))).isEqualTo(LogIndex.of(60));
-    assertThat(events.lastRemaining(LogIndex.of(5))).isEqualTo(LogIndex.of(5));
+    assertThat(events.lastIndexAfterTruncations(LogIndex.of(64))).isEqualTo(LogIndex.of(60));
+    assertThat(events.lastIndexAfterTruncations(LogIndex.of(5))).isEqualTo(LogIndex.of(5));
   }
 }

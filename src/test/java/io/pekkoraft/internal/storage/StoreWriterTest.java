@@ -17,7 +17,7 @@ class StoreWriterTest {
   private final StoreWriter writer = new StoreWriter(store.getRef(), 1000, LogIndex.of(5), () -> 0);
 
   @Test
-  @DisplayName("events that are staged during a write are sent when it is confirmed")
+  @DisplayName("events that are staged during a write are sent when that write is confirmed")
   void oneWriteInProgress() {
     writer.stage(appended(6, 2));
     writer.flush();
@@ -33,7 +33,7 @@ class StoreWriterTest {
 
   @Test
   @DisplayName("an event is durable when its write is confirmed")
-  void durable() {
+  void durableAfterConfirmation() {
     assertThat(writer.isDurable(writer.lastStaged())).isTrue();
 
     writer.stage(appended(6, 2));
@@ -60,7 +60,7 @@ class StoreWriterTest {
   }
 
   @Test
-  @DisplayName("a confirmation of any write but the last one is an error")
+  @DisplayName("a confirmation that does not match the last write is an error")
   void unexpectedConfirmation() {
     writer.stage(appended(6, 1));
     writer.flush();

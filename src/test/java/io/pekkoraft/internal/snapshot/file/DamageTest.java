@@ -20,17 +20,18 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests that damaged snapshot files are detected, and that the errors say what to do. */
 class DamageTest {
   private static final String ADVICE = "Restore an undamaged copy";
 
   @TempDir Path directory;
   private FileSnapshotStore store;
-  private SnapshotMeta older;
+  private SnapshotMeta olderSnapshot;
 
   @BeforeEach
   void open() {
     store = SnapshotFiles.open(directory);
-    older = write(store, 1, content(5));
+    olderSnapshot = write(store, 1, content(5));
   }
 
   @AfterEach
@@ -40,7 +41,7 @@ class DamageTest {
 
   @Test
   @DisplayName("a flipped bit in any byte is detected, and other snapshots are not affected")
-  void anyByte() throws IOException {
+  void detectsFlippedBit() throws IOException {
     var meta = write(store, 9, content(200));
     var file = file(meta);
     var intact = Files.readAllBytes(file);
@@ -55,9 +56,9 @@ class DamageTest {
   @Test
   @DisplayName(
       "the error for a damaged snapshot recommends replacing the peer, not deleting the snapshot")
-  void errorMessage() throws IOException {
-    Files.write(file(older), new byte[] {1});
-    assertThatThrownBy(() -> SnapshotDirectory.check(directory, older.id()))
+  void errorRecommendsReplacingThePeer() throws IOException {
+    Files.write(file(olderSnapshot), new byte[] {1});
+    assertThatThrownBy(() -> SnapshotDirectory.check(directory, olderSnapshot.id()))
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining("replace the peer")
         .hasMessageNotContaining("delete");
@@ -65,7 +66,7 @@ class DamageTest {
 
   @Test
   @DisplayName("a file that is truncated anywhere or too long is detected")
-  void length() throws IOException {
+  void detectsWrongLength() throws IOException {
     var meta = write(store, 9, content(200));
     var file = file(meta);
     var intact = Files.readAllBytes(file);
@@ -79,7 +80,7 @@ class DamageTest {
 
   @Test
   @DisplayName("swapped blocks are detected")
-  void swappedBlocks() throws IOException {
+  void detectsSwappedBlocks() throws IOException {
     var meta = write(store, 9, content(3 * SnapshotFileFormat.BLOCK_BYTES));
     var bytes = Files.readAllBytes(file(meta));
     var size = SnapshotFileFormat.CRC_BYTES + SnapshotFileFormat.BLOCK_BYTES;
@@ -99,16 +100,16 @@ class DamageTest {
   }
 
   @Test
-  @DisplayName("a file with the name of another snapshot is detected")
-  void wrongName() throws IOException {
+  @DisplayName("a file whose name and content belong to different snapshots is detected")
+  void detectsWrongName() throws IOException {
     var meta = write(store, 9, content(200));
-    Files.copy(file(older), file(meta), StandardCopyOption.REPLACE_EXISTING);
+    Files.copy(file(olderSnapshot), file(meta), StandardCopyOption.REPLACE_EXISTING);
     assertDetected(meta, "wrong name");
   }
 
   @Test
   @DisplayName("the error names the file, what is wrong with it, and what to do")
-  void message() throws IOException {
+  void errorNamesFileAndDamage() throws IOException {
     var meta = write(store, 9, content(200));
     var bytes = Files.readAllBytes(file(meta));
     bytes[bytes.length - 1]++;
@@ -121,17 +122,17 @@ class DamageTest {
 
   @Test
   @DisplayName("the error for a missing snapshot names its position")
-  void missing() {
+  void errorNamesMissingSnapshot() {
     var meta = write(store, 9, content(200));
-    store.retain(List.of(older.id()));
+    store.retain(List.of(olderSnapshot.id()));
     assertThatThrownBy(() -> store.read(meta.id()))
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining("there is no snapshot 9@3");
   }
 
   @Test
-  @DisplayName("the format of version 1 does not change")
-  void golden() throws IOException {
+  @DisplayName("version 1 of the file format does not change")
+  void fileFormatIsStable() throws IOException {
     var meta = write(store, 9, new byte[] {1, 2, 3});
     assertThat(HexFormat.of().formatHex(Files.readAllBytes(file(meta))))
         .isEqualTo(
@@ -156,6 +157,6 @@ class DamageTest {
     assertThatThrownBy(() -> SnapshotDirectory.check(directory, meta.id()), description)
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining(ADVICE);
-    assertThat(SnapshotDirectory.check(directory, older.id())).as(description).isEqualTo(older);
+    assertThat(SnapshotDirectory.check(directory, olderSnapshot.id())).as(description).isEqualTo(olderSnapshot);
   }
 }

@@ -14,18 +14,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Real files with injected failures: a step can fail or end the simulated process. Records the data
- * that would survive a power failure.
+ * Accesses real files, and injects faults. Each operation that creates, opens for writing, changes, syncs or closes a file is a step. A test can make a step fail, or kill the simulated process at a step. This class also records which data would survive a power failure.
  */
 final class FaultyFiles implements FileAccess {
   private final FileAccess real = new OperatingSystemFiles();
-  private final Map<Path, Inode> names = new HashMap<>();
-  private Map<Path, Inode> syncedNames = new HashMap<>();
-  private final List<String> done = new ArrayList<>();
+  private final Map<Path, Inode> entries = new HashMap<>();
+  private Map<Path, Inode> syncedEntries = new HashMap<>();
+  private final List<String> steps = new ArrayList<>();
   private int killAt = Integer.MAX_VALUE;
-  private Set<String> failing = Set.of();
-  private boolean dead;
+  private Set<String> failingKinds = Set.of();
+  private boolean isKilled;
 
+  /** Thrown by every step once the simulated process has been killed. */
   static final class Killed extends Error {
     private static final long serialVersionUID = 1L;
   }
@@ -33,32 +33,32 @@ final class FaultyFiles implements FileAccess {
   private static final class Inode {
     private byte[] synced = {};
 
-    /** The offsets that were written since the last sync, whether or not that sync succeeded. */
+    /** The offsets of the bytes that were written since the last attempt to sync. */
     private BitSet unsynced = new BitSet();
   }
 
-  /** Ends the process after this number of further steps. */
-  void killAfter(int steps) {
-    killAt = done.size() + steps;
+  /** Kills the simulated process after this number of further steps. */
+  void killAfter(int furtherSteps) {
+    killAt = steps.size() + furtherSteps;
   }
 
-  /** From now on, all steps of these kinds fail, and no others. */
+  /** From now on, only the steps of these kinds fail, for example "write" or "sync". */
   void fail(String... kinds) {
-    failing = Set.of(kinds);
+    failingKinds = Set.of(kinds);
   }
 
   /** The kinds of all steps so far, including failed ones. */
   List<String> steps() {
-    return done;
+    return steps;
   }
 
   private void step(String kind) throws IOException {
-    if (dead || done.size() == killAt) {
-      dead = true;
+    if (isKilled || steps.size() == killAt) {
+      isKilled = true;
       throw new Killed();
     }
-    done.add(kind);
-    if (failing.contains(kind)) {
+    steps.add(kind);
+    if (failingKinds.contains(kind)) {
       throw new IOException("No space left on device");
     }
   }
@@ -66,18 +66,18 @@ final class FaultyFiles implements FileAccess {
   /**
    * Leaves the files as they would be after a power failure.
    *
-   * @param loseNames whether directory entries that were not synced are lost; many file systems
+   * @param loseUnsyncedEntries whether directory entries that were not synced are lost; many file systems
    *     keep them
    */
-  void losePower(Path directory, boolean loseNames) throws IOException {
-    var left = loseNames ? syncedNames : names;
+  void losePower(Path directory, boolean loseUnsyncedEntries) throws IOException {
+    var surviving = loseUnsyncedEntries ? syncedEntries : entries;
     try (var all = Files.list(directory)) {
       for (var file : all.toList()) {
         Files.delete(file);
       }
     }
-    for (var name : left.entrySet()) {
-      Files.write(name.getKey(), name.getValue().synced);
+    for (var entry : surviving.entrySet()) {
+      Files.write(entry.getKey(), entry.getValue().synced);
     }
   }
 
@@ -85,14 +85,14 @@ final class FaultyFiles implements FileAccess {
   public Handle create(Path file) throws IOException {
     step("create");
     var inode = new Inode();
-    names.put(file, inode);
+    entries.put(file, inode);
     return new FaultyHandle(file, inode, real.create(file));
   }
 
   @Override
   public Handle reopen(Path file) throws IOException {
     step("reopen");
-    return new FaultyHandle(file, names.get(file), real.reopen(file));
+    return new FaultyHandle(file, entries.get(file), real.reopen(file));
   }
 
   @Override
@@ -103,14 +103,14 @@ final class FaultyFiles implements FileAccess {
   @Override
   public void rename(Path from, Path to) throws IOException {
     step("rename");
-    names.put(to, names.remove(from));
+    entries.put(to, entries.remove(from));
     real.rename(from, to);
   }
 
   @Override
   public void delete(Path file) throws IOException {
     step("delete");
-    names.remove(file);
+    entries.remove(file);
     real.delete(file);
   }
 
@@ -118,7 +118,7 @@ final class FaultyFiles implements FileAccess {
   public void syncDirectory(Path directory) throws IOException {
     step("sync directory");
     real.syncDirectory(directory);
-    syncedNames = new HashMap<>(names);
+    syncedEntries = new HashMap<>(entries);
   }
 
   private final class FaultyHandle implements Handle {
@@ -169,7 +169,7 @@ final class FaultyFiles implements FileAccess {
 
     @Override
     public void close() throws IOException {
-      if (dead) {
+      if (isKilled) {
         handle.close();
       } else {
         step("close");

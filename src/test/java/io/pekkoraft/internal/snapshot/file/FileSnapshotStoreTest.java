@@ -73,7 +73,7 @@ class FileSnapshotStoreTest {
   @Test
   @DisplayName(
       "a snapshot is not available before it is committed, and an aborted one leaves no file")
-  void aborted() throws IOException {
+  void abortedSnapshotLeavesNoFile() throws IOException {
     try (var writing = store.write(LogPosition.of(3, 9), Bytes.EMPTY)) {
       writing.write(new byte[100], 0, 100);
       assertThat(SnapshotFiles.committed(directory)).isEmpty();
@@ -83,7 +83,7 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName("all snapshots except the retained ones are deleted, and open reads continue")
-  void retains() throws IOException {
+  void deletesUnretainedSnapshots() throws IOException {
     var first = write(store, 8, content(70_000));
     var second = write(store, 9, content(11));
     var third = write(store, 10, content(12));
@@ -98,8 +98,8 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName(
-      "after a crash, a partly written snapshot is removed, and a partly received one is continued")
-  void afterACrash() throws IOException {
+      "after a crash, a partly written snapshot is removed, and a partly received one is resumed")
+  void resumesReceivingAfterCrash() throws IOException {
     var content = content(150_000);
     var meta = meta(9, content);
     var writing = store.write(LogPosition.of(3, 8), Bytes.EMPTY);
@@ -123,8 +123,8 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName(
-      "a partly received snapshot is removed when another one arrives or it is not retained")
-  void receivesOne() throws IOException {
+      "a partly received snapshot is removed when another transfer starts, or when it is not retained")
+  void removesObsoletePartialSnapshot() throws IOException {
     var first = meta(9, content(100));
     store.receive(first).close();
     var second = meta(10, content(100));
@@ -139,8 +139,8 @@ class FileSnapshotStoreTest {
   @Test
   @DisplayName(
       "a partly received snapshot with the same checksum and another configuration is not"
-          + " continued")
-  void otherConfiguration() {
+          + " resumed")
+  void doesNotResumeWithOtherConfiguration() {
     var content = content(100_000);
     var meta = meta(9, content);
     try (var receiving = store.receive(meta)) {
@@ -156,7 +156,7 @@ class FileSnapshotStoreTest {
   @Test
   @DisplayName(
       "a received snapshot is committed only if it is complete and has the announced checksum")
-  void verified() throws IOException {
+  void verifiesReceivedSnapshot() throws IOException {
     var content = content(100);
     try (var tooShort = store.receive(meta(9, content))) {
       receive(tooShort, content, 99);
@@ -164,9 +164,9 @@ class FileSnapshotStoreTest {
           .isInstanceOf(SnapshotException.class)
           .hasMessageContaining("has only 99 of 100 bytes");
     }
-    try (var other = store.receive(meta(9, content))) {
-      receive(other, new byte[100], 100);
-      assertThatThrownBy(other::commit)
+    try (var wrongContent = store.receive(meta(9, content))) {
+      receive(wrongContent, new byte[100], 100);
+      assertThatThrownBy(wrongContent::commit)
           .isInstanceOf(SnapshotException.class)
           .hasMessageContaining("can be sent again");
     }
@@ -176,7 +176,7 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName("a chunk must start at the next offset and end within the snapshot")
-  void misplacedChunk() {
+  void rejectsMisplacedChunk() {
     try (var receiving = store.receive(meta(9, content(100)))) {
       assertThatThrownBy(() -> receiving.append(1, Bytes.wrap(new byte[1])))
           .isInstanceOf(IllegalArgumentException.class);
@@ -189,7 +189,7 @@ class FileSnapshotStoreTest {
   @DisplayName(
       "a write error is reported, the partial file is deleted, and the old snapshot is kept")
   @ValueSource(strings = {"write", "sync", "close", "rename"})
-  void fullDisk(String kind) throws IOException {
+  void writeErrorKeepsOldSnapshot(String kind) throws IOException {
     var old = write(store, 7, content(10));
     files.steps().clear();
     files.fail(kind);
@@ -200,7 +200,7 @@ class FileSnapshotStoreTest {
         .hasMessageContaining("bytes are free")
         .hasMessageContaining("Free up space");
     assertThat(files.steps().subList(files.steps().indexOf(kind) + 1, files.steps().size()))
-        .as("after a failure, no other operation on the same file but close and delete")
+        .as("after a failure, the file is only closed and deleted")
         .isSubsetOf("close", "delete");
     assertThat(names(directory)).containsExactly(SnapshotFileNames.committed(old.id()));
 
@@ -212,7 +212,7 @@ class FileSnapshotStoreTest {
   @Test
   @DisplayName(
       "a write error while receiving removes the file, because a failed sync may have lost content")
-  void fullWhileReceiving() throws IOException {
+  void writeErrorRemovesReceivedFile() throws IOException {
     var content = content(150_000);
     var receiving = store.receive(meta(9, content));
     files.fail("sync");
@@ -252,7 +252,7 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName("two stores can't share a directory")
-  void locked() {
+  void locksDirectory() {
     assertThatThrownBy(() -> SnapshotFiles.open(directory))
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining("in use");
@@ -260,7 +260,7 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName("a directory that can't be created is reported")
-  void noDirectory() throws IOException {
+  void reportsUncreatableDirectory() throws IOException {
     var file = Files.createFile(parent.resolve("file"));
     assertThatThrownBy(() -> SnapshotFiles.open(file.resolve("below")))
         .isInstanceOf(SnapshotException.class)

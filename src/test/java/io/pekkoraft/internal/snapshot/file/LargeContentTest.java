@@ -18,37 +18,37 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LargeContentTest {
   private static final int MIB = 1024 * 1024;
-  private static final int LONGS =
+  private static final int LONG_COUNT =
       Integer.getInteger("snapshot.megabytes", 200) * (MIB / Long.BYTES);
-  private static final int CHUNK = 128 * 1024;
+  private static final int CHUNK_BYTES = 128 * 1024;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   @TempDir Path directory;
 
   @Test
   @DisplayName("a large snapshot is written without holding it in memory, and sent in chunks")
-  void streams() throws IOException {
+  void streamsLargeSnapshot() throws IOException {
     try (var leader =
             FileSnapshotStore.open(directory.resolve("p1"), 8 * MIB, WriteThrottle.Pause.NONE);
         var follower =
             FileSnapshotStore.open(directory.resolve("p2"), 8 * MIB, WriteThrottle.Pause.NONE)) {
-      var before = allocated();
+      var before = allocatedBytes();
       var meta = write(leader);
-      assertThat(meta.length()).isEqualTo((long) LONGS * Long.BYTES);
+      assertThat(meta.length()).isEqualTo((long) LONG_COUNT * Long.BYTES);
       assertThat(SnapshotDirectory.check(directory.resolve("p1"), meta.id())).isEqualTo(meta);
-      assertThat(allocated() - before).as("bytes allocated").isLessThan(meta.length() / 2);
+      assertThat(allocatedBytes() - before).as("bytes allocated").isLessThan(meta.length() / 2);
 
       send(leader, follower, meta);
       verify(follower, meta);
-      // This includes memory that is garbage by now.
-      assertThat(allocated() - before).as("bytes allocated").isLessThan(3 * meta.length());
+      // The limit is higher now, because each chunk that is read is allocated anew.
+      assertThat(allocatedBytes() - before).as("bytes allocated").isLessThan(3 * meta.length());
     }
   }
 
   private static SnapshotMeta write(SnapshotStore store) throws IOException {
     try (var writing = store.write(LogPosition.of(1, 1), CONFIGURATION)) {
       var out = new DataOutputStream(new SnapshotOutputStream(writing));
-      for (var i = 0; i < LONGS; i++) {
+      for (var i = 0; i < LONG_COUNT; i++) {
         out.writeLong(i);
       }
       out.flush();
@@ -60,7 +60,7 @@ class LargeContentTest {
     try (var reading = from.read(meta.id());
         var receiving = to.receive(meta)) {
       while (receiving.next() < meta.length()) {
-        receiving.append(receiving.next(), reading.read(receiving.next(), CHUNK));
+        receiving.append(receiving.next(), reading.read(receiving.next(), CHUNK_BYTES));
       }
       receiving.commit();
     }
@@ -69,7 +69,7 @@ class LargeContentTest {
   private static void verify(SnapshotStore store, SnapshotMeta meta) throws IOException {
     try (var reading = store.read(meta.id());
         var in = new DataInputStream(new SnapshotInputStream(reading))) {
-      for (var i = 0; i < LONGS; i++) {
+      for (var i = 0; i < LONG_COUNT; i++) {
         if (in.readLong() != i) {
           throw new AssertionError("wrong content at byte " + (long) i * Long.BYTES);
         }
@@ -78,7 +78,7 @@ class LargeContentTest {
     }
   }
 
-  private static long allocated() {
+  private static long allocatedBytes() {
     return THREADS.getThreadAllocatedBytes(Thread.currentThread().getId());
   }
 }

@@ -12,17 +12,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SnapshotFileNamesTest {
-  private final Locale before = Locale.getDefault();
+  private final Locale originalLocale = Locale.getDefault();
 
   @AfterEach
-  void restore() {
-    Locale.setDefault(before);
+  void restoreLocale() {
+    Locale.setDefault(originalLocale);
   }
 
   @ParameterizedTest
   @DisplayName("the name of a snapshot's file is the same in every locale")
   @ValueSource(strings = {"en-US", "ar-EG", "fa-IR", "tr-TR"})
-  void locales(String locale) {
+  void nameIsIndependentOfLocale(String locale) {
     Locale.setDefault(Locale.forLanguageTag(locale));
     var id = new SnapshotId(LogPosition.of(3, 42), 0xCAFE);
     assertThat(id).hasToString(id.position() + "#0000cafe");

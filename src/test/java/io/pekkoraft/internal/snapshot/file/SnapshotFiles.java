@@ -17,7 +17,7 @@ import java.util.List;
 
 /** Writes, reads and lists snapshot files in tests. */
 final class SnapshotFiles {
-  static final int CHUNK = 10_000;
+  static final int CHUNK_BYTES = 10_000;
   static final long SYNC_BYTES = 100_000;
 
   private SnapshotFiles() {}
@@ -26,6 +26,7 @@ final class SnapshotFiles {
     return FileSnapshotStore.open(directory, SYNC_BYTES, WriteThrottle.Pause.NONE);
   }
 
+  /** Writes and commits a snapshot whose last entry has this index and term 3. */
   static SnapshotMeta write(SnapshotStore store, long index, byte[] content) {
     try (var writing = store.write(LogPosition.of(3, index), CONFIGURATION)) {
       writing.write(content, 0, content.length);
@@ -33,10 +34,11 @@ final class SnapshotFiles {
     }
   }
 
-  static void receive(SnapshotStore.Receiving receiving, byte[] content, long through) {
-    while (receiving.next() < through) {
+  /** Appends the content in chunks, until the snapshot has {@code endOffset} bytes. */
+  static void receive(SnapshotStore.Receiving receiving, byte[] content, long endOffset) {
+    while (receiving.next() < endOffset) {
       var next = (int) receiving.next();
-      var size = (int) Math.min(CHUNK, through - next);
+      var size = (int) Math.min(CHUNK_BYTES, endOffset - next);
       receiving.append(next, new Bytes(content, next, size));
     }
   }
@@ -44,9 +46,9 @@ final class SnapshotFiles {
   static byte[] read(SnapshotStore store, SnapshotId id) {
     var content = new ByteArrayOutputStream();
     try (var reading = store.read(id)) {
-      for (var piece = reading.read(0, CHUNK); piece.size() > 0; ) {
-        content.write(piece.array(), piece.offset(), piece.size());
-        piece = reading.read(content.size(), CHUNK);
+      for (var chunk = reading.read(0, CHUNK_BYTES); chunk.size() > 0; ) {
+        content.write(chunk.array(), chunk.offset(), chunk.size());
+        chunk = reading.read(content.size(), CHUNK_BYTES);
       }
     }
     return content.toByteArray();
@@ -61,7 +63,7 @@ final class SnapshotFiles {
         .toList();
   }
 
-  /** The names of the files without the lock file. */
+  /** The sorted names of the files in the directory, except for the lock file. */
   static List<String> names(Path directory) throws IOException {
     try (var files = Files.list(directory)) {
       return files
