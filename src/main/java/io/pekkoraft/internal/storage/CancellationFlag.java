@@ -7,7 +7,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Aborts the reading or writing of a snapshot when the peer stops. Otherwise the snapshot directory would stay locked until the operation ends, and a restarted peer would have to wait for it.
+ * Aborts the reading or writing of a snapshot when the peer stops. Otherwise the snapshot directory
+ * would stay locked until the operation ends, and a restarted peer would have to wait for it.
  */
 public final class CancellationFlag {
   private volatile boolean isCancelled;
@@ -19,7 +20,8 @@ public final class CancellationFlag {
 
   private void throwIfCancelled() throws IOException {
     if (isCancelled) {
-      throw new IOException("Reading or writing the snapshot was cancelled, because the peer has stopped.");
+      throw new IOException(
+          "Reading or writing the snapshot was cancelled, because the peer has stopped.");
     }
   }
 

@@ -5,7 +5,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Computes how many of a journal's newest events a peer needs for its recovery. Older events can be deleted. The first needed event is the oldest of these:
+ * Computes how many of a journal's newest events a peer needs for its recovery. Older events can be
+ * deleted. The first needed event is the oldest of these:
  *
  * <ul>
  *   <li>the first event that contains an entry of the log
@@ -16,21 +17,29 @@ import java.util.Deque;
 final class EventRetention {
   private final Deque<EventEntries> eventsWithEntries = new ArrayDeque<>();
 
-  /** The number of events so far. Events are numbered from 1, so this also identifies the newest one. */
+  /**
+   * The number of events so far. Events are numbered from 1, so this also identifies the newest
+   * one.
+   */
   private long count;
 
   /** The event number of the last {@link StoreEvent.Compacted}; 1 if there is none. */
   private long lastCompaction = 1;
 
   /**
-   * The number of the oldest event whose entries were all truncated since the last compaction; {@code Long.MAX_VALUE} if there is none. A replay still needs this event: without its entries, later appends and truncations would not match the last index of the log.
+   * The number of the oldest event whose entries were all truncated since the last compaction;
+   * {@code Long.MAX_VALUE} if there is none. A replay still needs this event: without its entries,
+   * later appends and truncations would not match the last index of the log.
    */
   private long oldestTruncated = Long.MAX_VALUE;
 
   /** The number of an event, and the range of its entries that have not been truncated. */
   private record EventEntries(long event, LogIndex first, LogIndex last) {}
 
-  /** Counts an event. Must be called for each event, before the method that records its effect on the log. */
+  /**
+   * Counts an event. Must be called for each event, before the method that records its effect on
+   * the log.
+   */
   void countEvent() {
     count++;
   }
@@ -45,7 +54,8 @@ final class EventRetention {
     }
     if (!eventsWithEntries.isEmpty() && eventsWithEntries.peekLast().last().isAtLeast(index)) {
       var shortened = eventsWithEntries.removeLast();
-      eventsWithEntries.addLast(new EventEntries(shortened.event(), shortened.first(), index.previous()));
+      eventsWithEntries.addLast(
+          new EventEntries(shortened.event(), shortened.first(), index.previous()));
     }
   }
 

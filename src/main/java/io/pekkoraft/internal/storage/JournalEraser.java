@@ -11,13 +11,15 @@ import org.apache.pekko.persistence.RecoveryCompleted;
 
 /**
  * Deletes the journal of a peer that has stopped and is no longer a member of its group. If a peer
- * with the same name is added to the group later, it starts with an empty journal, as a new incarnation.
+ * with the same name is added to the group later, it starts with an empty journal, as a new
+ * incarnation.
  */
 public record JournalEraser(RaftStore store) {
   /**
    * The actor that deletes the journal and then stops.
    *
-   * @param onDone receives the error if the journal could not be deleted, and an empty value if it was deleted
+   * @param onDone receives the error if the journal could not be deleted, and an empty value if it
+   *     was deleted
    */
   public Props props(Consumer<Optional<Throwable>> onDone) {
     return Props.create(PersistentEraser.class, () -> new PersistentEraser(onDone));

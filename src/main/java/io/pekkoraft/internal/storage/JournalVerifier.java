@@ -53,7 +53,8 @@ public final class JournalVerifier {
   }
 
   /**
-   * Checks the log as a whole, and returns the summary. Must be called only once, after the last event.
+   * Checks the log as a whole, and returns the summary. Must be called only once, after the last
+   * event.
    *
    * @throws IllegalStateException if the beginning of the log is missing, the terms of its entries
    *     decrease (§5.3), or an entry has a later term than the peer

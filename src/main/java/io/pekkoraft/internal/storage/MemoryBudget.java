@@ -13,8 +13,9 @@ import org.apache.pekko.actor.typed.Extension;
  * Limits the bytes that all peers of an actor system together hold in their logs and in writes that
  * wait for the disk ({@code pekko-raft.memory-budget}).
  *
- * <p>When more than half of the budget is used, peers are asked to take snapshots, so that they can discard entries. When the whole budget is used, leaders refuse commands. Followers may still accept entries, because
- * a group that cannot commit cannot discard entries either.
+ * <p>When more than half of the budget is used, peers are asked to take snapshots, so that they can
+ * discard entries. When the whole budget is used, leaders refuse commands. Followers may still
+ * accept entries, because a group that cannot commit cannot discard entries either.
  *
  * <p>Thread-safe.
  */
@@ -27,7 +28,10 @@ public final class MemoryBudget implements Extension {
    */
   private static final int AUTO_HEAP_DIVISOR = 4;
 
-  /** The smallest change of a peer's usage that is recorded. Smaller changes are ignored, so that most updates take no lock. */
+  /**
+   * The smallest change of a peer's usage that is recorded. Smaller changes are ignored, so that
+   * most updates take no lock.
+   */
   private static final long MIN_CHANGE_BYTES = 64 * 1024;
 
   private static final ExtensionKey<MemoryBudget> ID =
@@ -64,7 +68,9 @@ public final class MemoryBudget implements Extension {
 
   static MemoryBudget of(Config config, long heapBytes) {
     return new MemoryBudget(
-        config.getString(KEY).equals("auto") ? heapBytes / AUTO_HEAP_DIVISOR : config.getBytes(KEY));
+        config.getString(KEY).equals("auto")
+            ? heapBytes / AUTO_HEAP_DIVISOR
+            : config.getBytes(KEY));
   }
 
   /** A budget without a limit. */
@@ -88,15 +94,17 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * Whether at least three quarters of the budget are used. A follower that cannot apply an entry then
-   * accepts no more entries. The rest of the budget is reserved for other peers: if that follower used the whole budget, the leaders of all groups would refuse commands.
+   * Whether at least three quarters of the budget are used. A follower that cannot apply an entry
+   * then accepts no more entries. The rest of the budget is reserved for other peers: if that
+   * follower used the whole budget, the leaders of all groups would refuse commands.
    */
   public boolean isNearlyFull() {
     return used >= max / 4 * 3;
   }
 
   /**
-   * Whether at least 150% of the budget is used. Followers that are taking a snapshot, or whose last snapshot failed, then accept no more entries.
+   * Whether at least 150% of the budget is used. Followers that are taking a snapshot, or whose
+   * last snapshot failed, then accept no more entries.
    */
   public boolean isFarExceeded() {
     return used - max >= max / 2;
@@ -105,8 +113,8 @@ public final class MemoryBudget implements Extension {
   /**
    * Opens an account, with which a peer reports the memory that it holds.
    *
-   * @param requestSnapshot asks the peer to take a snapshot if {@link Account#isAsked} is true. It is
-   *     called on any thread and must not block
+   * @param requestSnapshot asks the peer to take a snapshot if {@link Account#isAsked} is true. It
+   *     is called on any thread and must not block
    */
   public synchronized Account open(Runnable requestSnapshot) {
     var account = new Account(requestSnapshot);
@@ -159,9 +167,10 @@ public final class MemoryBudget implements Extension {
   }
 
   /**
-   * The largest account whose peer was not asked in the current round. If all eligible peers were asked, returns null and starts a new round. Accounts with less than half of the average size are not eligible, because their snapshots
-   * would free very little. Memory that cannot be freed does not count in the average, so that one
-   * large account does not exclude all small ones.
+   * The largest account whose peer was not asked in the current round. If all eligible peers were
+   * asked, returns null and starts a new round. Accounts with less than half of the average size
+   * are not eligible, because their snapshots would free very little. Memory that cannot be freed
+   * does not count in the average, so that one large account does not exclude all small ones.
    */
   private Account nextAccountToAsk() {
     var minBytes = (used - unfreeable) / accounts.size() / 2;
@@ -204,8 +213,8 @@ public final class MemoryBudget implements Extension {
     private volatile boolean asked;
 
     /**
-     * Whether the peer was asked to free memory in the current round. A round ends when all eligible
-     * peers have been asked.
+     * Whether the peer was asked to free memory in the current round. A round ends when all
+     * eligible peers have been asked.
      */
     private boolean askedThisRound;
 
@@ -224,7 +233,8 @@ public final class MemoryBudget implements Extension {
     }
 
     /**
-     * Whether the peer was asked to free memory and has not {@linkplain #finishedFreeing finished} yet.
+     * Whether the peer was asked to free memory and has not {@linkplain #finishedFreeing finished}
+     * yet.
      */
     public boolean isAsked() {
       return asked;

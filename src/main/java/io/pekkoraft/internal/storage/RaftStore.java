@@ -23,13 +23,17 @@ import org.slf4j.LoggerFactory;
  * them itself, because a persistent actor handles no messages while it persists, and the peer must
  * keep receiving heartbeats.
  *
- * <p>The store is a classic persistent actor. A typed one can delete events only after it has saved a snapshot in Pekko's snapshot store, which peers do not use.
+ * <p>The store is a classic persistent actor. A typed one can delete events only after it has saved
+ * a snapshot in Pekko's snapshot store, which peers do not use.
  *
  * @param persistenceId identifies the journal
  * @param journalPluginId the path of the journal plugin in the configuration
  */
 public record RaftStore(String persistenceId, String journalPluginId) {
-  /** The id of the plugin that disables Pekko's snapshot store. Peers write their snapshots to files instead. */
+  /**
+   * The id of the plugin that disables Pekko's snapshot store. Peers write their snapshots to files
+   * instead.
+   */
   static final String NO_SNAPSHOT_STORE = "pekko.persistence.no-snapshot-store";
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftStore.class);
@@ -42,8 +46,8 @@ public record RaftStore(String persistenceId, String journalPluginId) {
      *
      * @param peer the context of the peer
      * @param replyTo receives {@link SelfMessage.Recovered} first, then {@link Stored} for each
-     *     write. After {@link StoreFailed}, the store has stopped, and it is unknown
-     *     whether the last write is on disk
+     *     write. After {@link StoreFailed}, the store has stopped, and it is unknown whether the
+     *     last write is on disk
      */
     ActorRef<Write> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
   }
@@ -51,7 +55,8 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   /**
    * Writes all {@code events} or none.
    *
-   * @param staged the number that the {@link StoreWriter} gave to the last of these events; {@link Stored} repeats it
+   * @param staged the number that the {@link StoreWriter} gave to the last of these events; {@link
+   *     Stored} repeats it
    */
   public record Write(long staged, List<StoreEvent> events) {}
 
@@ -128,8 +133,8 @@ public record RaftStore(String persistenceId, String journalPluginId) {
     }
 
     /**
-     * Persists the events. If one of them contradicts the earlier events, none is written and the store
-     * fails.
+     * Persists the events. If one of them contradicts the earlier events, none is written and the
+     * store fails.
      */
     private void onWrite(Write write) {
       try {

@@ -24,9 +24,12 @@ import io.pekkoraft.internal.storage.StoreEvent.VoteCast;
 import java.util.Optional;
 
 /**
- * The persistent state of a peer, computed from the events of its journal. During the replay, this object also collects the log entries, until {@link #toRecovered} hands them to the peer. After that, it only serves to validate new events and to tell which old ones can be deleted.
+ * The persistent state of a peer, computed from the events of its journal. During the replay, this
+ * object also collects the log entries, until {@link #toRecovered} hands them to the peer. After
+ * that, it only serves to validate new events and to tell which old ones can be deleted.
  *
- * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed entry may then have any index. A later {@link Compacted} event tells where the log begins.
+ * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
+ * entry may then have any index. A later {@link Compacted} event tells where the log begins.
  */
 final class RecoveredState {
   private Optional<PeerIdentity> identity = Optional.empty();
@@ -38,6 +41,7 @@ final class RecoveredState {
 
   /** The position before the first entry of the log. */
   private LogPosition base = LogPosition.ORIGIN;
+
   private LogIndex last = LogIndex.ZERO;
 
   /** The entries that were replayed so far; null after {@link #toRecovered}. */
@@ -102,7 +106,8 @@ final class RecoveredState {
                     meta.checksum()));
     if (replayedEntries != null) {
       replayedEntries =
-          replayedEntries.replace(LogEntry.Kind.CONFIGURATION, entry -> LogEntry.noOp(entry.term()));
+          replayedEntries.replace(
+              LogEntry.Kind.CONFIGURATION, entry -> LogEntry.noOp(entry.term()));
     }
   }
 
@@ -164,7 +169,10 @@ final class RecoveredState {
       var removedCount = Math.min(replayedEntries.size(), compactedCount);
       replayedEntries = replayedEntries.slice((int) removedCount, replayedEntries.size());
     }
-    first = replayedEntries == null || replayedEntries.isEmpty() ? through.next() : first.max(through.next());
+    first =
+        replayedEntries == null || replayedEntries.isEmpty()
+            ? through.next()
+            : first.max(through.next());
     last = last.max(through);
   }
 
@@ -187,7 +195,8 @@ final class RecoveredState {
               + base
               + ". Replace the peer");
     }
-    var recovered = new Recovered(term, votedFor, leaseNanos, snapshot, base, replayedEntries, identity);
+    var recovered =
+        new Recovered(term, votedFor, leaseNanos, snapshot, base, replayedEntries, identity);
     replayedEntries = null;
     return recovered;
   }

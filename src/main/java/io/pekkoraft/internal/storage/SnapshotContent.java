@@ -13,7 +13,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Writes and reads the content of a snapshot: the client sessions, followed by the state machine's state.
+ * Writes and reads the content of a snapshot: the client sessions, followed by the state machine's
+ * state.
  *
  * <pre>
  *   version   1 byte

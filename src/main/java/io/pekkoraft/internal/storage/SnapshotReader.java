@@ -20,8 +20,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Reads the snapshot chunks that a leader sends to its followers (§7). This actor is separate from the {@link
- * SnapshotWriter}, so that followers do not wait while the leader writes its next snapshot.
+ * Reads the snapshot chunks that a leader sends to its followers (§7). This actor is separate from
+ * the {@link SnapshotWriter}, so that followers do not wait while the leader writes its next
+ * snapshot.
  */
 public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Command> {
   private final Supplier<SnapshotStore> store;
@@ -31,7 +32,10 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   /** The requests of the peer. */
   public sealed interface Command {}
 
-  /** Reads one chunk, whose offset and size the slice gives. The reply is {@link SliceRead} or {@link SliceNotRead}. */
+  /**
+   * Reads one chunk, whose offset and size the slice gives. The reply is {@link SliceRead} or
+   * {@link SliceNotRead}.
+   */
   public record Read(SnapshotId id, Slice slice) implements Command {}
 
   /** Closes all open snapshots except those in {@code ids}. */
@@ -70,7 +74,8 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   }
 
   private Behavior<Command> onKeepOpen(KeepOpen request) {
-    openSnapshots.entrySet()
+    openSnapshots
+        .entrySet()
         .removeIf(
             reading -> {
               var unwanted = !request.ids().contains(reading.getKey());

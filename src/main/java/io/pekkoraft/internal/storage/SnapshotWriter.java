@@ -39,7 +39,11 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
-/** Does the blocking work on a peer's snapshots (§7): writes the peer's own snapshots, stores those from a leader, loads snapshots and deletes old ones. It also computes the digests of the state, because that requires serializing the state as well. */
+/**
+ * Does the blocking work on a peer's snapshots (§7): writes the peer's own snapshots, stores those
+ * from a leader, loads snapshots and deletes old ones. It also computes the digests of the state,
+ * because that requires serializing the state as well.
+ */
 public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Command> {
   private final Supplier<SnapshotStore> storeSupplier;
   private final SnapshotFormat<Object> format;
@@ -51,7 +55,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /** The snapshots that the peer needed when it last sent {@link Load} or {@link Retain}. */
   private Collection<SnapshotId> retained = List.of();
 
-  /** Snapshots that were taken or received so recently that the last {@link Retain} may not list them. */
+  /**
+   * Snapshots that were taken or received so recently that the last {@link Retain} may not list
+   * them.
+   */
   private final SortedSet<SnapshotId> newSnapshots = new TreeSet<>();
 
   /** The requests of the peer. */
@@ -68,7 +75,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   public record Take(CapturedState state, Bytes configuration) implements Command {}
 
   /**
-   * Computes the digest of the peer's own state. The leader compares the peers' digests to detect state divergence.
+   * Computes the digest of the peer's own state. The leader compares the peers' digests to detect
+   * state divergence.
    *
    * @param maxSize the maximum size of the state in bytes; no digest is computed for a larger state
    */
@@ -85,7 +93,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /** Commits the snapshot that was received, and loads its state. */
   public record Finish(Attempt attempt) implements Command {}
 
-  /** Deletes all snapshots except those in {@code ids} and new ones that the peer may not know of yet. */
+  /**
+   * Deletes all snapshots except those in {@code ids} and new ones that the peer may not know of
+   * yet.
+   */
   public record Retain(Collection<SnapshotId> ids) implements Command {}
 
   private SnapshotWriter(
@@ -174,8 +185,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Releases the immutable view of the state that was captured for a snapshot or a digest. An exception from the application's code is only logged: it might
-   * occur on all peers, and must not stop them.
+   * Releases the immutable view of the state that was captured for a snapshot or a digest. An
+   * exception from the application's code is only logged: it might occur on all peers, and must not
+   * stop them.
    */
   private void release(Object frozen) {
     try {
@@ -277,7 +289,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   /**
    * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer
-   * retains a later one: the peer may have sent this request before it learned of the new snapshot. By now, the peer's journal may refer to the new snapshot.
+   * retains a later one: the peer may have sent this request before it learned of the new snapshot.
+   * By now, the peer's journal may refer to the new snapshot.
    */
   private Behavior<Command> onRetain(Retain retain) {
     retained = retain.ids();

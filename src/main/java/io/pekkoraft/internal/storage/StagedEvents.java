@@ -12,8 +12,10 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The store events that wait to be written to the journal. Events are numbered from 1, in the order in which they are added. They are merged before they are written: consecutive {@code EntriesAppended} events become one event, and a {@code VoteCast} replaces a directly
- * preceding {@code TermStarted} of the same term.
+ * The store events that wait to be written to the journal. Events are numbered from 1, in the order
+ * in which they are added. They are merged before they are written: consecutive {@code
+ * EntriesAppended} events become one event, and a {@code VoteCast} replaces a directly preceding
+ * {@code TermStarted} of the same term.
  */
 final class StagedEvents {
   private final Deque<Staged> waiting = new ArrayDeque<>();
@@ -47,7 +49,8 @@ final class StagedEvents {
   }
 
   /**
-   * Applies the waiting truncations to a log that ends at {@code last}, and returns its new last index.
+   * Applies the waiting truncations to a log that ends at {@code last}, and returns its new last
+   * index.
    */
   LogIndex lastIndexAfterTruncations(LogIndex last) {
     var kept = last;
@@ -97,10 +100,15 @@ final class StagedEvents {
     return new NextWrite(events, through);
   }
 
-  /** Merges the appends into one event, adds that event to {@code events}, and clears the list of appends. */
-  private static void mergeAppends(List<EntriesAppended> consecutiveAppends, List<StoreEvent> events) {
+  /**
+   * Merges the appends into one event, adds that event to {@code events}, and clears the list of
+   * appends.
+   */
+  private static void mergeAppends(
+      List<EntriesAppended> consecutiveAppends, List<StoreEvent> events) {
     if (!consecutiveAppends.isEmpty()) {
-      var entries = EntryBatch.concat(consecutiveAppends.stream().map(EntriesAppended::entries).toList());
+      var entries =
+          EntryBatch.concat(consecutiveAppends.stream().map(EntriesAppended::entries).toList());
       events.add(new EntriesAppended(consecutiveAppends.get(0).first(), entries));
       consecutiveAppends.clear();
     }

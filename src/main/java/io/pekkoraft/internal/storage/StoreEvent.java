@@ -20,7 +20,10 @@ public sealed interface StoreEvent {
   /** The first event that a new peer writes. */
   record PeerCreated(Incarnation incarnation) implements StoreEvent {}
 
-  /** The group {@code by} has reported an incarnation mismatch: it knows a peer with this name, but with another journal. */
+  /**
+   * The group {@code by} has reported an incarnation mismatch: it knows a peer with this name, but
+   * with another journal.
+   */
   record IncarnationMismatch(GroupId by) implements StoreEvent {}
 
   /**
@@ -44,7 +47,8 @@ public sealed interface StoreEvent {
   record VoteCast(Term term, PeerId candidate) implements StoreEvent {}
 
   /**
-   * The peer may have promised a leader not to vote while that leader's lease lasts (thesis §6.4.1). The peer must keep this promise after a restart.
+   * The peer may have promised a leader not to vote while that leader's lease lasts (thesis
+   * §6.4.1). The peer must keep this promise after a restart.
    *
    * @param nanos the longest duration of such a promise, in nanoseconds
    */

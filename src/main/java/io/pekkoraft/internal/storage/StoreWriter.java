@@ -9,8 +9,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Collects the events of a peer and sends them to its store, with one write in progress at a time.
- * An event is staged while it waits for its write, and durable once the store has confirmed that write. Events are numbered from 1. A message that relies on persistent state, such as a vote or an
- * acknowledgement, must wait until the corresponding event is durable.
+ * An event is staged while it waits for its write, and durable once the store has confirmed that
+ * write. Events are numbered from 1. A message that relies on persistent state, such as a vote or
+ * an acknowledgement, must wait until the corresponding event is durable.
  */
 public final class StoreWriter {
   private final ActorRef<RaftStore.Write> store;
@@ -123,11 +124,18 @@ public final class StoreWriter {
     store.tell(new RaftStore.Write(lastSentEvent, write.events()));
   }
 
-  /** Records that the store has confirmed the events up to {@code number}, and starts the next write. */
+  /**
+   * Records that the store has confirmed the events up to {@code number}, and starts the next
+   * write.
+   */
   public void stored(long number) {
     if (number != lastSentEvent) {
       throw new IllegalStateException(
-          "The store has confirmed the events up to " + number + ", but the last write ended with event " + lastSentEvent + ".");
+          "The store has confirmed the events up to "
+              + number
+              + ", but the last write ended with event "
+              + lastSentEvent
+              + ".");
     }
     lastStoredEvent = number;
     writingBytes = 0;

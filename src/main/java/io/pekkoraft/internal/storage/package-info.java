@@ -1,6 +1,7 @@
 /**
- * Persists the term, the vote and the log (persistent state in Figure 2 of the Raft paper) as events of a Pekko
- * Persistence actor, and writes and reads snapshots (§7) on threads that may block.
+ * Persists the term, the vote and the log (persistent state in Figure 2 of the Raft paper) as
+ * events of a Pekko Persistence actor, and writes and reads snapshots (§7) on threads that may
+ * block.
  *
  * <p>May depend on the value types in {@code io.pekkoraft}, {@code internal.protocol}, the rules in
  * {@code internal.apply}, {@code internal.log}, {@code internal.membership}, {@code

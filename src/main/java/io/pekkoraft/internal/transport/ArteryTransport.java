@@ -15,8 +15,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Sends messages to other nodes over Artery, Pekko's remoting. On each node, a system actor called the endpoint receives them. An endpoint is addressed by its path without the actor's uid, so that a restarted node is reached under the same
- * address.
+ * Sends messages to other nodes over Artery, Pekko's remoting. On each node, a system actor called
+ * the endpoint receives them. An endpoint is addressed by its path without the actor's uid, so that
+ * a restarted node is reached under the same address.
  *
  * <p>Large messages go to a second endpoint, whose path is listed in {@code
  * pekko.remote.artery.large-message-destinations}. That endpoint has a separate stream with larger

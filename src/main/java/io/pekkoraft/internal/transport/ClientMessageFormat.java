@@ -152,7 +152,8 @@ final class ClientMessageFormat {
   }
 
   /**
-   * Whether the reply carries the result of a state machine. If so, the request was executed, even if the result can't be deserialized.
+   * Whether the reply carries the result of a state machine. If so, the request was executed, even
+   * if the result can't be deserialized.
    */
   boolean isResult(byte[] reply) {
     try {
@@ -165,8 +166,8 @@ final class ClientMessageFormat {
   /**
    * Deserializes a reply into the object that the peer sent.
    *
-   * @throws IOException when the reply can't be read, for example because the result's class is unknown on
-   *     this node
+   * @throws IOException when the reply can't be read, for example because the result's class is
+   *     unknown on this node
    */
   Object readReply(byte[] bytes) throws IOException {
     var reply = read(bytes, REPLY_TYPES, null);
@@ -191,7 +192,9 @@ final class ClientMessageFormat {
       }
     }
     throw new IllegalArgumentException(
-        object.getClass().getName() + " can't be sent to another node, because ClientMessageFormat has no type name for it.");
+        object.getClass().getName()
+            + " can't be sent to another node, because ClientMessageFormat has no type name for"
+            + " it.");
   }
 
   private byte[] writeWithTypeName(String name, Object object) {
@@ -246,7 +249,8 @@ final class ClientMessageFormat {
   }
 
   /**
-   * Jackson serializers for client requests and replies. A request's {@code replyTo} is not written; the receiving node supplies a local actor instead.
+   * Jackson serializers for client requests and replies. A request's {@code replyTo} is not
+   * written; the receiving node supplies a local actor instead.
    */
   static final class ClientMessageCbor {
     /** The Jackson attribute with the actor that gets the reply. */

@@ -14,7 +14,8 @@ import javax.net.ssl.SSLException;
 
 /**
  * Drops the data of a TLS connection until the handshake has shown that the other node belongs to
- * this cluster. Closing the connection is not enough, because a node of another cluster may send data together with the last message of the handshake.
+ * this cluster. Closing the connection is not enough, because a node of another cluster may send
+ * data together with the last message of the handshake.
  */
 final class ClusterCheckHandler extends ChannelInboundHandlerAdapter {
   private final SslHandler sslHandler;
@@ -27,7 +28,8 @@ final class ClusterCheckHandler extends ChannelInboundHandlerAdapter {
   /**
    * Adds TLS and this check to the pipeline of a connection.
    *
-   * @return completes when the other node is known to belong to this cluster, and fails if the node belongs to another cluster or the handshake fails
+   * @return completes when the other node is known to belong to this cluster, and fails if the node
+   *     belongs to another cluster or the handshake fails
    */
   static CompletableFuture<Void> addTo(Channel channel, SSLEngine engine) {
     var sslHandler = new SslHandler(engine);

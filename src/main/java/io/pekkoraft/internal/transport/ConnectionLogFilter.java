@@ -9,8 +9,9 @@ import org.apache.pekko.event.LogMarker;
 import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
 
 /**
- * A logging filter that limits how often Pekko's remoting warns of failed connections. The configuration file {@code pekko-raft-node.conf} sets this class as {@code pekko.logging-filter}. Warnings of {@code log}
- * stages in the application's streams share this limit.
+ * A logging filter that limits how often Pekko's remoting warns of failed connections. The
+ * configuration file {@code pekko-raft-node.conf} sets this class as {@code pekko.logging-filter}.
+ * Warnings of {@code log} stages in the application's streams share this limit.
  */
 public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   /**
@@ -54,7 +55,8 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
     boolean allowsWarning() {
       var now = nanoTime.getAsLong();
       var start = periodStartNanos.get();
-      return now - start < ALLOWED_NANOS || now - start >= PERIOD_NANOS && periodStartNanos.compareAndSet(start, now);
+      return now - start < ALLOWED_NANOS
+          || now - start >= PERIOD_NANOS && periodStartNanos.compareAndSet(start, now);
     }
   }
 }

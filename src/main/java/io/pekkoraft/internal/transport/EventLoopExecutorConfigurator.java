@@ -53,7 +53,9 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     private final AtomicBoolean isShutdown = new AtomicBoolean();
 
     /**
-     * The time of the last warning, by {@link System#nanoTime}. It starts as the time at which this executor was created, which suppresses warnings in the first minute. Actors are slow then, because the JVM is still loading their classes.
+     * The time of the last warning, by {@link System#nanoTime}. It starts as the time at which this
+     * executor was created, which suppresses warnings in the first minute. Actors are slow then,
+     * because the JVM is still loading their classes.
      */
     private final AtomicLong lastWarningNanos = new AtomicLong(System.nanoTime());
 

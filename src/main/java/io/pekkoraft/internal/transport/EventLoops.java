@@ -9,7 +9,10 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * The threads that read and write the connections of an actor system. If the dispatcher of the peers uses {@link EventLoopExecutorConfigurator}, these threads also run the peers. The threads are reference-counted: they end when each {@link #acquire} has been followed by a {@link #release}.
+ * The threads that read and write the connections of an actor system. If the dispatcher of the
+ * peers uses {@link EventLoopExecutorConfigurator}, these threads also run the peers. The threads
+ * are reference-counted: they end when each {@link #acquire} has been followed by a {@link
+ * #release}.
  */
 final class EventLoops {
   private static final Map<ActorSystem.Settings, EventLoops> RUNNING = new HashMap<>();

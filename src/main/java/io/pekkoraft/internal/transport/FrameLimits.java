@@ -19,7 +19,8 @@ record FrameLimits(int ordinary, int largest, String setting) {
   /**
    * The limits of Artery.
    *
-   * @throws IllegalArgumentException when the configuration does not include {@code pekko-raft-node}
+   * @throws IllegalArgumentException when the configuration does not include {@code
+   *     pekko-raft-node}
    */
   static FrameLimits ofArtery(Config config) {
     var endpoint = "/system/" + ArteryTransport.LARGE_ENDPOINT;
@@ -30,9 +31,11 @@ record FrameLimits(int ordinary, int largest, String setting) {
               + endpoint
               + "\", so settings that Raft needs for Pekko's remoting are missing. Add include"
               + " \"pekko-raft-node\" (or \"pekko-raft-cluster\", for a Pekko Cluster) to the"
-              + " application's configuration. If the application overrides this list, add the path to the list.");
+              + " application's configuration. If the application overrides this list, add the path"
+              + " to the list.");
     }
-    return new FrameLimits(bytes(config, FRAME_SIZE_KEY), bytes(config, LARGE_FRAME_SIZE_KEY), LARGE_FRAME_SIZE_KEY);
+    return new FrameLimits(
+        bytes(config, FRAME_SIZE_KEY), bytes(config, LARGE_FRAME_SIZE_KEY), LARGE_FRAME_SIZE_KEY);
   }
 
   private static int bytes(Config config, String key) {

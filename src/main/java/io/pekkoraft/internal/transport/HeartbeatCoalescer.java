@@ -15,7 +15,8 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Combines heartbeats of many groups, and the replies to them, into one message for each destination node. Heartbeats are collected for a short time, or until the message is full.
+ * Combines heartbeats of many groups, and the replies to them, into one message for each
+ * destination node. Heartbeats are collected for a short time, or until the message is full.
  * Thread-safe.
  */
 final class HeartbeatCoalescer {
@@ -33,7 +34,8 @@ final class HeartbeatCoalescer {
   /** Sends a message without waiting for a reply. */
   interface Sender {
     /**
-     * @param bytes the approximate size of the coalesced heartbeats in bytes; 0 for a single heartbeat
+     * @param bytes the approximate size of the coalesced heartbeats in bytes; 0 for a single
+     *     heartbeat
      */
     void send(Address node, NodeMessage message, int bytes);
   }
@@ -79,7 +81,8 @@ final class HeartbeatCoalescer {
     Batch current;
     synchronized (this) {
       previous = batches.get(node);
-      current = previous == null || previous.hasNoRoomFor(delivery, maxBytes) ? new Batch() : previous;
+      current =
+          previous == null || previous.hasNoRoomFor(delivery, maxBytes) ? new Batch() : previous;
       batches.put(node, current);
       current.put(delivery);
     }
@@ -94,14 +97,16 @@ final class HeartbeatCoalescer {
     return batches.remove(node);
   }
 
-  /** Sends a batch. A batch of one heartbeat is sent as an ordinary message, so that the receiver replies at once. */
+  /**
+   * Sends a batch. A batch of one heartbeat is sent as an ordinary message, so that the receiver
+   * replies at once.
+   */
   private void send(Address node, Batch batch) {
     var deliveries = List.copyOf(batch.deliveries.values());
     if (deliveries.size() == 1) {
       sender.send(node, deliveries.get(0), 0);
     } else {
-      sender.send(
-          node, new CoalescedMessages(deliveries.get(0).from(), deliveries), batch.bytes);
+      sender.send(node, new CoalescedMessages(deliveries.get(0).from(), deliveries), batch.bytes);
     }
   }
 
@@ -117,8 +122,9 @@ final class HeartbeatCoalescer {
   }
 
   /**
-   * The coalesced heartbeats that this node has received and its peers have not answered yet. The reply to such a heartbeat may be delayed and coalesced as well, because the leader only needs to know that the follower is alive.
-   * Thread-safe.
+   * The coalesced heartbeats that this node has received and its peers have not answered yet. The
+   * reply to such a heartbeat may be delayed and coalesced as well, because the leader only needs
+   * to know that the follower is alive. Thread-safe.
    */
   static final class UnansweredHeartbeats {
     /** The number of heartbeats that are remembered; replies to older ones are sent at once. */

@@ -10,7 +10,8 @@ import java.io.UncheckedIOException;
 import java.net.ProtocolException;
 
 /**
- * The first frame of a TCP connection between nodes. It identifies the sender and the receiver of all further frames.
+ * The first frame of a TCP connection between nodes. It identifies the sender and the receiver of
+ * all further frames.
  *
  * @param from the address of the node that has opened the connection
  * @param to the address under which that node knows the receiver

@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads the frames of a TCP connection that another node has opened, and passes its messages to the listener. The first frame must be a {@link Hello}, which identifies the sender. */
+/**
+ * Reads the frames of a TCP connection that another node has opened, and passes its messages to the
+ * listener. The first frame must be a {@link Hello}, which identifies the sender.
+ */
 final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
 

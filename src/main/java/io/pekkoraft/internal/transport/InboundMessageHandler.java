@@ -19,7 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the messages from other nodes, and dispatches them to the local peers, the request handling or the failure detector. A message is counted and dropped if it does not come from the known address of its sender, or if its receiver does not run on this node.
+ * Validates the messages from other nodes, and dispatches them to the local peers, the request
+ * handling or the failure detector. A message is counted and dropped if it does not come from the
+ * known address of its sender, or if its receiver does not run on this node.
  */
 final class InboundMessageHandler {
   private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);
@@ -60,7 +62,8 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Handles a message. Does not throw, because an exception could stop the transport's receiver, and this node would receive no more messages.
+   * Handles a message. Does not throw, because an exception could stop the transport's receiver,
+   * and this node would receive no more messages.
    */
   void receive(Object message) {
     if (message instanceof CoalescedMessages coalescedMessages) {
@@ -73,7 +76,8 @@ final class InboundMessageHandler {
       dropCounters.malformed(
           "an unknown node",
           new IllegalArgumentException(
-              message.getClass().getName() + " is not a message that nodes of Pekko Raft exchange."));
+              message.getClass().getName()
+                  + " is not a message that nodes of Pekko Raft exchange."));
     }
   }
 
@@ -114,7 +118,8 @@ final class InboundMessageHandler {
   }
 
   /**
-   * The address of a sender that no {@code PeerLocator} lists, such as a node with a client but no peers. Empty unless newcomers are accepted and the message is a ping or a request.
+   * The address of a sender that no {@code PeerLocator} lists, such as a node with a client but no
+   * peers. Empty unless newcomers are accepted and the message is a ping or a request.
    */
   private Optional<Address> newcomerAddress(NodeMessage message) {
     return acceptNewcomers && (message instanceof Ping || message instanceof NodeRequest)
@@ -162,7 +167,10 @@ final class InboundMessageHandler {
     }
   }
 
-  /** Delivers one of the coalesced messages, and records it so that the peer's reply may be coalesced too. */
+  /**
+   * Delivers one of the coalesced messages, and records it so that the peer's reply may be
+   * coalesced too.
+   */
   private void deliverCoalesced(PeerDelivery delivery) {
     var from = peerAddresses.node(delivery.from());
     if (from.isEmpty()) {

@@ -48,7 +48,8 @@ final class InboundRequests {
   static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 
   /**
-   * The maximum number of nodes whose requests are deduplicated. The state for each node takes up to 16 KiB of memory.
+   * The maximum number of nodes whose requests are deduplicated. The state for each node takes up
+   * to 16 KiB of memory.
    */
   static final int MAX_NODES = 1000;
 
@@ -151,8 +152,8 @@ final class InboundRequests {
   }
 
   /**
-   * The error to reply with. A request that could not be deserialized has certainly had no effect. After any other failure the
-   * outcome is unknown.
+   * The error to reply with. A request that could not be deserialized has certainly had no effect.
+   * After any other failure the outcome is unknown.
    */
   private RaftException exceptionFor(Throwable cause) {
     return cause instanceof UnreadableRequestException
@@ -184,7 +185,8 @@ final class InboundRequests {
     reply.whenComplete(Ask.completing(bounded));
     if (!bounded.isDone()) {
       var timer =
-          scheduler.run(request.timeout(), () -> bounded.completeExceptionally(timeoutError(request)));
+          scheduler.run(
+              request.timeout(), () -> bounded.completeExceptionally(timeoutError(request)));
       bounded.whenComplete((result, failure) -> timer.cancel());
     }
     return bounded;
@@ -269,16 +271,18 @@ final class InboundRequests {
   }
 
   /**
-   * Recognizes duplicates of one node's requests. A request is identified by its number and by the node's uid, which changes with each restart.
+   * Recognizes duplicates of one node's requests. A request is identified by its number and by the
+   * node's uid, which changes with each restart.
    *
-   * <p>A request from before a restart may arrive after newer ones, and uids do not tell which start is the later one. So a sliding window of request numbers is kept for each of the last two uids. Earlier uids are retired: their requests count as duplicates, because the processes that sent them have ended.
+   * <p>A request from before a restart may arrive after newer ones, and uids do not tell which
+   * start is the later one. So a sliding window of request numbers is kept for each of the last two
+   * uids. Earlier uids are retired: their requests count as duplicates, because the processes that
+   * sent them have ended.
    */
   static final class RequestDeduplicator {
     static final int WINDOW = 1 << 16;
 
-    /**
-     * The maximum number of retired uids that are remembered.
-     */
+    /** The maximum number of retired uids that are remembered. */
     static final int MAX_RETIRED_UIDS = 16;
 
     private static final int MAX_WINDOWS = 2;

@@ -9,9 +9,11 @@ import org.slf4j.LoggerFactory;
  * The numbers of messages from other nodes that this node has dropped, or failed to handle, since
  * it started.
  *
- * @param unknownSenders messages from an unknown node, or from another address than the known one of the sending peer
+ * @param unknownSenders messages from an unknown node, or from another address than the known one
+ *     of the sending peer
  * @param unknownReceivers messages for a peer or service that does not run here
- * @param late replies to requests that were no longer in flight, for example after their timeout, and duplicate requests
+ * @param late replies to requests that were no longer in flight, for example after their timeout,
+ *     and duplicate requests
  * @param malformed messages that could not be read, and refused connections
  * @param failed messages whose handler threw an exception; they may have taken effect
  */
@@ -56,7 +58,10 @@ public record NodeCounters(
       count(failed, message, cause);
     }
 
-    /** Increments a counter. Only its first occurrence is logged as a warning, because many may follow. */
+    /**
+     * Increments a counter. Only its first occurrence is logged as a warning, because many may
+     * follow.
+     */
     private static void count(AtomicLong counter, String message, Throwable cause) {
       if (counter.getAndIncrement() == 0) {
         LOG.warn("{}. Further cases are logged at DEBUG", message, cause);

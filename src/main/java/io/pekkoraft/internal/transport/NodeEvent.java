@@ -14,10 +14,14 @@ public sealed interface NodeEvent {
   record Reachable(Address node, long uid) implements NodeEvent {}
 
   /**
-   * The node has announced that it is shutting down. It still answers the requests that it has received, but should not be sent new ones.
+   * The node has announced that it is shutting down. It still answers the requests that it has
+   * received, but should not be sent new ones.
    */
   record Leaving(Address node) implements NodeEvent {}
 
-  /** The node no longer answers pings, or its process has ended. If the node was restarted, {@link Reachable} follows with the new uid. */
+  /**
+   * The node no longer answers pings, or its process has ended. If the node was restarted, {@link
+   * Reachable} follows with the new uid.
+   */
   record Unreachable(Address node) implements NodeEvent {}
 }

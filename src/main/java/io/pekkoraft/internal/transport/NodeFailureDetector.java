@@ -18,7 +18,10 @@ import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable. Along with the pings, it sends the announcements of this node's peers. Thread-safe. */
+/**
+ * Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable.
+ * Along with the pings, it sends the announcements of this node's peers. Thread-safe.
+ */
 final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
 
@@ -31,7 +34,8 @@ final class NodeFailureDetector {
   private final Duration pingInterval;
 
   /**
-   * A clock that stops while this node is paused or short of CPU time, so that a local pause does not make the other nodes count as unreachable.
+   * A clock that stops while this node is paused or short of CPU time, so that a local pause does
+   * not make the other nodes count as unreachable.
    */
   private final MailboxClock clock;
 
@@ -43,7 +47,10 @@ final class NodeFailureDetector {
    */
   private final Deque<PeerAnnouncement> announcements = new ArrayDeque<>();
 
-  /** Whether the last refresh of the peers' addresses succeeded. Only the first failure in a row is logged. */
+  /**
+   * Whether the last refresh of the peers' addresses succeeded. Only the first failure in a row is
+   * logged.
+   */
   private volatile boolean lastRefreshSucceeded = true;
 
   /**
@@ -85,7 +92,8 @@ final class NodeFailureDetector {
   }
 
   /**
-   * Refreshes the peers' addresses, pings all nodes and reports those that have become unreachable. Called once per ping interval. It must not throw, because a periodic task ends with its first
+   * Refreshes the peers' addresses, pings all nodes and reports those that have become unreachable.
+   * Called once per ping interval. It must not throw, because a periodic task ends with its first
    * exception.
    */
   void tick() {

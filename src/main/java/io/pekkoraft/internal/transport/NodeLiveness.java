@@ -10,8 +10,9 @@ import java.util.TreeMap;
 import org.apache.pekko.actor.Address;
 
 /**
- * Decides which nodes are reachable, from the pongs with which they answer pings. The age of a pong is measured from the time at which its ping
- * was sent, so that a late pong does not make a node count as reachable. All times are nanoseconds of a monotonic clock. Not thread-safe.
+ * Decides which nodes are reachable, from the pongs with which they answer pings. The age of a pong
+ * is measured from the time at which its ping was sent, so that a late pong does not make a node
+ * count as reachable. All times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class NodeLiveness {
   private final long unreachableAfterNanos;
@@ -37,9 +38,10 @@ final class NodeLiveness {
   private record LastPong(long uid, long sentAt) {}
 
   /**
-   * @param unreachableAfterNanos the time without a reply after which a node counts as unreachable, as long as response times are short
-   * @param maxUnreachableAfterNanos the upper limit for that time. While nodes respond
-   *     slowly, the time is extended to twice the longest recent response time
+   * @param unreachableAfterNanos the time without a reply after which a node counts as unreachable,
+   *     as long as response times are short
+   * @param maxUnreachableAfterNanos the upper limit for that time. While nodes respond slowly, the
+   *     time is extended to twice the longest recent response time
    */
   NodeLiveness(long unreachableAfterNanos, long maxUnreachableAfterNanos) {
     this.unreachableAfterNanos = unreachableAfterNanos;
@@ -62,7 +64,8 @@ final class NodeLiveness {
     var sentAt = pong.sentAt();
     var previous = lastPongs.get(node);
     var lastPong = new LastPong(uid, sentAt);
-    // A response time above half of the upper limit is ignored: the node may have been paused or disconnected.
+    // A response time above half of the upper limit is ignored: the node may have been paused or
+    // disconnected.
     if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
       responseTimes.add(Duration.ofNanos(now - sentAt), now);
     }
@@ -109,7 +112,8 @@ final class NodeLiveness {
   /** Whether the process with this uid has ended, or the node now answers with another uid. */
   boolean hasEnded(Address node, long uid) {
     var previous = lastPongs.get(node);
-    return previous != null && previous.uid() != uid || Long.valueOf(uid).equals(endedUids.get(node));
+    return previous != null && previous.uid() != uid
+        || Long.valueOf(uid).equals(endedUids.get(node));
   }
 
   void onPing(Address node, long now) {
@@ -123,7 +127,10 @@ final class NodeLiveness {
     return lastPingTimes.containsKey(node);
   }
 
-  /** Marks the nodes that have not answered in time as unreachable, and returns the resulting events. */
+  /**
+   * Marks the nodes that have not answered in time as unreachable, and returns the resulting
+   * events.
+   */
   List<NodeEvent> tick(long now) {
     lastPingTimes.values().removeIf(last -> now - last >= maxUnreachableAfterNanos);
     var unreachable = new ArrayList<NodeEvent>();

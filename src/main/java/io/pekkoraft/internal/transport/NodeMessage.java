@@ -6,9 +6,7 @@ import io.pekkoraft.internal.protocol.PeerMessage;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * A message from one node to another. It may be lost, delayed, duplicated or reordered.
- */
+/** A message from one node to another. It may be lost, delayed, duplicated or reordered. */
 sealed interface NodeMessage {
   /** The address of the sending node. */
   String from();
@@ -35,7 +33,10 @@ sealed interface NodeMessage {
 
   /** A request to another node. */
   sealed interface NodeRequest extends NodeMessage {
-    /** The maximum timeout of a request. It is limited because Pekko's scheduler rejects very long delays. */
+    /**
+     * The maximum timeout of a request. It is limited because Pekko's scheduler rejects very long
+     * delays.
+     */
     Duration MAX_TIMEOUT = Duration.ofDays(1);
 
     /** The id of the request, which the reply repeats. */
@@ -93,7 +94,9 @@ sealed interface NodeMessage {
    */
   record Ping(String from, long uid, long sentAt) implements NodeMessage {}
 
-  /** Answers a {@link Ping}, with the uid of the answering node and the {@code sentAt} of the ping. */
+  /**
+   * Answers a {@link Ping}, with the uid of the answering node and the {@code sentAt} of the ping.
+   */
   record Pong(String from, long uid, long sentAt) implements NodeMessage {}
 
   /** The sender is shutting down and will not answer new requests. */

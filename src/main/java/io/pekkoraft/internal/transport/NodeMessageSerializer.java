@@ -30,8 +30,9 @@ import java.util.Map;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /**
- * Serializes {@link NodeMessage}s. The fields are written in order with a {@link DataOutputStream}. An enclosed message between peers is written by {@link RaftSerializer}. The format of a manifest never
- * changes; a new format gets a new manifest.
+ * Serializes {@link NodeMessage}s. The fields are written in order with a {@link DataOutputStream}.
+ * An enclosed message between peers is written by {@link RaftSerializer}. The format of a manifest
+ * never changes; a new format gets a new manifest.
  */
 public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String PEER_DELIVERY = "peer-delivery/1";
@@ -57,7 +58,8 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           PeerAnnouncement.class, PEER_ANNOUNCEMENT);
 
   /**
-   * The TCP transport identifies a manifest by its position in this list, so add new manifests only at the end.
+   * The TCP transport identifies a manifest by its position in this list, so add new manifests only
+   * at the end.
    */
   static final List<String> TYPES =
       List.of(
@@ -153,10 +155,12 @@ public final class NodeMessageSerializer extends ManifestSerializer {
 
   private NodeMessage read(String manifest, String from, DataInputStream in) throws IOException {
     return switch (manifest) {
-      case PEER_DELIVERY -> new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readEnvelope(in));
+      case PEER_DELIVERY ->
+          new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readEnvelope(in));
       case COALESCED_MESSAGES -> readDeliveries(from, in);
       case CLIENT_REQUEST ->
-          new ClientRequest(from, readId(in), in.readUTF(), readPeerId(in), in.readLong(), in.readAllBytes());
+          new ClientRequest(
+              from, readId(in), in.readUTF(), readPeerId(in), in.readLong(), in.readAllBytes());
       case SERVICE_REQUEST ->
           new ServiceRequest(from, readId(in), in.readUTF(), in.readLong(), in.readAllBytes());
       case REPLY -> new Reply(from, readId(in), in.readAllBytes());
@@ -175,7 +179,9 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   private CoalescedMessages readDeliveries(String from, DataInputStream in) throws IOException {
     var deliveries = new ArrayList<PeerDelivery>();
     for (var remaining = in.readInt(); remaining > 0; remaining--) {
-      deliveries.add(new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readLengthPrefixedEnvelope(in)));
+      deliveries.add(
+          new PeerDelivery(
+              from, in.readUTF(), readPeerId(in), readPeerId(in), readLengthPrefixedEnvelope(in)));
     }
     return new CoalescedMessages(from, deliveries);
   }

@@ -6,16 +6,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Handles requests from other nodes that are addressed to a service name instead of a peer, such as the commands for entities. */
+/**
+ * Handles requests from other nodes that are addressed to a service name instead of a peer, such as
+ * the commands for entities.
+ */
 public interface NodeService {
   /**
    * Handles a request. Runs on a thread of the transport, and must not block.
    *
    * @param content the request, in the format of the service
    * @param timeout how long the requester waits for the reply
-   * @return a future reply with the id of the peer that served the request, or with a {@link io.pekkoraft.RaftException} that
-   *     describes the failure; empty if the service does not know the request, in which case the
-   *     request has certainly had no effect
+   * @return a future reply with the id of the peer that served the request, or with a {@link
+   *     io.pekkoraft.RaftException} that describes the failure; empty if the service does not know
+   *     the request, in which case the request has certainly had no effect
    */
   Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout);
 }

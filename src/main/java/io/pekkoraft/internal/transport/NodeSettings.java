@@ -6,14 +6,16 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The settings under {@code pekko-raft.node}; see {@code reference.conf}. This record is public only so that {@link SettingsReader} can create it.
+ * The settings under {@code pekko-raft.node}; see {@code reference.conf}. This record is public
+ * only so that {@link SettingsReader} can create it.
  *
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
  * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
  *     nodes respond slowly; never less than {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
- * @param maxPending the maximum number of requests in flight. The limit applies separately to requests to other nodes and to requests from other nodes
+ * @param maxPending the maximum number of requests in flight. The limit applies separately to
+ *     requests to other nodes and to requests from other nodes
  * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
  * @param heartbeatWait how long heartbeats, and replies to them, wait to be coalesced; empty if
  *     each is sent at once

@@ -9,11 +9,14 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
- * Sends messages to other nodes and receives theirs. Messages may be lost, delayed, duplicated or reordered, but arrive
- * unchanged. Thread-safe.
+ * Sends messages to other nodes and receives theirs. Messages may be lost, delayed, duplicated or
+ * reordered, but arrive unchanged. Thread-safe.
  */
 interface NodeTransport {
-  /** The maximum number of bytes that headers add to a command, a batch of entries or a snapshot chunk on the wire. */
+  /**
+   * The maximum number of bytes that headers add to a command, a batch of entries or a snapshot
+   * chunk on the wire.
+   */
   int MAX_OVERHEAD_BYTES = 32 * 1024;
 
   /**
@@ -33,7 +36,10 @@ interface NodeTransport {
     /** The process of a node is not running. May be called repeatedly. */
     void ended(Address node);
 
-    /** A message was dropped before it left this node, because the send queue was full or there was no connection. */
+    /**
+     * A message was dropped before it left this node, because the send queue was full or there was
+     * no connection.
+     */
     void notSent(Address to, NodeMessage message);
   }
 
@@ -58,7 +64,10 @@ interface NodeTransport {
    */
   void send(Address node, NodeMessage message, int bytes);
 
-  /** Whether a small request to the node would be accepted now: there is a connection, and its send buffer has room. */
+  /**
+   * Whether a small request to the node would be accepted now: there is a connection, and its send
+   * buffer has room.
+   */
   boolean isReady(Address node);
 
   /** Whether there is a connection to the node; true if the transport does not know. */
@@ -66,7 +75,10 @@ interface NodeTransport {
     return true;
   }
 
-  /** Replaces the connection to a node. Called when the node has become unreachable, because the connection may be broken. */
+  /**
+   * Replaces the connection to a node. Called when the node has become unreachable, because the
+   * connection may be broken.
+   */
   void reconnect(Address node);
 
   /**

@@ -45,7 +45,8 @@ final class OutboundConnection {
 
   /**
    * @param connector begins to connect, and later calls {@link #connected} or {@link #failed}
-   * @param onWarning is called with the reason of the last failure, once a minute while the node can't be reached
+   * @param onWarning is called with the reason of the last failure, once a minute while the node
+   *     can't be reached
    * @param maxQueuedBytes the maximum number of bytes that wait to be sent, besides those in the
    *     channel's own buffer
    * @param nanoTime a monotonic clock, in nanoseconds

@@ -29,7 +29,10 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Sends requests to other nodes, and completes their futures with a reply or an error. Limits the number of requests in flight. Thread-safe. */
+/**
+ * Sends requests to other nodes, and completes their futures with a reply or an error. Limits the
+ * number of requests in flight. Thread-safe.
+ */
 final class OutboundRequests {
   private final Scheduler scheduler;
   private final NodeTransport nodeTransport;
@@ -273,12 +276,15 @@ final class OutboundRequests {
   /**
    * Fails the requests in flight to a node that has become unreachable or has shut down.
    *
-   * @param latestRequestNumber the number of the latest request at that time. Later requests are not failed, because the restarted node may answer them
+   * @param latestRequestNumber the number of the latest request at that time. Later requests are
+   *     not failed, because the restarted node may answer them
    */
   void failRequestsTo(Address node, long latestRequestNumber) {
     inFlight.forEach(
         (number, request) -> {
-          if (number <= latestRequestNumber && request.node().equals(node) && inFlight.remove(number, request)) {
+          if (number <= latestRequestNumber
+              && request.node().equals(node)
+              && inFlight.remove(number, request)) {
             request.fail(
                 new OutcomeUnknown(
                     node + " has not answered the request, which may still take effect."));

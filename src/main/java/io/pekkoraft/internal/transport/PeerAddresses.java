@@ -16,7 +16,9 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Tells on which node each peer runs, and which nodes may send messages to this one. The address of a peer comes from its group's {@link PeerLocator}. If the locator does not list the peer, the address comes from an announcement of the peer's node.
+ * Tells on which node each peer runs, and which nodes may send messages to this one. The address of
+ * a peer comes from its group's {@link PeerLocator}. If the locator does not list the peer, the
+ * address comes from an announcement of the peer's node.
  */
 final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
@@ -69,7 +71,8 @@ final class PeerAddresses {
    *
    * @return whether the node of the peer has changed
    */
-  boolean recordAnnouncement(String group, PeerId peer, Address node, Predicate<Address> isReachable) {
+  boolean recordAnnouncement(
+      String group, PeerId peer, Address node, Predicate<Address> isReachable) {
     var peerKey = new PeerKey(group, peer);
     var previous = announced.get(peerKey);
     var isAccepted =
@@ -105,16 +108,23 @@ final class PeerAddresses {
     announced.keySet().stream()
         .filter(peerKey -> peerKey.group().equals(group))
         .forEach(peerKey -> peers.add(peerKey.peer()));
-    Optional.ofNullable(locatorsByGroup.get(group)).ifPresent(locator -> peers.addAll(locator.peers(group)));
+    Optional.ofNullable(locatorsByGroup.get(group))
+        .ifPresent(locator -> peers.addAll(locator.peers(group)));
     return peers;
   }
 
-  /** All nodes of listed and announced peers, and the active clients, as of the last {@link #refresh}. */
+  /**
+   * All nodes of listed and announced peers, and the active clients, as of the last {@link
+   * #refresh}.
+   */
   Collection<Address> nodes() {
     return nodes.values();
   }
 
-  /** The node with this address string; empty unless the node runs a known peer or is an allowed client. */
+  /**
+   * The node with this address string; empty unless the node runs a known peer or is an allowed
+   * client.
+   */
   Optional<Address> node(String address) {
     return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));
   }

@@ -19,8 +19,9 @@ import scala.concurrent.CanAwait;
 
 /**
  * An event loop whose tasks may block, for example until a file is synced, if they wrap the call in
- * Scala's {@code blocking}. The loop normally runs on its primary thread, and simply waits for a short blocking call. If the call takes 10 ms or longer, a standby thread runs the loop until the call returns, so that a stalled
- * disk delays neither heartbeats nor other groups.
+ * Scala's {@code blocking}. The loop normally runs on its primary thread, and simply waits for a
+ * short blocking call. If the call takes 10 ms or longer, a standby thread runs the loop until the
+ * call returns, so that a stalled disk delays neither heartbeats nor other groups.
  */
 final class PeerEventLoop extends SingleThreadIoEventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(PeerEventLoop.class);
@@ -35,7 +36,8 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private static final long LONG_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The value of {@link #runner} while the primary thread is in a blocking call and the standby thread has not taken over. It is only a marker, and is never started.
+   * The value of {@link #runner} while the primary thread is in a blocking call and the standby
+   * thread has not taken over. It is only a marker, and is never started.
    */
   private static final Thread NO_RUNNER = new Thread("no-runner");
 
@@ -54,7 +56,12 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
    */
   PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io) {
     super(
-        parent, primary, io, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), MAX_TASK_MILLIS);
+        parent,
+        primary,
+        io,
+        Integer.MAX_VALUE,
+        RejectedExecutionHandlers.reject(),
+        MAX_TASK_MILLIS);
   }
 
   static DefaultThreadFactory threads(String name) {

@@ -6,7 +6,10 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 
 /**
- * Detects that the process of another node has ended. Two conditions must hold: the node refuses connections, and all its connections to this node have closed. A firewall or a proxy could cause either condition alone. Once both hold, no message from that node is still waiting to be read. Thread-safe.
+ * Detects that the process of another node has ended. Two conditions must hold: the node refuses
+ * connections, and all its connections to this node have closed. A firewall or a proxy could cause
+ * either condition alone. Once both hold, no message from that node is still waiting to be read.
+ * Thread-safe.
  */
 final class ProcessEndDetector {
   private final Consumer<Address> onEnd;
@@ -18,7 +21,8 @@ final class ProcessEndDetector {
   private final Map<String, Address> refusingNodes = new HashMap<>();
 
   /**
-   * @param onEnd receives each node whose process has ended; may be called more than once for the same node
+   * @param onEnd receives each node whose process has ended; may be called more than once for the
+   *     same node
    */
   ProcessEndDetector(Consumer<Address> onEnd) {
     this.onEnd = onEnd;
@@ -29,7 +33,9 @@ final class ProcessEndDetector {
     inboundCounts.merge(from, 1, Integer::sum);
   }
 
-  /** Records that a connection from another node has closed. All messages on it have been received. */
+  /**
+   * Records that a connection from another node has closed. All messages on it have been received.
+   */
   void inboundClosed(String from) {
     Address ended;
     synchronized (this) {

@@ -29,18 +29,22 @@ import org.apache.pekko.serialization.SerializationExtension;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Connects this actor system to the other nodes that run peers. The first call of {@link #get} starts this extension. It needs Pekko's remoting: add {@code include "pekko-raft-node"} to the application's configuration to enable remoting with suitable settings. Thread-safe.
+ * Connects this actor system to the other nodes that run peers. The first call of {@link #get}
+ * starts this extension. It needs Pekko's remoting: add {@code include "pekko-raft-node"} to the
+ * application's configuration to enable remoting with suitable settings. Thread-safe.
  */
 public final class RaftNode implements Extension {
   private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
 
   /**
-   * How often a node that is shutting down checks whether it has answered all requests. The first check also waits this long, so that requests which are still on their way can arrive.
+   * How often a node that is shutting down checks whether it has answered all requests. The first
+   * check also waits this long, so that requests which are still on their way can arrive.
    */
   private static final Duration SHUTDOWN_CHECK_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * How often announced peers are cleaned up. A peer is forgotten if it was not announced again during the last interval.
+   * How often announced peers are cleaned up. A peer is forgotten if it was not announced again
+   * during the last interval.
    */
   private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
@@ -99,7 +103,10 @@ public final class RaftNode implements Extension {
     scheduler.scheduleWithFixedDelay(
         Duration.ZERO, settings.pingInterval(), nodeFailureDetector::tick, dispatcher);
     scheduler.scheduleWithFixedDelay(
-        ANNOUNCEMENT_CLEANUP_INTERVAL, ANNOUNCEMENT_CLEANUP_INTERVAL, peerAddresses::forgetSilentPeers, dispatcher);
+        ANNOUNCEMENT_CLEANUP_INTERVAL,
+        ANNOUNCEMENT_CLEANUP_INTERVAL,
+        peerAddresses::forgetSilentPeers,
+        dispatcher);
   }
 
   private static Address reachableAddress(ExtendedActorSystem system) {
@@ -168,7 +175,8 @@ public final class RaftNode implements Extension {
     nodeFailureDetector.announceLeaving();
     var done = new CompletableFuture<Done>();
     try {
-      scheduleOnce(SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, System.nanoTime()));
+      scheduleOnce(
+          SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, System.nanoTime()));
     } catch (IllegalStateException e) { // The scheduler has already stopped.
       done.complete(Done.done());
     }
@@ -185,7 +193,9 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Fails the requests in flight to a node that does not answer any more. If the node has announced its shutdown, the requests fail only after the shutdown timeout, because it may still answer them.
+   * Fails the requests in flight to a node that does not answer any more. If the node has announced
+   * its shutdown, the requests fail only after the shutdown timeout, because it may still answer
+   * them.
    */
   private void failRequestsToLostNode(NodeEvent event) {
     var latestRequestNumber = outboundRequests.latestRequestNumber();
@@ -266,7 +276,10 @@ public final class RaftNode implements Extension {
     return peerAddresses.of(group, peer);
   }
 
-  /** Sends a message to a peer on another node, without waiting for a reply. A reply to a coalesced heartbeat may be delayed, to be coalesced too. */
+  /**
+   * Sends a message to a peer on another node, without waiting for a reply. A reply to a coalesced
+   * heartbeat may be delayed, to be coalesced too.
+   */
   public void send(Address node, String group, PeerId to, Envelope envelope) {
     var delivery = delivery(group, to, envelope);
     if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
@@ -293,7 +306,8 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a peer on another node.
    *
-   * @param request the request. Its {@code replyTo} is ignored, because the returned future gets the reply
+   * @param request the request. Its {@code replyTo} is ignored, because the returned future gets
+   *     the reply
    * @param timeout how long to wait for the reply; limited to one day
    * @return the peer's reply. Fails with a {@link java.util.concurrent.TimeoutException} after
    *     {@code timeout}. If the node can't be reached or restarts meanwhile, a {@code
@@ -313,7 +327,8 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>A request may arrive after later ones in two cases: Artery sends it as a large message, or it has already failed with an unknown outcome and is still on its way.
+   * <p>A request may arrive after later ones in two cases: Artery sends it as a large message, or
+   * it has already failed with an unknown outcome and is still on its way.
    *
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the peer that served the request,
    *     or with the failure; fails like {@link #ask}

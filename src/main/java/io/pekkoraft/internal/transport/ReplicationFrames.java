@@ -18,13 +18,18 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Writes and reads {@link AppendEntries} and {@link AppendAccepted} for the TCP transport. These are the most frequent messages, so they are written directly into the frame's buffer, without the general serializer. The format of a frame type never changes; a new format gets a new frame type.
+ * Writes and reads {@link AppendEntries} and {@link AppendAccepted} for the TCP transport. These
+ * are the most frequent messages, so they are written directly into the frame's buffer, without the
+ * general serializer. The format of a frame type never changes; a new format gets a new frame type.
  */
 final class ReplicationFrames {
   static final int APPEND_ENTRIES = 101;
   static final int APPEND_ACCEPTED = 102;
 
-  /** The maximum size of all fields together, except the entries and the names of the group and the peers. */
+  /**
+   * The maximum size of all fields together, except the entries and the names of the group and the
+   * peers.
+   */
   private static final int MAX_FIXED_FIELDS_BYTES = 128;
 
   private ReplicationFrames() {}
@@ -84,7 +89,9 @@ final class ReplicationFrames {
     var groupId = GroupId.of(in.readLong());
     var term = Term.of(in.readLong());
     var message =
-        type == APPEND_ENTRIES ? readAppendEntries(sender, term, in) : readAppendAccepted(sender, term, in);
+        type == APPEND_ENTRIES
+            ? readAppendEntries(sender, term, in)
+            : readAppendAccepted(sender, term, in);
     return new PeerDelivery(from, group, sender, to, new Envelope(groupId, message));
   }
 

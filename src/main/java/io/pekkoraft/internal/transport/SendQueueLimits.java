@@ -3,9 +3,11 @@ package io.pekkoraft.internal.transport;
 import com.typesafe.config.Config;
 
 /**
- * The maximum number of requests in flight from one node to another. These limits exist because Artery drops messages when its send queue to a node is full.
+ * The maximum number of requests in flight from one node to another. These limits exist because
+ * Artery drops messages when its send queue to a node is full.
  *
- * <p>Each limit is a third of the queue's capacity, because replies and messages between peers use the same queue.
+ * <p>Each limit is a third of the queue's capacity, because replies and messages between peers use
+ * the same queue.
  *
  * @param ordinary the limit for requests that fit an ordinary frame
  * @param large the limit for requests on the stream for large messages

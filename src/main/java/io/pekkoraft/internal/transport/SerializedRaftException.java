@@ -14,11 +14,12 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The form in which a {@link RaftException} is sent to another node. The cause of the exception is not sent.
+ * The form in which a {@link RaftException} is sent to another node. The cause of the exception is
+ * not sent.
  *
  * @param leader the leader that a {@link NotLeader} names; otherwise empty
- * @param reason the name of the {@code Reason} constant, for a {@link ChangeRefused} or a {@link CommandRefused};
- *     otherwise empty
+ * @param reason the name of the {@code Reason} constant, for a {@link ChangeRefused} or a {@link
+ *     CommandRefused}; otherwise empty
  */
 record SerializedRaftException(
     Type type, String message, Optional<PeerId> leader, Optional<String> reason) {
@@ -45,7 +46,9 @@ record SerializedRaftException(
    */
   static SerializedRaftException of(Throwable failure) {
     var type =
-        Arrays.stream(Type.values()).filter(candidate -> candidate.exceptionClass.isInstance(failure)).findFirst();
+        Arrays.stream(Type.values())
+            .filter(candidate -> candidate.exceptionClass.isInstance(failure))
+            .findFirst();
     return new SerializedRaftException(
         type.orElse(Type.OUTCOME_UNKNOWN),
         type.isPresent() ? String.valueOf(failure.getMessage()) : failure.toString(),
@@ -86,7 +89,9 @@ record SerializedRaftException(
   }
 
   private <R extends Enum<R>> Optional<R> parseReason(R[] known) {
-    return Arrays.stream(known).filter(candidate -> reason.equals(Optional.of(candidate.name()))).findFirst();
+    return Arrays.stream(known)
+        .filter(candidate -> reason.equals(Optional.of(candidate.name())))
+        .findFirst();
   }
 
   private OutcomeUnknown unknownReasonError() {

@@ -19,7 +19,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 
 /**
- * The Netty classes for one socket implementation. {@link #best} selects epoll if {@code netty-transport-native-epoll} is available on this system, and otherwise the JDK's NIO.
+ * The Netty classes for one socket implementation. {@link #best} selects epoll if {@code
+ * netty-transport-native-epoll} is available on this system, and otherwise the JDK's NIO.
  */
 record Sockets(
     IoHandlerFactory ioHandlers,
@@ -58,7 +59,9 @@ record Sockets(
   }
 
   /**
-   * Sets {@code TCP_USER_TIMEOUT}, which closes a connection if sent data is not acknowledged within {@code millis}. Has no effect without epoll. The operating system's timeout then applies, which may be many minutes.
+   * Sets {@code TCP_USER_TIMEOUT}, which closes a connection if sent data is not acknowledged
+   * within {@code millis}. Has no effect without epoll. The operating system's timeout then
+   * applies, which may be many minutes.
    */
   void setTcpUserTimeout(Bootstrap bootstrap, int millis) {
     if (client != NioSocketChannel.class) { // Epoll's classes may be missing.

@@ -11,11 +11,14 @@ import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /**
- * The settings of the library's TCP transport, under {@code pekko-raft.node.tcp}; see {@code reference.conf}. This record is public only so that {@link SettingsReader} can create it.
+ * The settings of the library's TCP transport, under {@code pekko-raft.node.tcp}; see {@code
+ * reference.conf}. This record is public only so that {@link SettingsReader} can create it.
  *
- * @param portOffset the number that is added to a node's Artery port to get the port of its TCP transport; from -65534 to 65534, and not 0
+ * @param portOffset the number that is added to a node's Artery port to get the port of its TCP
+ *     transport; from -65534 to 65534, and not 0
  * @param maxFrameBytes the maximum size of a message, in bytes; from 1 MiB to 1 GiB
- * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node; from 1 MiB to 1 GiB
+ * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node; from 1 MiB to
+ *     1 GiB
  */
 public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes) {
   private static final String TRANSPORT = "pekko-raft.node.transport";

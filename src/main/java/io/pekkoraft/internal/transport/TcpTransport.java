@@ -36,8 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages over the library's own TCP connections, which takes less CPU time than Artery. Two nodes have two connections, one for each direction. {@link FrameFormat} describes the bytes; the first frame
- * of a connection is a {@link Hello}.
+ * Sends messages over the library's own TCP connections, which takes less CPU time than Artery. Two
+ * nodes have two connections, one for each direction. {@link FrameFormat} describes the bytes; the
+ * first frame of a connection is a {@link Hello}.
  */
 final class TcpTransport implements NodeTransport {
   private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
@@ -82,8 +83,8 @@ final class TcpTransport implements NodeTransport {
   private volatile Listener listener;
 
   /**
-   * @throws IllegalArgumentException when this node's Artery port plus the port offset is out of range, or a
-   *     certificate is invalid
+   * @throws IllegalArgumentException when this node's Artery port plus the port offset is out of
+   *     range, or a certificate is invalid
    */
   TcpTransport(ExtendedActorSystem system, Address self, long uid, TcpSettings settings) {
     this.self = self.toString();
@@ -179,7 +180,8 @@ final class TcpTransport implements NodeTransport {
     if (connection == null) {
       connection = outbound.computeIfAbsent(node, this::newConnection);
     }
-    // Heartbeats and votes may use more of the buffer, so that they are not dropped when entries fill it.
+    // Heartbeats and votes may use more of the buffer, so that they are not dropped when entries
+    // fill it.
     var isUrgent = bytes == 0 || message instanceof NodeMessage.CoalescedMessages;
     if (connection.isReady(isUrgent)) {
       connection.send(format.write(message));
@@ -214,8 +216,8 @@ final class TcpTransport implements NodeTransport {
   }
 
   /**
-   * Starts a connection attempt. The host name is resolved again for each attempt, because a restarted node may have a different IP
-   * address.
+   * Starts a connection attempt. The host name is resolved again for each attempt, because a
+   * restarted node may have a different IP address.
    */
   private void connect(Address node, OutboundConnection connection) {
     CompletableFuture.supplyAsync(

@@ -42,7 +42,8 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "when more than half of the budget is used, the largest logs are compacted, but only as many as needed")
+      "when more than half of the budget is used, the largest logs are compacted, but only as many"
+          + " as needed")
   void asksTheLargest() {
     var small = open("small");
     var large = open("large");
@@ -65,7 +66,8 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "a peer that stops while it is asked to compact does not prevent others from being asked later")
+      "a peer that stops while it is asked to compact does not prevent others from being asked"
+          + " later")
   void stopsWhileAsked() throws InterruptedException {
     var large = open("large");
     large.setUsedBytes(60 * MIB);
@@ -102,7 +104,8 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "if the largest log can't be compacted, the next largest is compacted, and the largest is retried later")
+      "if the largest log can't be compacted, the next largest is compacted, and the largest is"
+          + " retried later")
   void asksInTurn() {
     var stuck = open("stuck");
     var other = open("other");

@@ -214,7 +214,8 @@ class RaftStoreTest {
   private static Compacted compacted(long snapshotIndex, long baseIndex) {
     var meta = new SnapshotMeta(LogPosition.of(1, snapshotIndex), Bytes.EMPTY, 0, 0);
     var identity = new PeerIdentity(Incarnation.of(7), GroupId.of(8), Configuration.NONE);
-    return new Compacted(identity, Term.of(1), Optional.of(P2), 0, meta, LogPosition.of(1, baseIndex));
+    return new Compacted(
+        identity, Term.of(1), Optional.of(P2), 0, meta, LogPosition.of(1, baseIndex));
   }
 
   private void expectStored(int writes) {
@@ -271,7 +272,8 @@ class RaftStoreTest {
   }
 
   @Test
-  @DisplayName("§7 if a leader's snapshot ends beyond the log, the log continues after the snapshot")
+  @DisplayName(
+      "§7 if a leader's snapshot ends beyond the log, the log continues after the snapshot")
   void snapshotBeyondEndOfLog() {
     expectRecovered();
     write(1, entries(1, 1));

@@ -74,7 +74,10 @@ class RecoveredStateTest {
       persist(new Compacted(IDENTITY, TERM, Optional.empty(), 0, meta, LogPosition.of(1, through)));
     }
 
-    /** Deletes the unneeded events. A separate step, because the store may delete them long after a compaction. */
+    /**
+     * Deletes the unneeded events. A separate step, because the store may delete them long after a
+     * compaction.
+     */
     void deleteUnneeded() {
       events.subList(0, events.size() - (int) storeState.neededEvents()).clear();
     }
@@ -105,7 +108,9 @@ class RecoveredStateTest {
   }
 
   @Test
-  @DisplayName("a truncation can be replayed if it removes entries that were appended before and after a compaction")
+  @DisplayName(
+      "a truncation can be replayed if it removes entries that were appended before and after a"
+          + " compaction")
   void truncationAfterCompaction() {
     var journal = new Journal();
     journal.append(1);

@@ -55,7 +55,8 @@ class SnapshotContentTest {
     var whole = validContent();
     for (var length = 0; length < whole.length; length++) {
       var truncated = new ByteArrayInputStream(Arrays.copyOf(whole, length));
-      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, truncated), "the first %d bytes", length)
+      assertThatThrownBy(
+              () -> SnapshotContent.read(FORMAT, truncated), "the first %d bytes", length)
           .isInstanceOf(IOException.class);
     }
   }

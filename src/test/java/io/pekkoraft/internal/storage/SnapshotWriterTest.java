@@ -50,7 +50,8 @@ class SnapshotWriterTest {
   private BehaviorTestKit<SnapshotWriter.Command> writer;
 
   /**
-   * The format for states that are strings. Writing fails for the state "unwritable", and reading fails for the state "unreadable".
+   * The format for states that are strings. Writing fails for the state "unwritable", and reading
+   * fails for the state "unreadable".
    */
   private static final class TextFormat implements SnapshotFormat<Object> {
     private boolean isReadable = true;

@@ -44,7 +44,8 @@ class StagedEventsTest {
   }
 
   @Test
-  @DisplayName("a vote replaces a TermStarted event of the same term only if it follows that event directly")
+  @DisplayName(
+      "a vote replaces a TermStarted event of the same term only if it follows that event directly")
   void mergesTheVote() {
     assertThat(merged(new TermStarted(Term.of(2)), new VoteCast(Term.of(2), P1)))
         .containsExactly(new VoteCast(Term.of(2), P1));

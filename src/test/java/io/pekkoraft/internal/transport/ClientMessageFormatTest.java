@@ -132,7 +132,8 @@ class ClientMessageFormatTest {
 
   private static Stream<Class<?>> concreteTypes(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(ClientMessageFormatTest::concreteTypes)
+        ? Arrays.stream(type.getPermittedSubclasses())
+            .flatMap(ClientMessageFormatTest::concreteTypes)
         : Stream.of(type);
   }
 
@@ -225,7 +226,8 @@ class ClientMessageFormatTest {
             new RaftException.CommandFailed("command failed", new IllegalStateException("x")),
             new RaftException.SessionExpired("session expired"),
             new RaftException.ResultLost("lost"));
-    assertThat(errors.stream().map(Object::getClass).collect(Collectors.toSet())).isEqualTo(allTypes);
+    assertThat(errors.stream().map(Object::getClass).collect(Collectors.toSet()))
+        .isEqualTo(allTypes);
     for (var error : errors) {
       var read = (StatusReply<?>) format.readReply(format.writeReply(StatusReply.error(error)));
       assertThat(read.getError()).hasSameClassAs(error).hasMessage(error.getMessage());

@@ -208,12 +208,15 @@ class OutboundRequestsTest {
             replyBytes("session-id", 0xf6));
     for (var content : contents) {
       var reply = propose(outboundRequests);
-      assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), content)).isTrue();
+      assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), content))
+          .isTrue();
       assertThat(errorOf(reply)).isInstanceOf(OutcomeUnknown.class);
     }
     assertThat(malformed).hasSize(contents.size());
     var result = propose(outboundRequests);
-    assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), replyBytes("result", 1)))
+    assertThat(
+            replyTo(
+                outboundRequests, outboundRequests.latestRequestNumber(), replyBytes("result", 1)))
         .isTrue();
     assertThat(errorOf(result)).isInstanceOf(ResultLost.class);
     assertThat(malformed).hasSize(contents.size() + 1);

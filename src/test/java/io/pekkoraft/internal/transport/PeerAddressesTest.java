@@ -73,7 +73,8 @@ class PeerAddressesTest {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
     peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
-    assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, CLIENT_NODE::equals)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, CLIENT_NODE::equals))
+        .isFalse();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
     assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, PEER_NODE::equals)).isTrue();
     assertThat(peerAddresses.of("kv", p9)).contains(PEER_NODE);

@@ -157,6 +157,8 @@ class DamageTest {
     assertThatThrownBy(() -> SnapshotDirectory.check(directory, meta.id()), description)
         .isInstanceOf(SnapshotException.class)
         .hasMessageContaining(ADVICE);
-    assertThat(SnapshotDirectory.check(directory, olderSnapshot.id())).as(description).isEqualTo(olderSnapshot);
+    assertThat(SnapshotDirectory.check(directory, olderSnapshot.id()))
+        .as(description)
+        .isEqualTo(olderSnapshot);
   }
 }

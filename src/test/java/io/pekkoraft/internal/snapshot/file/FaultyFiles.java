@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Accesses real files, and injects faults. Each operation that creates, opens for writing, changes, syncs or closes a file is a step. A test can make a step fail, or kill the simulated process at a step. This class also records which data would survive a power failure.
+ * Accesses real files, and injects faults. Each operation that creates, opens for writing, changes,
+ * syncs or closes a file is a step. A test can make a step fail, or kill the simulated process at a
+ * step. This class also records which data would survive a power failure.
  */
 final class FaultyFiles implements FileAccess {
   private final FileAccess real = new OperatingSystemFiles();
@@ -66,8 +68,8 @@ final class FaultyFiles implements FileAccess {
   /**
    * Leaves the files as they would be after a power failure.
    *
-   * @param loseUnsyncedEntries whether directory entries that were not synced are lost; many file systems
-   *     keep them
+   * @param loseUnsyncedEntries whether directory entries that were not synced are lost; many file
+   *     systems keep them
    */
   void losePower(Path directory, boolean loseUnsyncedEntries) throws IOException {
     var surviving = loseUnsyncedEntries ? syncedEntries : entries;

@@ -123,7 +123,8 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName(
-      "a partly received snapshot is removed when another transfer starts, or when it is not retained")
+      "a partly received snapshot is removed when another transfer starts, or when it is not"
+          + " retained")
   void removesObsoletePartialSnapshot() throws IOException {
     var first = meta(9, content(100));
     store.receive(first).close();
