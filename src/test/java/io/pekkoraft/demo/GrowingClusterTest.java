@@ -92,6 +92,14 @@ class GrowingClusterTest {
         && allLeaders.getSum() == GROUPS;
   }
 
+  private static boolean hasMovedToNewStore(JsonNode placement) {
+    return !placement.path("moves").isEmpty()
+        || storesThatAre(placement, "up").stream()
+                .filter(store -> store.path("replicas").asInt() > 0)
+                .count()
+            > 3;
+  }
+
   private static void post(NodeCluster cluster, String node, String action, String body)
       throws Exception {
     var path = "/raft/placement/" + action;
@@ -122,7 +130,7 @@ class GrowingClusterTest {
       }
       await(
           cluster, "n4", "n1 to n3 are drained", now -> storesThatAre(now, "drained").size() == 3);
-      printP99(load, "while groups move");
+      printP99("while groups move", load.takeP99());
       for (var id : List.of("n1", "n2", "n3")) {
         cluster.retire(id);
       }
@@ -148,10 +156,12 @@ class GrowingClusterTest {
       cluster.start(id, "--sharding");
     }
     added.forEach(cluster::awaitStarted);
-    await(cluster, "n1", "a move has begun", placement -> !placement.path("moves").isEmpty());
-    printP99(load, "while the new processes start");
+    await(cluster, "n1", "a move has begun", GrowingClusterTest::hasMovedToNewStore);
+    // The first move began up to a poll interval ago, and n1 may have learned of it 2 s late.
+    var beforeFirstMove = System.nanoTime() - POLL_INTERVAL.plusSeconds(2).toNanos();
+    printP99("while the new processes start", load.takeP99Until(beforeFirstMove));
     await(cluster, "n5", "six nodes are balanced", placement -> isEven(placement, 6));
-    printP99(load, "while groups move");
+    printP99("while groups move", load.takeP99());
     System.out.println(
         "balanced "
             + Duration.ofNanos(System.nanoTime() - startedAt).toSeconds()
@@ -161,12 +171,11 @@ class GrowingClusterTest {
   private static void printBaselineP99(SeatLoad load) throws InterruptedException {
     load.takeP99();
     TimeUnit.SECONDS.sleep(BASELINE_SECONDS);
-    printP99(load, "before");
+    printP99("before", load.takeP99());
   }
 
-  /** Prints the p99 of the requests since the previous measurement. */
-  private static void printP99(SeatLoad load, String phase) {
-    System.out.println("p99 " + phase + ": " + load.takeP99().toMillis() + " ms");
+  private static void printP99(String phase, Duration p99) {
+    System.out.println("p99 " + phase + ": " + p99.toMillis() + " ms");
   }
 
   private static void surviveFaults(NodeCluster cluster) throws Exception {

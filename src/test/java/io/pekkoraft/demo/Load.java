@@ -41,10 +41,12 @@ abstract class Load<Request> {
   private final AtomicInteger acknowledged = new AtomicInteger();
   private final Queue<String> unanswered = new ConcurrentLinkedQueue<>();
 
-  /** The response times since the last call of {@link #takeP99}, in nanoseconds. */
-  private final Queue<Long> latencies = new ConcurrentLinkedQueue<>();
+  /** The latencies that no p99 has included yet, in the order of the responses. */
+  private final Queue<Latency> latencies = new ConcurrentLinkedQueue<>();
 
   private volatile boolean stopped;
+
+  private record Latency(long answeredAtNanos, Duration duration) {}
 
   /**
    * @param model the state machine of one key
@@ -117,7 +119,7 @@ abstract class Load<Request> {
       if (result.isPresent()) {
         recorded.returned(result.get());
         acknowledged.incrementAndGet();
-        latencies.add(System.nanoTime() - sent);
+        latencies.add(new Latency(System.nanoTime(), Duration.ofNanos(System.nanoTime() - sent)));
         return;
       }
       problem = answer.statusCode() + " " + answer.body();
@@ -133,14 +135,19 @@ abstract class Load<Request> {
     return List.copyOf(unanswered);
   }
 
-  /** The 99th percentile of the response times since the last call, or zero without any. */
+  /** The 99th percentile of the latencies since the previous p99; zero if there are none. */
   final Duration takeP99() {
-    var taken = new ArrayList<Long>();
-    for (var next = latencies.poll(); next != null; next = latencies.poll()) {
-      taken.add(next);
+    return takeP99Until(System.nanoTime());
+  }
+
+  /** Like {@link #takeP99}, but leaves the responses after the given time to the next p99. */
+  final Duration takeP99Until(long endNanos) {
+    var taken = new ArrayList<Duration>();
+    while (!latencies.isEmpty() && latencies.element().answeredAtNanos() - endNanos <= 0) {
+      taken.add(latencies.remove().duration());
     }
     Collections.sort(taken);
-    return Duration.ofNanos(taken.isEmpty() ? 0 : taken.get(taken.size() * 99 / 100));
+    return taken.isEmpty() ? Duration.ZERO : taken.get(taken.size() * 99 / 100);
   }
 
   final int acknowledged() {

@@ -18,7 +18,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -208,33 +207,29 @@ final class MovePlanner {
     return Optional.of(all);
   }
 
-  /**
-   * The moves to begin in addition to those in the table.
-   *
-   * @param allowedMoves returns for the number of a store how many moves from or to it may begin.
-   *     This limit does not apply to moves away from lost stores, because their groups lack a
-   *     replica
-   */
-  List<Move> next(IntUnaryOperator allowedMoves) {
-    var next = applyAll(() -> moveOffStores(StoreState::isLost));
+  /** The moves to begin in addition to those in the table. */
+  List<Move> next(MoveLimits limits) {
+    var next = applyUpTo(Integer.MAX_VALUE, () -> moveOffStores(StoreState::isLost));
     for (var store : stores.values()) {
-      store.maxMoves =
-          store.moves
-              + Math.min(store.maxMoves - store.moves, allowedMoves.applyAsInt(store.number));
+      var allowed = limits.perStore().applyAsInt(store.number);
+      store.maxMoves = store.moves + Math.min(store.maxMoves - store.moves, allowed);
     }
-    next.addAll(
-        applyAll(
-            () ->
-                moveOffStores(StoreState.DRAINING::equals)
-                    .or(this::spreadOverZones)
-                    .or(this::balance)));
+    next.addAll(applyUpTo(limits.total(), this::nextLimitedMove));
     return next;
   }
 
-  /** Applies moves until {@code nextMove} finds no further one, and returns them. */
-  private List<Move> applyAll(Supplier<Optional<Move>> nextMove) {
+  private Optional<Move> nextLimitedMove() {
+    return moveOffStores(StoreState.DRAINING::equals).or(this::spreadOverZones).or(this::balance);
+  }
+
+  /** Applies at most {@code max} of the moves that {@code nextMove} finds, and returns them. */
+  private List<Move> applyUpTo(int max, Supplier<Optional<Move>> nextMove) {
     var applied = new ArrayList<Move>();
-    for (var move = nextMove.get(); move.isPresent(); move = nextMove.get()) {
+    while (applied.size() < max) {
+      var move = nextMove.get();
+      if (move.isEmpty()) {
+        break;
+      }
       apply(move.get());
       applied.add(move.get());
     }

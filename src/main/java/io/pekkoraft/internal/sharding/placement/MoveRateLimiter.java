@@ -6,36 +6,65 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits the rate at which moves from or to each store begin, so that moves take only a small part
- * of a node's processor and disk time. All times are in nanoseconds and must come from the same
- * clock.
+ * Limits the rate at which moves begin, so that they take only a small part of the nodes' processor
+ * and disk time. Each store takes part in one new move per move interval, and a new store first
+ * waits for its warm-up. The placement driver begins moves in planning rounds, and the limiter
+ * spreads the moves of an interval evenly over these rounds.
+ *
+ * <p>All times are in nanoseconds and must come from the same clock.
  */
 final class MoveRateLimiter {
-  static final int UNLIMITED = Integer.MAX_VALUE;
+  /**
+   * The first move to a store costs the most, because its node loads the code of a peer then. So
+   * the first moves to new stores are spread over this number of move intervals.
+   */
+  private static final int FIRST_MOVE_SPREAD = 4;
 
+  private final Settings settings;
   private final long intervalNanos;
 
   /** The earliest time of the next move of each store, by the store's number. */
   private final Map<Integer, Long> nextMoveAt = new HashMap<>();
 
   /**
-   * @param interval the average time between two moves of a store; zero for no limit
+   * @param moveInterval the average time between two moves of a store; zero for no limit
+   * @param warmUp the minimum time between the addition of a store and its first move
+   * @param roundInterval the time between two planning rounds while replicas move
    */
-  MoveRateLimiter(Duration interval) {
-    this.intervalNanos = interval.toNanos();
+  record Settings(Duration moveInterval, Duration warmUp, Duration roundInterval) {}
+
+  MoveRateLimiter(Settings settings) {
+    this.settings = settings;
+    this.intervalNanos = settings.moveInterval().toNanos();
   }
 
-  /** The number of moves of a store that may begin now: 0, 1 or {@link #UNLIMITED}. */
-  int allowedMoves(int store, long now) {
-    if (now - nextMoveAt.getOrDefault(store, now) < 0) {
-      return 0;
+  /**
+   * The limits for a planning round that starts from the given table. A store that the round adds
+   * to the table gets no move, because its warm-up has not begun.
+   */
+  MoveLimits limits(PlacementTable table, long now) {
+    var perStore = intervalNanos == 0 ? Integer.MAX_VALUE : 1;
+    return new MoveLimits(
+        movesPerRound(table.stores().size()),
+        store -> table.stores().containsKey(store) && isDue(store, now) ? perStore : 0);
+  }
+
+  private int movesPerRound(int stores) {
+    if (intervalNanos == 0) {
+      return Integer.MAX_VALUE;
     }
-    return intervalNanos == 0 ? UNLIMITED : 1;
+    var movesPerInterval = stores / 2.0; // Each move involves two stores.
+    return (int) Math.ceil(movesPerInterval * settings.roundInterval().toNanos() / intervalNanos);
   }
 
-  /** Allows no move of a store before the given time. */
-  void delayUntil(int store, long time) {
-    nextMoveAt.merge(store, time, (known, given) -> known - given > 0 ? known : given);
+  private boolean isDue(int store, long now) {
+    return now - nextMoveAt.getOrDefault(store, now) >= 0;
+  }
+
+  /** Starts the warm-up of a store that was added to the table. */
+  void storeAdded(int store, long now) {
+    var offset = store % FIRST_MOVE_SPREAD * intervalNanos;
+    delayUntil(store, now + settings.warmUp().toNanos() + offset);
   }
 
   /** Starts the next interval of the move's two stores. */
@@ -45,14 +74,18 @@ final class MoveRateLimiter {
   }
 
   /**
-   * Starts the next interval of a store. The placement driver begins moves only at its ticks, so
-   * most moves begin a little late. If a move is less than one interval late, the next interval
-   * starts when the move was due. Otherwise these delays would add up and lower the rate.
+   * Starts the next interval of a store. Moves begin only in planning rounds, so most of them begin
+   * a little late. If a move is less than one interval late, the next interval starts when the move
+   * was due. Otherwise these delays would add up and lower the rate.
    */
   private void startInterval(int store, long now) {
     var dueAt = nextMoveAt.getOrDefault(store, now);
     var delay = now - dueAt;
     var start = delay >= 0 && delay < intervalNanos ? dueAt : now;
     delayUntil(store, start + intervalNanos);
+  }
+
+  private void delayUntil(int store, long time) {
+    nextMoveAt.merge(store, time, (known, given) -> known - given > 0 ? known : given);
   }
 }

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -37,10 +38,16 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
-   * While replicas move, the limit is one transfer per tick.
+   * The time between two planning rounds while replicas move. Frequent rounds with few moves each
+   * delay requests less than many moves that begin together. Otherwise there is one round per tick.
    */
-  private static final int MAX_TRANSFERS_PER_TICK = 4;
+  private static final Duration ROUND_INTERVAL = TICK_INTERVAL.dividedBy(2);
+
+  /**
+   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
+   * While replicas move, the limit is one transfer per round.
+   */
+  private static final int MAX_TRANSFERS_PER_ROUND = 4;
 
   /**
    * How long a driver runs before it refuses a node that joined earlier and has the data of another
@@ -49,6 +56,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration REFUSE_OLDER_NODE_AFTER = Duration.ofSeconds(5);
 
   private final Setup setup;
+  private final TimerScheduler<Message> timers;
   private final String self;
   private final ActorRef<Report> reportAdapter;
   private final ClusterObserver observer = new ClusterObserver();
@@ -69,13 +77,14 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   private final ThrottledLog throttledLog;
   private final MoveRateLimiter rateLimiter;
+  private final TableAnnouncements announcements = new TableAnnouncements();
 
   /** The moves that have a step in progress. */
   private final Set<Move> runningMoves = new HashSet<>();
 
   /**
-   * The moves that have ended but are still in the table. They are removed at the next tick, so
-   * that the table changes, and each node saves it, at most once per tick.
+   * The moves that have ended but are still in the table. The next planning round removes them, so
+   * that the table changes at most once per round.
    */
   private final Map<Move, ReplicaMove.StepResult> endedMoves = new HashMap<>();
 
@@ -92,6 +101,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   sealed interface Message {}
 
   private record Tick() implements Message {}
+
+  /** The planning round between two ticks. */
+  private record ExtraRound() implements Message {}
 
   private record ReportReceived(Report report) implements Message {}
 
@@ -117,11 +129,15 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     super(context);
     context.setLoggerName(PlacementDriver.class);
     this.setup = setup;
+    this.timers = timers;
     this.self = NodeDirectory.nameOf(Cluster.get(context.getSystem()).selfMember().uniqueAddress());
     this.throttledLog =
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
-    this.rateLimiter = new MoveRateLimiter(setup.settings().moveInterval());
+    this.rateLimiter =
+        new MoveRateLimiter(
+            new MoveRateLimiter.Settings(
+                setup.settings().moveInterval(), setup.settings().warmUp(), ROUND_INTERVAL));
     this.reportAdapter = context.messageAdapter(Report.class, ReportReceived::new);
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
   }
@@ -135,6 +151,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
+        .onMessage(ExtraRound.class, round -> onExtraRound())
         .onMessage(ReportReceived.class, this::onReport)
         .onMessage(TableResult.class, this::onTableResult)
         .onMessage(MoveStepEnded.class, this::onMoveStepEnded)
@@ -142,7 +159,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         .build();
   }
 
-  /** Requests the nodes' reports, and reads the table, which an operator may have changed. */
+  /**
+   * Requests the nodes' reports and reads the table, which an operator may have changed. A planning
+   * round follows when the table has been read.
+   */
   private Behavior<Message> onTick() {
     throttledLog.warnIfLasting(
         Topic.TABLE,
@@ -152,6 +172,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                     + " If nodes are down, start them. Cause: "
                     + reason));
     reachableMembers().forEach(member -> send(member, new GetReport(reportAdapter)));
+    if (table.filter(known -> !known.moves().isEmpty()).isPresent()) {
+      continueMoves();
+      timers.startSingleTimer(new ExtraRound(), ROUND_INTERVAL);
+    }
     hasPlannedThisTick = false;
     if (!isAwaitingTable) {
       awaitTable(
@@ -163,6 +187,14 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                       stored
                           .map(CompletableFuture::completedStage)
                           .orElseGet(this::storeFirstTable)));
+    }
+    return this;
+  }
+
+  private Behavior<Message> onExtraRound() {
+    continueMoves();
+    if (!isAwaitingTable && tableFailure.isEmpty()) {
+      plan();
     }
     return this;
   }
@@ -192,46 +224,65 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     var next = stored.table().get();
     if (!table.equals(stored.table())) {
       logStoreChanges(next);
+      announce(next);
       table = stored.table();
       endedMoves.keySet().retainAll(next.moves());
-      announce(next);
     }
     if (!hasPlannedThisTick) {
       hasPlannedThisTick = true;
       plan();
     }
-    next.moves().forEach(this::continueMove);
     return this;
   }
 
-  /** A node that misses the announcement gets the table after its next report. */
+  /**
+   * Sends a changed table to this node and to the nodes that need it at once. The other nodes get
+   * it after a later report.
+   */
   private void announce(PlacementTable next) {
-    reachableMembers().stream()
-        .filter(member -> observer.hasReportedFromSameCluster(next, member.name()))
-        .forEach(member -> send(member, new TableChanged(next)));
+    var urgentNodes =
+        table
+            .flatMap(previous -> TableAnnouncements.urgentStores(previous, next))
+            .map(this::nodesOf);
+    for (var member : reachableMembers()) {
+      var isUrgent =
+          member.name().equals(self)
+              || urgentNodes.map(nodes -> nodes.contains(member.address())).orElse(true);
+      if (isUrgent && observer.hasReportedFromSameCluster(next, member.name())) {
+        sendTable(member, next);
+      }
+    }
   }
 
-  /** Stores the next table, if anything has to change, and begins leadership transfers. */
+  private List<Address> nodesOf(Set<Integer> stores) {
+    return stores.stream()
+        .flatMap(store -> setup.placementView().nodeOf(PlacementTable.peerOn(store)).stream())
+        .toList();
+  }
+
+  private void sendTable(ClusterMember member, PlacementTable latest) {
+    announcements.recordSent(member.name(), System.nanoTime());
+    send(member, new TableChanged(latest));
+  }
+
+  /**
+   * Runs a planning round: stores the next table if anything has to change, and begins leadership
+   * transfers.
+   */
   private void plan() {
     var now = System.nanoTime();
     var current = withoutEndedMoves(table.get());
     var observation = observer.observe(current, directory(), now);
-    var next = rules().next(current, observation, store -> allowedMoves(store, now));
+    var next = rules().next(current, observation, rateLimiter.limits(current, now));
     next.stores().keySet().stream()
         .filter(store -> !current.stores().containsKey(store))
-        .forEach(store -> rateLimiter.delayUntil(store, now + setup.settings().warmUp().toNanos()));
-    next.moves().stream()
-        .filter(move -> !current.moves().contains(move))
-        .forEach(move -> rateLimiter.moveBegan(move, now));
+        .forEach(store -> rateLimiter.storeAdded(store, now));
+    var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
+    newMoves.forEach(move -> rateLimiter.moveBegan(move, now));
     if (!next.equals(table.get())) {
       awaitTable(setup.placement().store(next.withVersion(current.version() + 1)));
     }
     balanceLeaders(next, observation.leaders(), now);
-  }
-
-  /** A store that is not in the table yet gets no moves, because its warm-up has not begun. */
-  private int allowedMoves(int store, long now) {
-    return table.get().stores().containsKey(store) ? rateLimiter.allowedMoves(store, now) : 0;
   }
 
   private PlacementTable withoutEndedMoves(PlacementTable current) {
@@ -277,12 +328,13 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     observer.recordReport(report, System.nanoTime());
     table
         .filter(known -> !report.knows(known))
+        .filter(known -> announcements.isDue(report.member(), System.nanoTime()))
         .filter(known -> !report.isFromOtherCluster(known) || mayRefuse(report.member()))
         .ifPresent(
             known ->
                 reachableMembers().stream()
                     .filter(member -> member.name().equals(report.member()))
-                    .forEach(member -> send(member, new TableChanged(known))));
+                    .forEach(member -> sendTable(member, known)));
     return this;
   }
 
@@ -310,6 +362,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   // Moves.
+
+  /** Begins the next step of each move that is waiting. */
+  private void continueMoves() {
+    table.get().moves().forEach(this::continueMove);
+  }
 
   private void continueMove(Move move) {
     if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
@@ -347,7 +404,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private void balanceLeaders(PlacementTable current, Map<String, Integer> leaders, long now) {
     if (setup.settings().balanceLeaders() && !current.paused()) {
       new LeaderPlanner(current, observer.presentFor(setup.settings().warmUp(), now), leaders)
-          .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_TICK : 1)
+          .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
           .forEach(this::transfer);
     }
   }

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -61,11 +60,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
    * The next table; equal to {@code table} if nothing has to change. The caller increases the
    * version.
-   *
-   * @param allowedMoves see {@link MovePlanner#next}
    */
-  PlacementTable next(
-      PlacementTable table, Observation observation, IntUnaryOperator allowedMoves) {
+  PlacementTable next(PlacementTable table, Observation observation, MoveLimits limits) {
     var next = withPresentStores(table, observation.stores());
     next = withLostStores(next, observation.away());
     next = withoutDeparted(next, observation.departed());
@@ -76,7 +72,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
         : next.withMoves(
             new MovePlanner(next, available, movesPerStore)
                 .withLeaders(observation.leaders(), observation.types().keySet())
-                .next(allowedMoves));
+                .next(limits));
   }
 
   /** The numbers of the given stores. Stores that are not in the table are omitted. */
@@ -107,7 +103,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
                     store.getValue().state() == StoreState.UP && available.contains(store.getKey()))
         && new MovePlanner(table, available, 1)
             .withLeaders(leaders, Set.of())
-            .next(store -> 1)
+            .next(MoveLimits.UNLIMITED)
             .isEmpty();
   }
 

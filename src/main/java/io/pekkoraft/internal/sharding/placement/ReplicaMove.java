@@ -96,6 +96,6 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     if (members.configuration().contains(from())) {
       change = change.remove(from());
     }
-    return admin().changeMembership(change).thenApply(changed -> StepResult.CONTINUE);
+    return admin().changeMembership(change).thenApply(committed -> StepResult.COMPLETED);
   }
 }

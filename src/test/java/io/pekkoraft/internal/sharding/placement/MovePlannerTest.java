@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class MovePlannerTest {
   private static final int HIGH_LIMIT = 1000;
-  private static final IntUnaryOperator NO_RATE_LIMIT = store -> MoveRateLimiter.UNLIMITED;
+  private static final MoveLimits NO_MOVES = new MoveLimits(0, store -> 0);
 
   /**
    * A table with one store for each element of {@code zones}, and with an entity type whose groups
@@ -40,7 +39,7 @@ class MovePlannerTest {
   }
 
   private static List<Move> moves(PlacementTable table) {
-    return new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(NO_RATE_LIMIT);
+    return new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(MoveLimits.UNLIMITED);
   }
 
   private static PlacementTable afterAllMoves(PlacementTable table) {
@@ -109,10 +108,10 @@ class MovePlannerTest {
   @DisplayName("a store takes part in a limited number of moves at a time")
   void limitsConcurrentMoves() {
     var table = table(16, 3, "", "", "", "");
-    var moves = new MovePlanner(table, table.stores().keySet(), 2).next(NO_RATE_LIMIT);
+    var moves = new MovePlanner(table, table.stores().keySet(), 2).next(MoveLimits.UNLIMITED);
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
     var inProgress = table.withMoves(moves);
-    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next(NO_RATE_LIMIT))
+    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next(MoveLimits.UNLIMITED))
         .isEmpty();
   }
 
@@ -152,7 +151,7 @@ class MovePlannerTest {
     assertThat(afterAllMoves(draining).groupsOn(2)).isEmpty();
 
     var lost = table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var moves = new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(NO_RATE_LIMIT);
+    var moves = new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(MoveLimits.UNLIMITED);
     assertThat(moves).isNotEmpty().allMatch(move -> move.from() == 2);
   }
 
@@ -163,13 +162,14 @@ class MovePlannerTest {
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
     var planned = moves(draining);
     assertThat(planned).hasSizeGreaterThan(1);
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 0))
-        .isEmpty();
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(store -> 1))
+    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(NO_MOVES)).isEmpty();
+    assertThat(
+            new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT)
+                .next(new MoveLimits(1, store -> HIGH_LIMIT)))
         .containsExactly(planned.get(0));
 
     var lost = draining.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(store -> 0))
+    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(NO_MOVES))
         .hasSameSizeAs(planned);
   }
 
@@ -181,21 +181,29 @@ class MovePlannerTest {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
     var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(plannerWithoutStore2(draining).withLeaders(Map.of(), started).next(NO_RATE_LIMIT))
+    assertThat(
+            plannerWithoutStore2(draining)
+                .withLeaders(Map.of(), started)
+                .next(MoveLimits.UNLIMITED))
         .isEmpty();
 
     var lost = table.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(NO_RATE_LIMIT))
+    assertThat(
+            plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(MoveLimits.UNLIMITED))
         .isEmpty();
-    var moves = plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(NO_RATE_LIMIT);
+    var moves =
+        plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(MoveLimits.UNLIMITED);
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
     var inProgress = lost.withMoves(moves);
-    assertThat(plannerWithoutStore2(inProgress).withLeaders(Map.of(), started).next(NO_RATE_LIMIT))
+    assertThat(
+            plannerWithoutStore2(inProgress)
+                .withLeaders(Map.of(), started)
+                .next(MoveLimits.UNLIMITED))
         .isNotEmpty();
     assertThat(
             plannerWithoutStore2(inProgress)
                 .withLeaders(SamplePlacement.leadersOf(lost), started)
-                .next(NO_RATE_LIMIT))
+                .next(MoveLimits.UNLIMITED))
         .isEmpty();
   }
 
@@ -206,7 +214,7 @@ class MovePlannerTest {
 
     var moves =
         new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
-            .next(store -> store == 4 ? 0 : 1);
+            .next(new MoveLimits(HIGH_LIMIT, store -> store == 4 ? 0 : 1));
 
     assertThat(moves).extracting(Move::to).containsExactlyInAnyOrder(5, 6);
   }
@@ -221,7 +229,7 @@ class MovePlannerTest {
     var moves =
         new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
             .withLeaders(leaders, Set.of("Show"))
-            .next(NO_RATE_LIMIT);
+            .next(MoveLimits.UNLIMITED);
 
     assertThat(moves).hasSize(9).noneMatch(move -> leaders.get(move.group()) == move.from());
   }
@@ -235,7 +243,7 @@ class MovePlannerTest {
   @DisplayName("while a store of a group is away, no other replica of that group is moved")
   void awayStore() {
     var table = table(16, 3, "", "", "", "", "", "");
-    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next(NO_RATE_LIMIT))
+    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next(MoveLimits.UNLIMITED))
         .isEmpty();
   }
 

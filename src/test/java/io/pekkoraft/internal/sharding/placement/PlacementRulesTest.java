@@ -31,7 +31,7 @@ class PlacementRulesTest {
     return RULES.next(
         table,
         new Observation(present, types, away, away.keySet(), SamplePlacement.leadersOf(table)),
-        store -> MoveRateLimiter.UNLIMITED);
+        MoveLimits.UNLIMITED);
   }
 
   private static PlacementTable fourStores() {

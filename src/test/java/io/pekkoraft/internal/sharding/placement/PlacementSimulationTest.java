@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates the placement driver. Each step represents one second. */
 class PlacementSimulationTest {
+  private static final Duration STEP = Duration.ofSeconds(1);
   private static final int GROUPS = 500;
   private static final int REPLICAS = 3;
   private static final int STEPS_PER_MOVE = 3;
@@ -32,7 +33,8 @@ class PlacementSimulationTest {
   private static final int MAX_STEPS = 300;
 
   private final PlacementRules rules = new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), 2);
-  private final MoveRateLimiter rateLimiter = new MoveRateLimiter(Duration.ofSeconds(1));
+  private final MoveRateLimiter rateLimiter =
+      new MoveRateLimiter(new MoveRateLimiter.Settings(STEP, Duration.ZERO, STEP));
   private SplittableRandom random;
   private PlacementTable table;
 
@@ -88,7 +90,7 @@ class PlacementSimulationTest {
                 away,
                 away.keySet(),
                 leaders()),
-            store -> rateLimiter.allowedMoves(store, now));
+            rateLimiter.limits(table, now));
     for (var move : table.moves()) {
       if (completionSteps.putIfAbsent(move, step + STEPS_PER_MOVE) == null) {
         assertSafe(move);
