@@ -235,21 +235,21 @@ public record Configuration(
     }
     change.requireWellFormed();
     refuseIfAny(
-        ChangeRefused.Reason.ALREADY_MEMBER, "already a voter", change.voters(), voters::contains);
+        ChangeRefused.Reason.ALREADY_MEMBER, "already a voter", change.addedVoters(), voters::contains);
     refuseIfAny(
         ChangeRefused.Reason.ALREADY_MEMBER,
         "already a learner",
-        change.learners(),
+        change.addedLearners(),
         learners::contains);
     refuseIfAny(
         ChangeRefused.Reason.NO_SUCH_PEER,
         "not a member of the group",
         change.removed(),
         Predicate.not(this::contains));
-    var newVoters = union(voters, change.voters());
-    newVoters.removeAll(union(change.removed(), change.learners()));
-    var newLearners = union(learners, change.learners());
-    newLearners.removeAll(union(change.removed(), change.voters()));
+    var newVoters = union(voters, change.addedVoters());
+    newVoters.removeAll(union(change.removed(), change.addedLearners()));
+    var newLearners = union(learners, change.addedLearners());
+    newLearners.removeAll(union(change.removed(), change.addedVoters()));
     if (newVoters.isEmpty()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.NO_VOTER_LEFT,

@@ -10,23 +10,23 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One finding of an {@link Explanation}, available as record components and as a text. New versions
+ * One fact about a peer in an {@link Explanation}, available as record components and as a text. New versions
  * may add subtypes and record components: code that distinguishes the subtypes needs a default
  * branch.
  */
 public sealed interface Diagnostic {
   /**
-   * The finding as text. It continues a sentence that begins with the peer's name: {@code has known
+   * The diagnostic as text. It continues a sentence that begins with the peer's name: {@code has known
    * no leader for 1200 ms}.
    */
   String description();
 
-  /** Whether the finding prevents the peer from working correctly. */
+  /** Whether the diagnostic prevents the peer from working correctly. */
   default boolean isObstacle() {
     return true;
   }
 
-  // Findings of any peer.
+  // Diagnostics of any peer.
 
   /** A part of the replicated state is unavailable. The other parts are not affected. */
   record PartUnavailable(String part, String reason) implements Diagnostic {
@@ -70,22 +70,22 @@ public sealed interface Diagnostic {
   }
 
   /** The peer has not answered in time. */
-  record Unresponsive(Duration waited) implements Diagnostic {
+  record Unresponsive(Duration timeout) implements Diagnostic {
     @Override
     public String description() {
-      return "has not answered within " + millis(waited);
+      return "has not answered within " + millis(timeout);
     }
   }
 
   /**
    * The peer is still recovering from its journal and its latest snapshot.
    *
-   * @param since the time since the recovery began
+   * @param duration the time since the recovery began
    */
-  record Recovering(Duration since) implements Diagnostic {
+  record Recovering(Duration duration) implements Diagnostic {
     @Override
     public String description() {
-      return "has been reading its journal for " + millis(since);
+      return "has been reading its journal for " + millis(duration);
     }
   }
 
@@ -142,12 +142,12 @@ public sealed interface Diagnostic {
   /**
    * A write has been in progress for longer than {@code pekko-raft.leadership.disk-timeout}.
    *
-   * @param since the time since the write began
+   * @param duration the time since the write began
    */
-  record DiskStalled(Duration since) implements Diagnostic {
+  record DiskStalled(Duration duration) implements Diagnostic {
     @Override
     public String description() {
-      return "has been waiting for its disk for " + millis(since);
+      return "has been waiting for its disk for " + millis(duration);
     }
   }
 
@@ -188,15 +188,15 @@ public sealed interface Diagnostic {
    * further entries and tries again from time to time.
    *
    * @param index the committed entry that the peer cannot apply
-   * @param since the time since the first attempt
+   * @param duration the time since the first attempt
    */
-  record ApplyFailing(LogIndex index, String reason, Duration since) implements Diagnostic {
+  record ApplyFailing(LogIndex index, String reason, Duration duration) implements Diagnostic {
     @Override
     public String description() {
       return "has not been able to apply the entry at index "
           + index
           + " for "
-          + millis(since)
+          + millis(duration)
           + ", and applies nothing after it: "
           + reason;
     }
@@ -236,17 +236,17 @@ public sealed interface Diagnostic {
     }
   }
 
-  // Findings of a peer that does not lead.
+  // Diagnostics of a peer that does not lead.
 
   /**
    * The peer knows no leader.
    *
-   * @param since how long the peer has been without a leader
+   * @param duration how long the peer has been without a leader
    */
-  record NoLeader(Duration since) implements Diagnostic {
+  record NoLeader(Duration duration) implements Diagnostic {
     @Override
     public String description() {
-      return "has known no leader for " + millis(since);
+      return "has known no leader for " + millis(duration);
     }
   }
 
@@ -274,7 +274,7 @@ public sealed interface Diagnostic {
     }
   }
 
-  // Findings of a leader.
+  // Diagnostics of a leader.
 
   /**
    * Too few voters answer the leader, so it cannot commit anything.
@@ -368,12 +368,12 @@ public sealed interface Diagnostic {
   /**
    * A follower does not answer the leader. The leader still has a quorum without this follower.
    *
-   * @param since how long the follower has not answered
+   * @param duration how long the follower has not answered
    */
-  record FollowerSilent(PeerId follower, Duration since) implements Diagnostic {
+  record FollowerSilent(PeerId follower, Duration duration) implements Diagnostic {
     @Override
     public String description() {
-      return "has had no reply from " + follower + " for " + millis(since);
+      return "has had no reply from " + follower + " for " + millis(duration);
     }
 
     @Override

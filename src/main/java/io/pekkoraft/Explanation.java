@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
  *
  * @param role empty if the peer did not answer
  * @param term the current term of the peer; 0 if it is unknown
- * @param findings the peer's diagnostics; the {@linkplain Diagnostic#isObstacle obstacles} come
+ * @param diagnostics the facts about the peer's state; the {@linkplain Diagnostic#isObstacle obstacles} come
  *     first
  */
 public record Explanation(
@@ -17,30 +17,30 @@ public record Explanation(
     String group,
     Optional<RaftStatus.Role> role,
     Term term,
-    List<Diagnostic> findings) {
+    List<Diagnostic> diagnostics) {
   public Explanation {
-    findings =
-        findings.stream()
+    diagnostics =
+        diagnostics.stream()
             .sorted((a, b) -> Boolean.compare(b.isObstacle(), a.isObstacle()))
             .toList();
   }
 
   /**
-   * Whether the peer works correctly: no finding {@linkplain Diagnostic#isObstacle is an obstacle}.
+   * Whether the peer works correctly: no diagnostic {@linkplain Diagnostic#isObstacle is an obstacle}.
    * The group may continue to commit even if this is false. For example, a group whose peers'
    * {@linkplain Diagnostic.StateDiverged states have diverged} still commits, although its results
    * may be wrong.
    */
   public boolean isProgressing() {
-    return findings.stream().noneMatch(Diagnostic::isObstacle);
+    return diagnostics.stream().noneMatch(Diagnostic::isObstacle);
   }
 
-  /** The peer's name and role and all findings, as one line of text. */
+  /** The peer's name and role and all diagnostics, as one line of text. */
   public String description() {
     var name = role.map(known -> peer + " (" + known + ")").orElse(peer.value());
-    return findings.isEmpty()
+    return diagnostics.isEmpty()
         ? name + ": no problems found"
-        : findings.stream()
+        : diagnostics.stream()
             .map(Diagnostic::description)
             .collect(Collectors.joining("; ", name + " ", ""));
   }

@@ -12,27 +12,27 @@ import org.apache.pekko.annotation.InternalApi;
  * VersionedConfiguration#change} creates an empty change, and each method returns a copy that also
  * adds or removes the given peer: {@code members.change().add("p4").addLearner("p5").remove("p1")}.
  *
- * @param voters new voters, or learners that become voters
+ * @param addedVoters new voters, or learners that become voters
  * @param removed voters or learners that leave the group
- * @param learners new learners, or voters that become learners
- * @param from the version of the configuration that the change is based on. The leader refuses the
+ * @param addedLearners new learners, or voters that become learners
+ * @param baseVersion the version of the configuration that the change is based on. The leader refuses the
  *     change if its own configuration has another version
  */
 public record MembershipChange(
-    SortedSet<PeerId> voters,
+    SortedSet<PeerId> addedVoters,
     SortedSet<PeerId> removed,
-    SortedSet<PeerId> learners,
-    LogIndex from) {
+    SortedSet<PeerId> addedLearners,
+    LogIndex baseVersion) {
   @InternalApi
   public MembershipChange {
-    voters = PeerId.sorted(voters);
+    addedVoters = PeerId.sorted(addedVoters);
     removed = PeerId.sorted(removed);
-    learners = PeerId.sorted(learners);
+    addedLearners = PeerId.sorted(addedLearners);
   }
 
   /** Adds a new peer as a voter, or promotes a learner to a voter. */
   public MembershipChange add(PeerId peer) {
-    return new MembershipChange(with(voters, peer), removed, learners, from);
+    return new MembershipChange(with(addedVoters, peer), removed, addedLearners, baseVersion);
   }
 
   /** Adds a new peer as a voter, or promotes a learner to a voter. */
@@ -42,7 +42,7 @@ public record MembershipChange(
 
   /** Adds a new peer as a learner, or demotes a voter to a learner. A learner does not vote. */
   public MembershipChange addLearner(PeerId peer) {
-    return new MembershipChange(voters, removed, with(learners, peer), from);
+    return new MembershipChange(addedVoters, removed, with(addedLearners, peer), baseVersion);
   }
 
   /** Adds a new peer as a learner, or demotes a voter to a learner. A learner does not vote. */
@@ -52,7 +52,7 @@ public record MembershipChange(
 
   /** Removes a voter or a learner from the group. */
   public MembershipChange remove(PeerId peer) {
-    return new MembershipChange(voters, with(removed, peer), learners, from);
+    return new MembershipChange(addedVoters, with(removed, peer), addedLearners, baseVersion);
   }
 
   /** Removes a voter or a learner from the group. */
@@ -70,7 +70,7 @@ public record MembershipChange(
   /** Throws {@link ChangeRefused} if the change names no peer, or names a peer more than once. */
   void requireWellFormed() {
     var named = new TreeSet<PeerId>();
-    Stream.of(voters, removed, learners)
+    Stream.of(addedVoters, removed, addedLearners)
         .flatMap(SortedSet::stream)
         .forEach(
             peer -> {

@@ -62,9 +62,9 @@ public sealed interface RaftEvent {
    * thesis §6.2).
    *
    * @param silent the voters that did not answer
-   * @param since the time since a quorum last answered
+   * @param timeWithoutQuorum the time since a quorum last answered
    */
-  record QuorumLost(String group, PeerId peer, Term term, SortedSet<PeerId> silent, Duration since)
+  record QuorumLost(String group, PeerId peer, Term term, SortedSet<PeerId> silent, Duration timeWithoutQuorum)
       implements RaftEvent {
     public QuorumLost {
       silent = PeerId.sorted(silent);
@@ -77,7 +77,7 @@ public sealed interface RaftEvent {
           "steps down in term %s: no quorum has answered for %d ms; no reply from %s. Check that"
               + " these peers are running and reachable",
           term,
-          since.toMillis(),
+          timeWithoutQuorum.toMillis(),
           silent);
     }
 
@@ -90,16 +90,16 @@ public sealed interface RaftEvent {
   /**
    * The peer knows a leader again, after it stepped down with {@link QuorumLost}.
    *
-   * @param after the time since a quorum last answered this peer while it was the leader
+   * @param timeWithoutQuorum the time since a quorum last answered this peer while it was the leader
    */
-  record QuorumRegained(String group, PeerId peer, Term term, PeerId leader, Duration after)
+  record QuorumRegained(String group, PeerId peer, Term term, PeerId leader, Duration timeWithoutQuorum)
       implements RaftEvent {
     @Override
     public String description() {
       return String.format(
           Locale.ROOT,
           "has a leader again after %d ms: %s in term %s",
-          after.toMillis(),
+          timeWithoutQuorum.toMillis(),
           leader,
           term);
     }
@@ -250,9 +250,9 @@ public sealed interface RaftEvent {
    * disk or was started with another data directory. It neither votes nor leads until it is started
    * with its former data, or is removed from the group and added again.
    *
-   * @param by the peer that has reported the other incarnation
+   * @param reporter the peer that has reported the other incarnation
    */
-  record IncarnationMismatch(String group, PeerId peer, PeerId by) implements RaftEvent {
+  record IncarnationMismatch(String group, PeerId peer, PeerId reporter) implements RaftEvent {
     @Override
     public String description() {
       return String.format(
@@ -260,7 +260,7 @@ public sealed interface RaftEvent {
           "has lost its disk or was started with another data directory: %s has recorded another"
               + " incarnation for it. It neither votes nor leads. Restart it with its former data"
               + " directory; if that is lost, remove it from the group and add it again",
-          by);
+          reporter);
     }
 
     @Override
@@ -340,7 +340,7 @@ public sealed interface RaftEvent {
   /**
    * A follower and the leader have different states after the same entries ({@code
    * pekko-raft.monitoring.state-check}). Published by the leader. While the states differ, the
-   * leader's {@link Explanation} contains this finding and what to do about it.
+   * leader's {@link Explanation} contains this diagnostic and what to do about it.
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0
    * @param differentAt the first index at which the states are known to differ
@@ -384,12 +384,12 @@ public sealed interface RaftEvent {
    * A write of the peer has been in progress for longer than {@code
    * pekko-raft.leadership.disk-timeout}.
    *
-   * @param since how long the write has been in progress
+   * @param duration how long the write has been in progress
    */
-  record DiskStalled(String group, PeerId peer, Duration since) implements RaftEvent {
+  record DiskStalled(String group, PeerId peer, Duration duration) implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.DiskStalled(since).description()
+      return new Diagnostic.DiskStalled(duration).description()
           + ". Check the disk for other load and for errors";
     }
 
@@ -402,15 +402,15 @@ public sealed interface RaftEvent {
   /**
    * The write that {@link DiskStalled} reported has ended.
    *
-   * @param after how long the write took
+   * @param duration how long the write took
    */
-  record DiskRecovered(String group, PeerId peer, Duration after) implements RaftEvent {
+  record DiskRecovered(String group, PeerId peer, Duration duration) implements RaftEvent {
     @Override
     public String description() {
       return String.format(
           Locale.ROOT,
           "no longer waits for its disk: the stalled write took %d ms",
-          after.toMillis());
+          duration.toMillis());
     }
   }
 
@@ -484,14 +484,14 @@ public sealed interface RaftEvent {
   /**
    * The entry that {@link ApplyFailed} reported has been applied or skipped.
    *
-   * @param after the time since the peer first failed to apply it
+   * @param duration the time since the peer first failed to apply it
    */
-  record ApplyResumed(String group, PeerId peer, LogIndex index, Duration after)
+  record ApplyResumed(String group, PeerId peer, LogIndex index, Duration duration)
       implements RaftEvent {
     @Override
     public String description() {
       return "applies entries again after "
-          + after.toMillis()
+          + duration.toMillis()
           + " ms: the entry at index "
           + index
           + " was applied or skipped";

@@ -32,28 +32,28 @@ public sealed interface ReadConsistency {
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code atMost} ago. Any peer can answer; if
-   * its state may be older than {@code atMost}, the peer first asks its leader for the commit
+   * Sees every write that was acknowledged more than {@code maxStaleness} ago. Any peer can answer; if
+   * its state may be older than {@code maxStaleness}, the peer first asks its leader for the commit
    * index.
    *
-   * @param atMost from 0 to 36500 days
+   * @param maxStaleness from 0 to 36500 days
    */
-  record Stale(Duration atMost) implements ReadConsistency {
+  record Stale(Duration maxStaleness) implements ReadConsistency {
     /** 100 years, so that the duration in nanoseconds fits into a {@code long} (292 years). */
     private static final Duration MAX_STALENESS = Duration.ofDays(36_500);
 
     public Stale {
-      Objects.requireNonNull(atMost, "atMost must not be null");
-      if (atMost.isNegative()) {
+      Objects.requireNonNull(maxStaleness, "maxStaleness must not be null");
+      if (maxStaleness.isNegative()) {
         throw new IllegalArgumentException(
-            "atMost must not be negative, but was " + SettingsReader.text(atMost) + ".");
+            "maxStaleness must not be negative, but was " + SettingsReader.text(maxStaleness) + ".");
       }
-      if (atMost.compareTo(MAX_STALENESS) > 0) {
+      if (maxStaleness.compareTo(MAX_STALENESS) > 0) {
         throw new IllegalArgumentException(
-            "atMost must not be longer than "
+            "maxStaleness must not be longer than "
                 + MAX_STALENESS.toDays()
                 + " days, but was "
-                + atMost
+                + maxStaleness
                 + ".");
       }
     }
@@ -89,8 +89,8 @@ public sealed interface ReadConsistency {
     return new Follower();
   }
 
-  static ReadConsistency stale(Duration atMost) {
-    return new Stale(atMost);
+  static ReadConsistency stale(Duration maxStaleness) {
+    return new Stale(maxStaleness);
   }
 
   static ReadConsistency session() {

@@ -68,7 +68,7 @@ class ApplicationErrorTest {
   }
 
   private static Optional<Diagnostic.ApplyFailing> applyFailure(Explanation explanation) {
-    return explanation.findings().stream()
+    return explanation.diagnostics().stream()
         .filter(Diagnostic.ApplyFailing.class::isInstance)
         .map(Diagnostic.ApplyFailing.class::cast)
         .findFirst();

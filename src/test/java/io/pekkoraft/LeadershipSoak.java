@@ -317,7 +317,7 @@ public final class LeadershipSoak {
       System.out.println("follows " + changed.term());
     } else if (event instanceof QuorumLost lost) {
       System.out.println(
-          "lost " + lost.term() + " " + lost.silent() + " silent for " + lost.since());
+          "lost " + lost.term() + " " + lost.silent() + " silent for " + lost.timeWithoutQuorum());
     }
   }
 

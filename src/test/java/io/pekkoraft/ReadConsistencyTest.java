@@ -19,6 +19,6 @@ class ReadConsistencyTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("longer than 36500 days, but was PT2562047788015215H30M7S.");
     var longest = (Stale) ReadConsistency.stale(Duration.ofDays(36_500));
-    assertThat(longest.atMost().toNanos()).isPositive();
+    assertThat(longest.maxStaleness().toNanos()).isPositive();
   }
 }

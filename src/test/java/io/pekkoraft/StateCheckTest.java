@@ -87,7 +87,7 @@ class StateCheckTest {
     assertThat(event.description()).contains("has a different state than", "different versions");
     assertThat(event.equalAt()).isLessThanOrEqualTo(event.differentAt());
     var explained = await(group.admin().explain()).get(event.peer());
-    assertThat(explained.findings()).hasAtLeastOneElementOfType(Diagnostic.StateDiverged.class);
+    assertThat(explained.diagnostics()).hasAtLeastOneElementOfType(Diagnostic.StateDiverged.class);
 
     // A leader that is elected later detects the divergence again.
     await(group.admin().transferLeadership(event.follower()));

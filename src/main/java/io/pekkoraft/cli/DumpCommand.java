@@ -127,7 +127,7 @@ final class DumpCommand implements Callable<Integer> {
             "is created as incarnation " + created.incarnation(),
             object().put("incarnation", created.incarnation().toString()));
       } else if (event instanceof StoreEvent.IncarnationMismatch incarnationMismatch) {
-        var id = incarnationMismatch.by().toString();
+        var id = incarnationMismatch.reportingGroup().toString();
         print(
             "incarnation-mismatch",
             "incarnation mismatch: group " + id + " knows this peer under another incarnation",
@@ -142,7 +142,7 @@ final class DumpCommand implements Callable<Integer> {
             "is the only peer of the new group "
                 + id
                 + ", with its data from group "
-                + forced.identity().former(),
+                + forced.identity().formerGroup(),
             object().put("id", id));
       } else if (event instanceof StoreEvent.TermStarted started) {
         var term = started.term().value();

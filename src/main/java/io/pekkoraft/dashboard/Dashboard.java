@@ -8,6 +8,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.pekko.NotUsed;
@@ -33,20 +34,22 @@ public final class Dashboard {
 
   private Dashboard() {}
 
-  /**
-   * Other routes of the server that the page can use.
-   *
-   * @param keyValue whether the server has {@code /kv/{key}}
-   * @param peerControls whether the server has {@code /demo/peers/{id}/stop}, {@code start}, {@code
-   *     restart}, {@code isolate} and {@code heal}
-   */
-  public record Features(boolean keyValue, boolean peerControls) {}
+  /** Other routes of the server that the page can use. */
+  public enum Feature {
+    /** The server has {@code /kv/{key}}. */
+    KEY_VALUE,
+    /**
+     * The server has {@code /demo/peers/{id}/stop}, {@code start}, {@code restart}, {@code isolate}
+     * and {@code heal}.
+     */
+    PEER_CONTROLS
+  }
 
   /** The dependencies of a {@link GroupObserver}. */
   record Setup(
       RaftGroup group,
       String name,
-      Features features,
+      Set<Feature> features,
       RaftSettings raft,
       DashboardSettings settings) {}
 
@@ -63,10 +66,10 @@ public final class Dashboard {
       ActorSystem<?> system,
       String name,
       RaftGroup group,
-      Features features,
+      Set<Feature> features,
       Function<Object, Optional<String>> label) {
     var settings = DashboardSettings.create(system.settings().config());
-    var setup = new Setup(group, name, features, RaftSettings.create(system), settings);
+    var setup = new Setup(group, name, Set.copyOf(features), RaftSettings.create(system), settings);
     var labels = new EntryLabels(SerializationExtension.get(system), label);
     var observer =
         system.systemActorOf(

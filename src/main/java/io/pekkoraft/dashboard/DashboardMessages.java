@@ -9,6 +9,7 @@ import io.pekkoraft.RaftEvent.ConfigurationChanged;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.http.RaftJson;
+import java.util.Set;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
@@ -22,12 +23,12 @@ final class DashboardMessages {
    * The first message to a page: the group name, the features and the settings that the page needs.
    */
   static ServerSentEvent hello(
-      String group, Dashboard.Features features, RaftSettings raft, DashboardSettings settings) {
+      String group, Set<Dashboard.Feature> features, RaftSettings raft, DashboardSettings settings) {
     var json =
         JSON.objectNode()
             .put("group", group)
-            .put("keyValue", features.keyValue())
-            .put("peerControls", features.peerControls())
+            .put("keyValue", features.contains(Dashboard.Feature.KEY_VALUE))
+            .put("peerControls", features.contains(Dashboard.Feature.PEER_CONTROLS))
             .put("heartbeatMillis", raft.heartbeatInterval().toMillis())
             .put("logEntries", settings.logEntries())
             .put("samplesMillis", settings.messagesInterval().toMillis());

@@ -22,14 +22,14 @@ import java.util.SortedSet;
  * The states of the peers of a group, as JSON. Times are in milliseconds, except for the latencies
  * of batches, which are in microseconds.
  *
- * @param at the time of this update, in milliseconds since 1970
+ * @param timestampMillis the time of this update, in milliseconds since 1970
  * @param isolated the peers that fault injection has disconnected from the others
  * @param batchLatencies the latencies of the batches of entries that were applied since the
  *     previous update
  */
 record GroupStateJson(
     String group,
-    long at,
+    long timestampMillis,
     Collection<PeerView> peerViews,
     SortedSet<PeerId> isolated,
     MessageSampler.BatchLatencies batchLatencies) {
@@ -44,7 +44,7 @@ record GroupStateJson(
   }
 
   ObjectNode json(EntryLabels labels) {
-    var json = JSON.objectNode().put("group", group).put("at", at);
+    var json = JSON.objectNode().put("group", group).put("at", timestampMillis);
     var leader = leader();
     json.put("leader", leader.map(status -> status.id().value()).orElse(null));
     var added = new HashSet<LogPosition>();
@@ -103,9 +103,9 @@ record GroupStateJson(
         .electionTimeout()
         .ifPresent(
             countdown ->
-                peer.putObject("wait")
-                    .put("left", countdown.remaining().toMillis())
-                    .put("whole", countdown.total().toMillis()));
+                peer.putObject("electionTimer")
+                    .put("remainingMillis", countdown.remaining().toMillis())
+                    .put("totalMillis", countdown.total().toMillis()));
     details.snapshot().ifPresent(position -> peer.put("snapshot", position.index().value()));
     peer.put("tailFirst", details.first().value());
     var terms = peer.putArray("tail");

@@ -127,8 +127,8 @@ final class GroupsRoute extends AllDirectives {
     } else {
       group.putNull("lag");
     }
-    var here = group.putArray("here");
-    peers.stream().map(RaftStatus::id).sorted().forEach(id -> here.add(id.value()));
+    var localPeers = group.putArray("localPeers");
+    peers.stream().map(RaftStatus::id).sorted().forEach(id -> localPeers.add(id.value()));
   }
 
   /** The number of entries that the slowest follower has not acknowledged. */

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -155,7 +156,7 @@ public final class Demo {
      * @param name the name of {@code group}, whose peers all run in {@code system}
      */
     static Route of(ActorSystem<?> system, String name, RaftGroup group) {
-      var features = new Dashboard.Features(/* keyValue= */ true, /* peerControls= */ true);
+      var features = Set.of(Dashboard.Feature.KEY_VALUE, Dashboard.Feature.PEER_CONTROLS);
       return Directives.concat(
           KeyValueRoute.of(group),
           RaftRoutes.of(group, group.admin()::spawnPeer),

@@ -9,7 +9,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.demo.IdempotentKeyValue.State;
 import io.pekkoraft.demo.KeyValue.Get;
 import io.pekkoraft.demo.KeyValue.KeyReused;
-import io.pekkoraft.demo.KeyValue.Once;
+import io.pekkoraft.demo.KeyValue.IdempotentWrite;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
 import io.pekkoraft.demo.KeyValue.Result;
@@ -48,7 +48,7 @@ public final class IdempotentKeyValue extends StateMachine<State> {
   @Override
   public CommandHandler<State> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Once.class, this::applyOnce)
+        .onCommand(IdempotentWrite.class, this::applyIdempotentWrite)
         .onCommand(
             Write.class,
             (context, state, write) ->
@@ -70,15 +70,15 @@ public final class IdempotentKeyValue extends StateMachine<State> {
         : keyValue.remove(context, state.keys(), (Remove) write);
   }
 
-  private Effect<Result, State> applyOnce(CommandContext context, State state, Once once) {
-    var earlier = state.results().get(once.idempotencyKey());
+  private Effect<Result, State> applyIdempotentWrite(CommandContext context, State state, IdempotentWrite idempotentWrite) {
+    var earlier = state.results().get(idempotentWrite.idempotencyKey());
     if (earlier.isPresent()) {
-      var isSameRequest = earlier.get().fingerprint().equals(once.fingerprint());
+      var isSameRequest = earlier.get().fingerprint().equals(idempotentWrite.fingerprint());
       return Effect().reply(isSameRequest ? earlier.get().result() : new KeyReused());
     }
-    var effect = apply(context, state, once.command());
-    var cached = new IdempotencyCache.CachedResult(once.fingerprint(), effect.result());
-    var results = state.results().plus(once.idempotencyKey(), cached, context.index().value());
+    var effect = apply(context, state, idempotentWrite.command());
+    var cached = new IdempotencyCache.CachedResult(idempotentWrite.fingerprint(), effect.result());
+    var results = state.results().plus(idempotentWrite.idempotencyKey(), cached, context.index().value());
     return toEffect(state, results, effect);
   }
 

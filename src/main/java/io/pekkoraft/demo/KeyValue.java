@@ -61,10 +61,10 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
    * @param fingerprint the hash of {@code command}; used to detect a different request with the
    *     same idempotency key
    */
-  public record Once(
+  public record IdempotentWrite(
       String idempotencyKey,
       String fingerprint,
-      @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "does")
+      @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
           @JsonSubTypes({
             @JsonSubTypes.Type(value = Put.class, name = "put"),
             @JsonSubTypes.Type(value = Remove.class, name = "remove")

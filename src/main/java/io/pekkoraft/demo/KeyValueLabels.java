@@ -1,6 +1,6 @@
 package io.pekkoraft.demo;
 
-import io.pekkoraft.demo.KeyValue.Once;
+import io.pekkoraft.demo.KeyValue.IdempotentWrite;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
 import java.util.Optional;
@@ -21,6 +21,6 @@ public final class KeyValueLabels {
     if (command instanceof Remove remove) {
       return Optional.of("remove " + remove.key());
     }
-    return command instanceof Once once ? of(once.command()) : Optional.empty();
+    return command instanceof IdempotentWrite idempotentWrite ? of(idempotentWrite.command()) : Optional.empty();
   }
 }

@@ -6,7 +6,7 @@ import io.pekkoraft.demo.KeyValue.Found;
 import io.pekkoraft.demo.KeyValue.Get;
 import io.pekkoraft.demo.KeyValue.KeyReused;
 import io.pekkoraft.demo.KeyValue.Missing;
-import io.pekkoraft.demo.KeyValue.Once;
+import io.pekkoraft.demo.KeyValue.IdempotentWrite;
 import io.pekkoraft.demo.KeyValue.PreconditionFailed;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
@@ -132,7 +132,7 @@ public final class KeyValueRoute extends AllDirectives {
   private CompletionStage<HttpResponse> write(HttpRequest request, Write command) {
     var proposed =
         IdempotencyKey.of(request)
-            .<Write>map(key -> new Once(key, RequestFingerprint.of(command), command))
+            .<Write>map(key -> new IdempotentWrite(key, RequestFingerprint.of(command), command))
             .orElse(command);
     return propose.apply(proposed).thenApply(KeyValueResponses::forWrite);
   }

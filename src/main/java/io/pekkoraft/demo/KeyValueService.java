@@ -8,6 +8,7 @@ import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Directives;
@@ -24,7 +25,7 @@ final class KeyValueService implements DemoService {
   @Override
   public Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes) {
     var group = spawn(system, arguments, nodes);
-    var features = new Dashboard.Features(/* keyValue= */ true, /* peerControls= */ false);
+    var features = Set.of(Dashboard.Feature.KEY_VALUE);
     var route =
         Directives.concat(
             KeyValueRoute.of(group),

@@ -19,9 +19,9 @@ record Outage(
     State state, int probed, SortedSet<String> waiting, Duration longest, int failedWrites) {
   enum State {
     /** At least one show has not accepted a write yet. */
-    OUT,
+    ONGOING,
     /** All shows have accepted a write. */
-    OVER,
+    ENDED,
     /** The probe was stopped before all shows had accepted a write. */
     UNFINISHED
   }
@@ -31,7 +31,7 @@ record Outage(
   }
 
   static Outage of(Set<String> shows) {
-    return new Outage(State.OUT, shows.size(), new TreeSet<>(shows), Duration.ZERO, 0);
+    return new Outage(State.ONGOING, shows.size(), new TreeSet<>(shows), Duration.ZERO, 0);
   }
 
   /**
@@ -39,13 +39,13 @@ record Outage(
    * write of each show counts.
    */
   Outage writeAccepted(String show, Duration sinceKill) {
-    if (state != State.OUT || !waiting.contains(show)) {
+    if (state != State.ONGOING || !waiting.contains(show)) {
       return this;
     }
     var stillWaiting = new TreeSet<>(waiting);
     stillWaiting.remove(show);
     return new Outage(
-        stillWaiting.isEmpty() ? State.OVER : State.OUT,
+        stillWaiting.isEmpty() ? State.ENDED : State.ONGOING,
         probed,
         stillWaiting,
         sinceKill.compareTo(longest) > 0 ? sinceKill : longest,
@@ -54,20 +54,20 @@ record Outage(
 
   /** Counts a failed write, unless its show has accepted a write since the kill. */
   Outage writeFailed(String show) {
-    return state == State.OUT && waiting.contains(show)
+    return state == State.ONGOING && waiting.contains(show)
         ? new Outage(state, probed, waiting, longest, failedWrites + 1)
         : this;
   }
 
   /** Marks the outage as unfinished, unless it is over already. */
   Outage probeStopped(Duration sinceKill) {
-    return state == State.OUT
+    return state == State.ONGOING
         ? new Outage(State.UNFINISHED, probed, waiting, sinceKill, failedWrites)
         : this;
   }
 
   /** The duration of the outage, which is {@code sinceKill} while the outage continues. */
   Duration duration(Duration sinceKill) {
-    return state == State.OUT ? sinceKill : longest;
+    return state == State.ONGOING ? sinceKill : longest;
   }
 }

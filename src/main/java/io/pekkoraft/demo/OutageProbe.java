@@ -140,7 +140,7 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
             ? outage.writeAccepted(attempt.show(), attempt.sinceKill())
             : outage.writeFailed(attempt.show());
     onChange.accept(outage);
-    return outage.state() == Outage.State.OUT ? this : Behaviors.stopped();
+    return outage.state() == Outage.State.ONGOING ? this : Behaviors.stopped();
   }
 
   private Behavior<Message> onStop() {

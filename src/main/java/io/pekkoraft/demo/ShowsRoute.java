@@ -48,7 +48,7 @@ final class ShowsRoute extends AllDirectives {
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
   private static final int MAX_NAME_LENGTH = 64;
   private static final ServerSentEvent UNCHANGED = ServerSentEvent.heartbeat();
-  private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "silent");
+  private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "no-reply");
 
   private final Shows shows;
 

@@ -7,6 +7,7 @@ import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.ServerBinding;
@@ -19,9 +20,6 @@ import org.apache.pekko.http.javadsl.server.Route;
  * detail, and all groups in a heat map.
  */
 final class TicketOfficeAdmin {
-  private static final Dashboard.Features FEATURES =
-      new Dashboard.Features(/* keyValue= */ false, /* peerControls= */ false);
-
   private TicketOfficeAdmin() {}
 
   /**
@@ -35,7 +33,7 @@ final class TicketOfficeAdmin {
         RaftRoutes.of(firstGroup),
         PlacementRoute.of(sharding),
         EntitiesRoute.of(sharding, TicketOffice.KEY),
-        Dashboard.of(system, groupName, firstGroup, FEATURES, command -> Optional.empty()));
+        Dashboard.of(system, groupName, firstGroup, Set.of(), command -> Optional.empty()));
   }
 
   /**

@@ -30,7 +30,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 public final class EntitiesRoute extends AdminDirectives {
   private static final String[] FIELDS = {
-    "entity", "version", "writerEpoch", "state", "events", "setAside"
+    "entity", "version", "writerEpoch", "state", "events", "setAsideReason"
   };
 
   private final RaftSharding sharding;
@@ -132,7 +132,7 @@ public final class EntitiesRoute extends AdminDirectives {
             .put("version", entity.version().number())
             // The epoch is a string, because many JSON tools lose precision in 64-bit numbers.
             .put("writerEpoch", Long.toString(entity.version().writerEpoch().value()))
-            .put("setAside", entity.setAside())
+            .put("setAsideReason", entity.setAsideReason())
             .put("state", base64.encodeToString(entity.state()));
     var events = json.putArray("events");
     entity.events().forEach(event -> events.add(base64.encodeToString(event)));
@@ -146,6 +146,6 @@ public final class EntitiesRoute extends AdminDirectives {
             body.requiredNumber("version"), new WriterEpoch(body.numberFromText("writerEpoch"))),
         body.base64("state"),
         body.base64List("events"),
-        /* setAside= */ "");
+        /* setAsideReason= */ "");
   }
 }

@@ -81,15 +81,15 @@ final class ExplanationJson {
             .put("term", explanation.term().value())
             .put("progressing", explanation.isProgressing())
             .put("description", explanation.description());
-    var findings = json.putArray("findings");
-    explanation.findings().forEach(diagnostic -> findings.add(json(diagnostic)));
+    var diagnostics = json.putArray("diagnostics");
+    explanation.diagnostics().forEach(diagnostic -> diagnostics.add(json(diagnostic)));
     return json;
   }
 
   private static ObjectNode json(Diagnostic diagnostic) {
     var json =
         JSON.createObjectNode()
-            .put("finding", diagnostic.getClass().getSimpleName())
+            .put("type", diagnostic.getClass().getSimpleName())
             .put("description", diagnostic.description())
             .put("obstacle", diagnostic.isObstacle());
     return json.setAll(JSON.<ObjectNode>valueToTree(diagnostic));

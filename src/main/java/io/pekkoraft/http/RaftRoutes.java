@@ -159,9 +159,9 @@ public final class RaftRoutes extends AdminDirectives {
   private CompletionStage<Done> spawnNewPeers(
       VersionedConfiguration current, MembershipChange change) {
     CompletionStage<Done> spawned = CompletableFuture.completedStage(Done.done());
-    if (current.version().equals(change.from())) {
-      var newPeers = new TreeSet<>(change.voters());
-      newPeers.addAll(change.learners());
+    if (current.version().equals(change.baseVersion())) {
+      var newPeers = new TreeSet<>(change.addedVoters());
+      newPeers.addAll(change.addedLearners());
       newPeers.removeIf(current.configuration()::contains);
       for (var newPeer : newPeers) {
         spawned = spawned.thenCompose(before -> spawn.apply(newPeer));

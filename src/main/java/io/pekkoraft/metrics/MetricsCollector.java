@@ -88,9 +88,9 @@ final class MetricsCollector {
       RaftMeter.WARNINGS.counter(registry, tags.and("event", name)).increment();
     }
     if (event instanceof SnapshotTaken taken) {
-      countSnapshot(tags.and("how", "taken"), taken.length());
+      countSnapshot(tags.and("action", "taken"), taken.length());
     } else if (event instanceof SnapshotInstalled installed) {
-      countSnapshot(tags.and("how", "installed"), installed.length());
+      countSnapshot(tags.and("action", "installed"), installed.length());
     }
     return Behaviors.same();
   }

@@ -53,13 +53,13 @@ public enum RaftMeter {
   CANDIDACIES("candidacies", Kind.COUNTER, "Times that a peer has become a candidate."),
   ELECTION("election", Kind.TIMER, "Time from becoming a candidate to being elected."),
   WARNINGS("warnings", Kind.COUNTER, "Events that may require action by an operator.", "event"),
-  SNAPSHOTS("snapshots", Kind.COUNTER, "Snapshots taken or installed.", "how"),
+  SNAPSHOTS("snapshots", Kind.COUNTER, "Snapshots taken or installed.", "action"),
   SNAPSHOTS_SIZE(
       "snapshots.size",
       Kind.COUNTER,
       Unit.BYTES,
       "Bytes of the snapshots taken or installed.",
-      "how"),
+      "action"),
 
   PEERS("peers", Kind.NODE_GAUGE, "Peers on this node in all groups, by role.", "role"),
   LEADER("leader", Kind.GAUGE, "1 for a peer that leads, 0 for one that does not."),

@@ -10,14 +10,14 @@ public final class GroupCountMismatchException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
   @InternalApi
-  public GroupCountMismatchException(String type, int existing, int configured) {
+  public GroupCountMismatchException(String type, int existing, ShardingSettings settings) {
     super(
         "The entities of type "
             + type
             + " are hashed into "
             + existing
             + " groups, but this node is configured for "
-            + configured
+            + settings.groups()
             + ". Set pekko-raft.sharding.groups = "
             + existing
             + ": the number can't be changed later.");

@@ -14,11 +14,11 @@ import java.util.List;
  *     bytes), the manifest, and the serializer's output; an empty array for the entity's empty
  *     state
  * @param events the events after that state, serialized in the same way
- * @param setAside the reason why the entity cannot be loaded, or an empty string if it can be
+ * @param setAsideReason the reason why the entity cannot be loaded, or an empty string if it can be
  *     loaded
  */
 public record SerializedEntity(
-    String entityId, EntityVersion version, byte[] state, List<byte[]> events, String setAside) {
+    String entityId, EntityVersion version, byte[] state, List<byte[]> events, String setAsideReason) {
   public SerializedEntity {
     events = List.copyOf(events);
   }

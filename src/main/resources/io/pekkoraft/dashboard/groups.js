@@ -102,6 +102,6 @@ function pick(group) {
 function describe(group) {
   text($('groups-detail'), group
     ? `${group.group}: ${group.leader ? `${group.leader} leads in term ${group.term}` : `no leader known in term ${group.term}`}${group.quiescent ? ', quiescent' : ''}; committed ${number(group.commit)}`
-      + (group.lag === null ? '' : `; the slowest follower is ${number(group.lag)} behind`) + `; here: ${group.here.join(', ')}.`
+      + (group.lag === null ? '' : `; the slowest follower is ${number(group.lag)} behind`) + `; peers on this node: ${group.localPeers.join(', ')}.`
     : 'Point at a group, or move with the arrow keys.');
 }

@@ -147,8 +147,8 @@ function facts(peer) {
   parts.push(`applied ${number(peer.applied)}`);
   if (peer.quiescent) {
     parts.push('quiescent');
-  } else if (peer.wait) {
-    parts.push(`timeout ${peer.wait.whole} ms`);
+  } else if (peer.electionTimer) {
+    parts.push(`timeout ${peer.electionTimer.totalMillis} ms`);
   }
   return parts.join(' \u00b7 ');
 }

@@ -117,7 +117,8 @@ function draw(node, peer) {
   attribute(node.sub, 'y', places.get(peer.id).y < CENTER.y - 60 ? -radius - 17 : radius + 27);
   text(node.sub, peer.isolated ? `${role}, isolated` : role);
   // The remaining election timeout, as last reported. It does not run while the peer is quiescent.
-  const part = peer.wait && peer.wait.whole > 0 && !peer.quiescent ? Math.min(1, peer.wait.left / peer.wait.whole) : 0;
+  const timer = peer.electionTimer;
+  const part = timer && timer.totalMillis > 0 && !peer.quiescent ? Math.min(1, timer.remainingMillis / timer.totalMillis) : 0;
   attribute(node.wait, 'stroke-dasharray', part > 0 ? `${(part * 100).toFixed(1)} 200` : '0 200');
   node.wait.style.visibility = part > 0 ? 'visible' : 'hidden';
 }

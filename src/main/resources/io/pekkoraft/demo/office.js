@@ -87,7 +87,7 @@ function listen() {
       paint(JSON.parse(event.data).taken);
     }
   };
-  source.addEventListener('silent', () => setSilent(true));
+  source.addEventListener('no-reply', () => setSilent(true));
   source.onerror = () => setSilent(true);
 }
 

@@ -21,14 +21,14 @@ function bar(variant) {
 }
 
 function remark(outage) {
-  if (outage.state === 'out') {
+  if (outage.state === 'ongoing') {
     return 'so far';
   }
-  return outage.state === 'over' ? '' : 'or more';
+  return outage.state === 'ended' ? '' : 'or more';
 }
 
 function more(outage) {
-  const waiting = outage.state === 'over' ? 'all' : `${outage.shows - outage.waiting}`;
+  const waiting = outage.state === 'ended' ? 'all' : `${outage.shows - outage.waiting}`;
   const failed = outage.failed === 0 ? 'no sale failed' : `${outage.failed} sales failed`;
   return `${waiting} of ${outage.shows} shows are available again; ${failed}`;
 }
@@ -61,7 +61,7 @@ function note(measured) {
 }
 
 function short(outage) {
-  return outage ? `${outage.state === 'over' ? '' : '> '}${seconds(outage.seconds)}` : '\u2013';
+  return outage ? `${outage.state === 'ended' ? '' : '> '}${seconds(outage.seconds)}` : '\u2013';
 }
 
 function paintPast(past) {
@@ -77,13 +77,13 @@ function paintPast(past) {
 }
 
 async function poll() {
-  let isOut = false;
+  let isOutageOngoing = false;
   try {
     const { outages: [newest, ...past] } = await (await fetch('/demo/outages')).json();
     if (newest) {
       const both = [newest.replicated, newest.plain].filter(Boolean);
       const longest = Math.max(...both.map((outage) => outage.seconds), 0.001);
-      isOut = both.some((outage) => outage.state === 'out');
+      isOutageOngoing = both.some((outage) => outage.state === 'ongoing');
       $('outage-of').textContent = `${newest.node} was killed; it led ${newest.led} ${newest.led === 1 ? 'group' : 'groups'}`;
       $('outage-note').textContent = note(newest);
       Object.keys(VARIANTS).forEach((variant) => paint(variant, newest[variant], longest));
@@ -92,7 +92,7 @@ async function poll() {
   } catch {
     // The seat map reports that the server does not answer.
   }
-  setTimeout(poll, isOut ? POLL_MILLIS_DURING_OUTAGE : POLL_MILLIS);
+  setTimeout(poll, isOutageOngoing ? POLL_MILLIS_DURING_OUTAGE : POLL_MILLIS);
 }
 
 export function watchOutages() {

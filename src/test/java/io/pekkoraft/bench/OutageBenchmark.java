@@ -115,7 +115,7 @@ public final class OutageBenchmark {
   }
 
   private static boolean isOver(JsonNode latestOutage, String variant) {
-    return latestOutage.path(variant).path("state").asText().equals("over");
+    return latestOutage.path(variant).path("state").asText().equals("ended");
   }
 
   private static double seconds(JsonNode latestOutage, String variant) {

@@ -14,6 +14,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -44,7 +45,7 @@ class GroupObserverTest {
     return new Dashboard.Setup(
         RaftGroup.located(system, "kv", raft),
         "kv",
-        new Dashboard.Features(false, false),
+        Set.of(),
         raft,
         DashboardSettings.create(system.settings().config()));
   }

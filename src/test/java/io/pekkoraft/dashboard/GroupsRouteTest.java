@@ -51,7 +51,7 @@ class GroupsRouteTest {
     var group = GroupsRoute.json(List.of(follower, leader)).get("groups").get(0);
     assertThat(group.get("leads").booleanValue()).isTrue();
     assertThat(group.get("lag").longValue()).isEqualTo(7);
-    assertThat(group.get("here")).hasSize(2);
+    assertThat(group.get("localPeers")).hasSize(2);
     var withoutLeader = GroupsRoute.json(List.of(follower)).get("groups").get(0);
     assertThat(withoutLeader.get("leads").booleanValue()).isFalse();
     assertThat(withoutLeader.get("leader").textValue()).isEqualTo("p1");

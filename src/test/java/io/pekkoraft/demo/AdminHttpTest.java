@@ -152,7 +152,7 @@ class AdminHttpTest {
     var explanation = explained.get("peers").get(leader);
     assertThat(explanation.get("role").textValue()).isEqualTo("LEADER");
     assertThat(explanation.get("description").textValue()).startsWith(leader + " (LEADER)");
-    assertThat(explanation.get("findings").isArray()).isTrue();
+    assertThat(explanation.get("diagnostics").isArray()).isTrue();
     assertThat(http.put("/raft/explain", "x").isProblem(405).header("Allow"))
         .isEqualTo("GET, HEAD");
   }

@@ -310,7 +310,7 @@ class DashboardHttpTest {
     assertThat(groups.findValuesAsText("group")).contains("kv");
     var kv = groups.get(groups.findValuesAsText("group").indexOf("kv"));
     assertThat(kv.get("leads").booleanValue()).isTrue();
-    assertThat(kv.get("here")).hasSize(3);
+    assertThat(kv.get("localPeers")).hasSize(3);
   }
 
   @Test

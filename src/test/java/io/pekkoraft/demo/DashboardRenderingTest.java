@@ -153,7 +153,7 @@ class DashboardRenderingTest {
             i ->
                 """
                 {"group":"shard-%d","leader":%s,"leads":%s,"quiescent":%s,"term":%d,"commit":%d,\
-                "last":%d,"lag":null,"here":["p1"]}\
+                "last":%d,"lag":null,"localPeers":["p1"]}\
                 """
                     .formatted(
                         i, i % 97 == 0 ? null : "\"p1\"", i % 3 == 0, i % 2 == 0, 1 + i % 4, i, i))

@@ -12,7 +12,7 @@ import io.pekkoraft.demo.IdempotentKeyValue.State;
 import io.pekkoraft.demo.KeyValue.Created;
 import io.pekkoraft.demo.KeyValue.KeyReused;
 import io.pekkoraft.demo.KeyValue.Missing;
-import io.pekkoraft.demo.KeyValue.Once;
+import io.pekkoraft.demo.KeyValue.IdempotentWrite;
 import io.pekkoraft.demo.KeyValue.PreconditionFailed;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
@@ -45,8 +45,8 @@ class IdempotentKeyValueTest {
     return new Put(key, value.getBytes(UTF_8), List.of());
   }
 
-  private static Once once(String idempotencyKey, Write command) {
-    return new Once(idempotencyKey, RequestFingerprint.of(command), command);
+  private static IdempotentWrite idempotentWrite(String idempotencyKey, Write command) {
+    return new IdempotentWrite(idempotencyKey, RequestFingerprint.of(command), command);
   }
 
   @Test
@@ -54,9 +54,9 @@ class IdempotentKeyValueTest {
       "a write with a cached idempotency key is not executed again, but a write without an"
           + " idempotency key is executed every time")
   void executesOnce() {
-    assertThat(apply(1, once("a", put("k", "1")))).isEqualTo(new Created(1));
-    assertThat(apply(2, once("a", put("k", "1")))).isEqualTo(new Created(1));
-    assertThat(apply(3, once("a", put("k", "2")))).isEqualTo(new KeyReused());
+    assertThat(apply(1, idempotentWrite("a", put("k", "1")))).isEqualTo(new Created(1));
+    assertThat(apply(2, idempotentWrite("a", put("k", "1")))).isEqualTo(new Created(1));
+    assertThat(apply(3, idempotentWrite("a", put("k", "2")))).isEqualTo(new KeyReused());
     assertThat(apply(4, put("k", "2"))).isEqualTo(new Replaced(4));
     assertThat(apply(5, put("k", "2"))).isEqualTo(new Replaced(5));
   }
@@ -64,9 +64,9 @@ class IdempotentKeyValueTest {
   @Test
   @DisplayName("a write that is answered from the cache does not change the state")
   void cacheHitKeepsState() {
-    apply(1, once("a", put("k", "1")));
+    apply(1, idempotentWrite("a", put("k", "1")));
     var before = state;
-    apply(2, once("a", put("k", "1")));
+    apply(2, idempotentWrite("a", put("k", "1")));
     assertThat(state).isSameAs(before);
   }
 
@@ -74,7 +74,7 @@ class IdempotentKeyValueTest {
   @DisplayName("the number of cached results is limited, and the oldest is removed first")
   void evictsOldestResult() {
     for (var index = 1; index <= IdempotencyCache.CAPACITY + 1; index++) {
-      apply(index, once("key-" + index, put("k", "v")));
+      apply(index, idempotentWrite("key-" + index, put("k", "v")));
     }
     assertThat(state.results().resultsByKey()).hasSize(IdempotencyCache.CAPACITY);
     assertThat(state.results().keysByIndex()).hasSize(IdempotencyCache.CAPACITY);
@@ -85,12 +85,12 @@ class IdempotentKeyValueTest {
   @Test
   @DisplayName("§7 a snapshot contains the cached results")
   void snapshots() throws IOException {
-    apply(1, once("a", put("k", "1")));
-    apply(2, once("b", put("k", "2")));
-    apply(3, once("c", new Remove("k", List.of(new VersionCondition.OneOf(List.of(9L))))));
-    apply(4, once("d", new Remove("k", List.of())));
-    apply(5, once("e", new Remove("k", List.of())));
-    apply(6, once("f", new Put("k", new byte[0], List.of(new VersionCondition.Present()))));
+    apply(1, idempotentWrite("a", put("k", "1")));
+    apply(2, idempotentWrite("b", put("k", "2")));
+    apply(3, idempotentWrite("c", new Remove("k", List.of(new VersionCondition.OneOf(List.of(9L))))));
+    apply(4, idempotentWrite("d", new Remove("k", List.of())));
+    apply(5, idempotentWrite("e", new Remove("k", List.of())));
+    apply(6, idempotentWrite("f", new Put("k", new byte[0], List.of(new VersionCondition.Present()))));
     var format = machine.snapshotFormat(null);
     var out = new ByteArrayOutputStream();
     format.write(state, out);
@@ -117,8 +117,8 @@ class IdempotentKeyValueTest {
     try {
       var serialization = new SerializationTestKit(kit.system());
       serialization.verifySerialization(
-          once("a", new Remove("k", List.of(new VersionCondition.Present()))), true);
-      var read = serialization.verifySerialization(once("a", put("k", "1")), false);
+          idempotentWrite("a", new Remove("k", List.of(new VersionCondition.Present()))), true);
+      var read = serialization.verifySerialization(idempotentWrite("a", put("k", "1")), false);
       assertThat(((Put) read.command()).value()).containsExactly('1');
       serialization.verifySerialization(new KeyReused(), true);
     } finally {

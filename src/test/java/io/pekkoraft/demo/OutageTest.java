@@ -22,10 +22,10 @@ class OutageTest {
   void lastsUntilLastShowAcceptsWrite() {
     var oneShowWaiting =
         THREE_SHOWS_WAITING.writeAccepted("b", millis(3)).writeAccepted("c", millis(420));
-    assertThat(oneShowWaiting.state()).isEqualTo(State.OUT);
+    assertThat(oneShowWaiting.state()).isEqualTo(State.ONGOING);
     assertThat(oneShowWaiting.duration(millis(900))).isEqualTo(millis(900));
     var over = oneShowWaiting.writeAccepted("a", millis(410));
-    assertThat(over.state()).isEqualTo(State.OVER);
+    assertThat(over.state()).isEqualTo(State.ENDED);
     assertThat(over.duration(millis(5000))).isEqualTo(millis(420));
   }
 

@@ -133,7 +133,7 @@ class TicketOfficeBrowserTest {
     browser.await(
         "the outage of the replicated shows is over",
         () ->
-            "over"
+            "ended"
                 .equals(browser.find(".bar[data-variant=replicated]").getAttribute("data-state")));
     assertThat(browser.text(".bar[data-variant=replicated] .long")).matches("\\d+\\.\\d+ s *");
     browser.click(seat("D5"));

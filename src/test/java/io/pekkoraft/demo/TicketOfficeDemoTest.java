@@ -148,7 +148,7 @@ class TicketOfficeDemoTest {
                 .json()
                 .at("/outages/0/replicated/state")
                 .asText()
-                .equals("over"));
+                .equals("ended"));
     var outage = http.get("/demo/outages").json().at("/outages/0");
     assertThat(outage.get("node").textValue()).isEqualTo(victim);
     assertThat(outage.at("/replicated/seconds").doubleValue()).isLessThan(40);

@@ -25,7 +25,7 @@ class ExplanationJsonTest {
   @Test
   @DisplayName(
       "peer ids are strings, durations are milliseconds, and obstacles are listed before other"
-          + " findings")
+          + " diagnostics")
   void format() throws Exception {
     var silent = new TreeMap<>(Map.of(P2, Duration.ofMillis(700)));
     var explanation =
@@ -54,17 +54,17 @@ class ExplanationJsonTest {
                       "p1": {"role": "LEADER", "term": 3, "progressing": false,
                         "description": "p1 (LEADER) has no quorum: there has been no reply from p2\
                      for 700 ms; has a slow follower: p2 is 11 entries behind (PROBE)",
-                        "findings": [
-                          {"finding": "NoQuorum", "obstacle": true, "silent": {"p2": 700},
+                        "diagnostics": [
+                          {"type": "NoQuorum", "obstacle": true, "silent": {"p2": 700},
                            "description":
                              "has no quorum: there has been no reply from p2 for 700 ms"},
-                          {"finding": "FollowerLagging", "obstacle": false, "follower": "p2",
+                          {"type": "FollowerLagging", "obstacle": false, "follower": "p2",
                            "entries": 11, "state": "PROBE",
                            "description": "has a slow follower: p2 is 11 entries behind (PROBE)"}]},
                       "p2": {"role": null, "term": 0, "progressing": false,
                         "description": "p2 is down: disk full",
-                        "findings": [
-                          {"finding": "Down", "obstacle": true, "reason": "disk full",
+                        "diagnostics": [
+                          {"type": "Down", "obstacle": true, "reason": "disk full",
                            "description": "is down: disk full"}]}}}
                     """));
   }
@@ -88,6 +88,6 @@ class ExplanationJsonTest {
             List.of(new Diagnostic.ReceivingSnapshot(LogPosition.of(2, 50))));
     var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, explanation, P2, receiving)));
     assertThat(json.get("progressing").booleanValue()).isTrue();
-    assertThat(json.at("/peers/p2/findings/0/position").textValue()).isNotBlank();
+    assertThat(json.at("/peers/p2/diagnostics/0/position").textValue()).isNotBlank();
   }
 }

@@ -196,12 +196,12 @@ class RaftGroupTest {
 
     var explained = await(group.admin().explain());
     assertThat(explained.values()).noneMatch(Explanation::isProgressing);
-    assertThat(explained.get(leader).findings().get(0))
+    assertThat(explained.get(leader).diagnostics().get(0))
         .isInstanceOfAny(Diagnostic.NoLeader.class, Diagnostic.NoQuorum.class);
     assertThat(explained)
         .allSatisfy(
             (peer, explanation) ->
-                assertThat(explanation.findings().get(0) instanceof Diagnostic.Down)
+                assertThat(explanation.diagnostics().get(0) instanceof Diagnostic.Down)
                     .isEqualTo(!peer.equals(leader)));
     await(group.stop());
   }

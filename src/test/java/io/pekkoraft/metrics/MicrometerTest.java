@@ -48,7 +48,7 @@ class MicrometerTest {
             assertThat(node.sum("pekko_raft_peers", "role=\"leader\"")).isEqualTo(1);
             assertThat(node.sum("pekko_raft_peers", "")).isEqualTo(3);
             assertThat(node.sum("pekko_raft_commit_index", "peer=\"p2\"")).isGreaterThan(10);
-            assertThat(node.sum("pekko_raft_snapshots_total", "how=\"taken\"")).isEqualTo(3);
+            assertThat(node.sum("pekko_raft_snapshots_total", "action=\"taken\"")).isEqualTo(3);
           });
     }
   }

@@ -39,7 +39,7 @@ final class DurabilityMutants {
             Story.CHAOS,
             edit(
                 "internal/role/Outbox.java",
-                "return message != null && store.isDurable(message.staged());",
+                "return message != null && store.isDurable(message.eventNumber());",
                 "return message != null;")),
         mutant(
                 "a log truncation is lost when store events are merged",

@@ -141,7 +141,7 @@ final class MembershipMutants {
                 "new GroupJoined(newGroup, founders)"),
             edit(
                 "internal/role/GroupFormation.java",
-                "founded.incarnations().get(other)",
+                "initialConfiguration.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(
             "a removed peer is not notified of its removal",

@@ -74,16 +74,16 @@ final class ReplicationMutants {
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/role/Follower.java",
-                "commitThrough(request.committed().min(request.lastIndex()))",
-                "commitThrough(request.committed().min(state.log().lastIndex()))")),
+                "commitThrough(request.commitIndex().min(request.lastIndex()))",
+                "commitThrough(request.commitIndex().min(state.log().lastIndex()))")),
         mutant(
             "a follower commits up to the leader's commit index without checking its entries",
             "§5.3",
             Story.CHAOS,
             edit(
                 "internal/role/Follower.java",
-                "commitThrough(request.committed().min(request.lastIndex()))",
-                "commitThrough(request.committed())")),
+                "commitThrough(request.commitIndex().min(request.lastIndex()))",
+                "commitThrough(request.commitIndex())")),
         mutant(
                 "an entry of an older term is committed by counting replicas",
                 "§5.4.2",
@@ -117,7 +117,7 @@ final class ReplicationMutants {
             Story.CHAOS,
             edit(
                 "internal/role/Replicator.java",
-                "progress.accepted(reply.matched(), reply.round());",
+                "progress.accepted(reply.matchIndex(), reply.round());",
                 "progress.accepted(progress.next().previous(), reply.round());")),
         mutant(
             "an entry is applied again after a pause in applying",

@@ -75,7 +75,7 @@ final class SessionMutants {
                     + "sessions = new SessionTable();"),
             edit(
                 "internal/apply/SessionApplier.java",
-                "sessions.decide(number, command.stamp());",
+                "sessions.decide(number, command.timestampMillis());",
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
                 "the sessions in a snapshot are not restored",

@@ -40,7 +40,7 @@ final class AcknowledgedWrites {
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return atLeast.index().value();
     }
-    var maxStaleness = ((ReadConsistency.Stale) consistency).atMost();
+    var maxStaleness = ((ReadConsistency.Stale) consistency).maxStaleness();
     return latestAt(now - (long) (maxStaleness.toNanos() / MIN_CLOCK_RATE));
   }
 

@@ -220,14 +220,14 @@ final class ConfigurationOracle {
         var previousOnDisk = disks.of(append.from()).versionBefore(index);
         var last = before == null ? previousOnDisk : before.max(previousOnDisk);
         violations.require(
-            append.committed().isAtLeast(last),
+            append.commitIndex().isAtLeast(last),
             "one change at a time (§6): the configuration at %s is not committed, but the leader"
                 + " sends %s",
             last,
             append);
         var elected = lastIndexAtElection.get(append.term());
         violations.require(
-            elected == null || append.committed().isAfter(elected),
+            elected == null || append.commitIndex().isAfter(elected),
             "no change before an entry of the leader's term is committed (thesis §4.1): %s",
             append);
       }

@@ -72,10 +72,10 @@ final class LogOracle {
     } else if (message instanceof InstallSnapshot install) {
       transfers.put(install.chunk().transfer(), install.chunk().meta().position());
     } else if (message instanceof InstallSnapshotReply reply
-        && reply.answer().decision() == Decision.INSTALLED) {
+        && reply.ack().decision() == Decision.INSTALLED) {
       requireDurable(
           reply.from(),
-          transfers.get(reply.answer().transfer()),
+          transfers.get(reply.ack().transfer()),
           "an installed snapshot is durable");
     }
   }
@@ -88,7 +88,7 @@ final class LogOracle {
       index = index.next();
       requireCommittedEntry(append, new LogPosition(entry.term(), index));
     }
-    var position = logOf(append.term()).get(append.committed());
+    var position = logOf(append.term()).get(append.commitIndex());
     if (position != null) {
       recordCommitted(position);
     }
@@ -116,16 +116,16 @@ final class LogOracle {
   private void requireMonotonicCommitIndex(AppendEntries append) {
     var before = commitIndexes.getOrDefault(append.term(), LogIndex.ZERO);
     violations.require(
-        append.committed().isAtLeast(before),
+        append.commitIndex().isAtLeast(before),
         "the commit index never decreases: %s lowered it from %s to %s",
         append.from(),
         before,
-        append.committed());
-    commitIndexes.put(append.term(), append.committed());
+        append.commitIndex());
+    commitIndexes.put(append.term(), append.commitIndex());
   }
 
   private void requireDurableEntries(AppendAccepted accepted) {
-    var index = accepted.matched();
+    var index = accepted.matchIndex();
     var known = committed.get(index);
     var position =
         logOf(accepted.term())

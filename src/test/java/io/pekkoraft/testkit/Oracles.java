@@ -217,7 +217,7 @@ final class Oracles {
     } else if (message instanceof Wake) {
       coverage.count(Coverage.Kind.QUIESCENCE, "woken");
     } else if (message instanceof InstallSnapshotReply reply
-        && reply.answer().decision() == Decision.INSTALLED) {
+        && reply.ack().decision() == Decision.INSTALLED) {
       coverage.count(Coverage.Kind.SNAPSHOT, "sent");
     }
   }

@@ -64,11 +64,11 @@ final class PersistentState {
       hasIncarnationMismatch = true;
     } else if (event instanceof StoreEvent.GroupJoined joined) {
       group = joined.group();
-      configurations.put(LogIndex.ZERO, joined.founded());
+      configurations.put(LogIndex.ZERO, joined.initialConfiguration());
     } else if (event instanceof StoreEvent.GroupForced forced) {
       group = forced.identity().group();
       configurations.clear();
-      configurations.put(base.index(), forced.identity().founded());
+      configurations.put(base.index(), forced.identity().initialConfiguration());
     } else if (event instanceof StoreEvent.TermStarted started) {
       term = started.term();
     } else if (event instanceof StoreEvent.VoteCast cast) {

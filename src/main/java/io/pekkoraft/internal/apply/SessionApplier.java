@@ -44,17 +44,17 @@ final class SessionApplier {
       return apply(command, applyCommand);
     }
     if (decoded instanceof SessionEntry.Open open) {
-      sessions.open(open.session(), open.limits(), open.stamp());
+      sessions.open(open.session(), open.limits(), open.timestampMillis());
       return succeeded(open.session());
     }
     if (decoded instanceof SessionEntry.KeepAlive keepAlive) {
       return sessions.keepAlive(
-              keepAlive.session(), keepAlive.lowestUnanswered(), keepAlive.stamp())
+              keepAlive.session(), keepAlive.lowestUnanswered(), keepAlive.timestampMillis())
           ? succeeded(keepAlive.session())
           : failed(expired(keepAlive.session()));
     }
     var close = (SessionEntry.Close) decoded;
-    sessions.close(close.session(), close.stamp());
+    sessions.close(close.session(), close.timestampMillis());
     return succeeded(close.session());
   }
 
@@ -72,7 +72,7 @@ final class SessionApplier {
 
   private Outcome apply(SessionEntry.Command command, Function<Bytes, Outcome> applyCommand) {
     var number = command.number();
-    var decision = sessions.decide(number, command.stamp());
+    var decision = sessions.decide(number, command.timestampMillis());
     return switch (decision.kind()) {
       case APPLY -> {
         Outcome outcome;

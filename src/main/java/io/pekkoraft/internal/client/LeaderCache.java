@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.client;
 
 import io.pekkoraft.PeerId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderCache {
   private final Supplier<List<PeerId>> peers;
   private final long backoffNanos;
-  private final long replyTimeoutNanos;
   private @Nullable PeerId likelyLeader;
   private boolean isKnown;
   private Optional<Long> nextProbeAt = Optional.empty();
@@ -25,12 +25,10 @@ public final class LeaderCache {
   /**
    * @param peers returns the known peers, possibly none yet
    * @param backoffNanos how long to wait before the next probe when no peer seems to lead
-   * @param replyTimeoutNanos how long to wait for the reply to a probe
    */
-  public LeaderCache(Supplier<List<PeerId>> peers, long backoffNanos, long replyTimeoutNanos) {
+  public LeaderCache(Supplier<List<PeerId>> peers, long backoffNanos) {
     this.peers = peers;
     this.backoffNanos = backoffNanos;
-    this.replyTimeoutNanos = replyTimeoutNanos;
   }
 
   /** The leader; empty while it is unknown. */
@@ -52,11 +50,16 @@ public final class LeaderCache {
     return Optional.ofNullable(likelyLeader);
   }
 
-  /** Records that a request was sent to the peer that {@link #peerToAsk} has returned. */
-  public void requestSent(long now) {
+  /**
+   * Records that a request was sent to the peer that {@link #peerToAsk} has returned.
+   *
+   * @param replyTimeout if the request is a probe, how long to wait for its reply before the next
+   *     peer is probed
+   */
+  public void requestSent(long now, Duration replyTimeout) {
     if (!isKnown) {
       isProbing = true;
-      nextProbeAt = Optional.of(now + replyTimeoutNanos);
+      nextProbeAt = Optional.of(now + replyTimeout.toNanos());
     }
   }
 

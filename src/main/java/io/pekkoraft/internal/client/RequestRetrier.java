@@ -53,9 +53,7 @@ public final class RequestRetrier {
     this.onReply = onReply;
     this.scheduleTick = scheduleTick;
     this.peers = setup.peers().get();
-    this.leaderCache =
-        new LeaderCache(
-            () -> peers, settings.retryBackoff().toNanos(), settings.resendAfter().toNanos());
+    this.leaderCache = new LeaderCache(() -> peers, settings.retryBackoff().toNanos());
   }
 
   /** The number of requests that have not ended. */
@@ -190,7 +188,7 @@ public final class RequestRetrier {
                 reply -> onReply.accept(new PeerReply(number, attempt, to, reply)));
     if (isReachable) {
       if (request.isForLeader()) {
-        leaderCache.requestSent(now);
+        leaderCache.requestSent(now, settings.resendAfter());
       }
       request.sent(to, now + settings.resendAfter().toNanos());
     }

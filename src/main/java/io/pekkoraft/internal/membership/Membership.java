@@ -150,11 +150,11 @@ public final class Membership {
               + version()
               + ", is in progress. Try again when it is complete.");
     }
-    if (!change.from().equals(version())) {
+    if (!change.baseVersion().equals(version())) {
       throw new ChangeRefused(
           ChangeRefused.Reason.STALE,
           "The change is based on version "
-              + change.from()
+              + change.baseVersion()
               + ", but the current version is "
               + version()
               + ". Read the members again before you repeat the change.");

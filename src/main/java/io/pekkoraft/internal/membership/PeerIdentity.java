@@ -14,23 +14,23 @@ import java.util.Objects;
  *
  * @param group the group that the peer belongs to; {@link GroupId#NONE} until it has founded or
  *     joined one
- * @param founded the first configuration of the group, if this peer is a founder; {@link
+ * @param initialConfiguration the first configuration of the group, if this peer is a founder; {@link
  *     Configuration#NONE} for a peer that a leader added later
- * @param former usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced a
+ * @param formerGroup usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced a
  *     new group}, it is the peer's previous group. For a peer without a group, it is the group that
  *     has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
  */
 public record PeerIdentity(
-    Incarnation incarnation, GroupId group, Configuration founded, GroupId former) {
+    Incarnation incarnation, GroupId group, Configuration initialConfiguration, GroupId formerGroup) {
   public PeerIdentity {
     Objects.requireNonNull(incarnation, "incarnation must not be null");
     Objects.requireNonNull(group, "group must not be null; use GroupId.NONE instead");
-    Objects.requireNonNull(founded, "founded must not be null; use Configuration.NONE instead");
-    Objects.requireNonNull(former, "former must not be null; use GroupId.NONE instead");
+    Objects.requireNonNull(initialConfiguration, "initialConfiguration must not be null; use Configuration.NONE instead");
+    Objects.requireNonNull(formerGroup, "formerGroup must not be null; use GroupId.NONE instead");
   }
 
-  public PeerIdentity(Incarnation incarnation, GroupId group, Configuration founded) {
-    this(incarnation, group, founded, GroupId.NONE);
+  public PeerIdentity(Incarnation incarnation, GroupId group, Configuration initialConfiguration) {
+    this(incarnation, group, initialConfiguration, GroupId.NONE);
   }
 
   /**

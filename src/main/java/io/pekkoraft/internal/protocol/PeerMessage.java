@@ -58,11 +58,11 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param founders the initial configuration of the group that the sender would found, with the
    *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
    *     if the sender waits to be added to a group
-   * @param heard the receiver's incarnation, if the sender has received a {@code DiscoverGroup}
+   * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code DiscoverGroup}
    *     from it
    */
   record DiscoverGroup(
-      PeerId from, Incarnation incarnation, Configuration founders, Optional<Incarnation> heard)
+      PeerId from, Incarnation incarnation, Configuration founders, Optional<Incarnation> receiverIncarnation)
       implements Formation {}
 
   /**
@@ -70,10 +70,10 @@ public sealed interface PeerMessage extends RaftMessage {
    * group.
    *
    * @param incarnation the incarnation of the receiver; other incarnations ignore the message
-   * @param founded the initial configuration of the group if the receiver is one of its founders;
+   * @param initialConfiguration the initial configuration of the group if the receiver is one of its founders;
    *     {@link Configuration#NONE} if a leader adds it
    */
-  record GroupDiscovered(PeerId from, Incarnation incarnation, Configuration founded)
+  record GroupDiscovered(PeerId from, Incarnation incarnation, Configuration initialConfiguration)
       implements Formation {}
 
   /** Tells the receiver that the sender belongs to a different group and ignores its messages. */
@@ -87,9 +87,9 @@ public sealed interface PeerMessage extends RaftMessage {
    *     version ignores the message. There is one exception: if the receiver's configuration is not
    *     committed and comes from a deposed leader, the receiver accepts the message from the
    *     current leader
-   * @param heard the incarnation that the receiver reported in its message to the sender
+   * @param receiverIncarnation the incarnation that the receiver reported in its message to the sender
    */
-  record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation heard)
+  record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation receiverIncarnation)
       implements PeerMessage {}
 
   /**
@@ -104,9 +104,9 @@ public sealed interface PeerMessage extends RaftMessage {
    * The reply to a {@link PreVote}. It is not binding: a peer may grant pre-votes to several
    * candidates.
    *
-   * @param asked the term of the pre-candidate when it sent the {@link PreVote}
+   * @param requestTerm the term of the pre-candidate when it sent the {@link PreVote}
    */
-  record PreVoteReply(PeerId from, Term term, Term asked, boolean granted, Incarnation incarnation)
+  record PreVoteReply(PeerId from, Term term, Term requestTerm, boolean granted, Incarnation incarnation)
       implements Reply {}
 
   /**
@@ -145,9 +145,9 @@ public sealed interface PeerMessage extends RaftMessage {
    * Replicates entries to a follower. Without entries it is a heartbeat (§5.3).
    *
    * @param previous the position before {@code entries}, which the follower's log must contain
-   * @param committed the leader's commit index
+   * @param commitIndex the leader's commit index
    * @param round the leader's heartbeat round; the reply contains it
-   * @param lease the duration of the leader's lease in nanoseconds (thesis §6.4.1); 0 if leases are
+   * @param leaseNanos the duration of the leader's lease in nanoseconds (thesis §6.4.1); 0 if leases are
    *     off
    */
   record AppendEntries(
@@ -155,9 +155,9 @@ public sealed interface PeerMessage extends RaftMessage {
       Term term,
       LogPosition previous,
       EntryBatch entries,
-      LogIndex committed,
+      LogIndex commitIndex,
       long round,
-      long lease)
+      long leaseNanos)
       implements PeerMessage {
     public AppendEntries {
       if (!entries.isEmpty()) {
@@ -197,9 +197,9 @@ public sealed interface PeerMessage extends RaftMessage {
    *
    * @param last the last position in the leader's log; the whole log is committed
    * @param round the leader's heartbeat round; the reply contains it
-   * @param lease the duration of the leader's lease in nanoseconds; 0 if leases are off
+   * @param leaseNanos the duration of the leader's lease in nanoseconds; 0 if leases are off
    */
-  record Quiesce(PeerId from, Term term, LogPosition last, long round, long lease)
+  record Quiesce(PeerId from, Term term, LogPosition last, long round, long leaseNanos)
       implements PeerMessage {}
 
   /**
@@ -225,19 +225,19 @@ public sealed interface PeerMessage extends RaftMessage {
   record InstallSnapshot(PeerId from, Term term, SnapshotChunk chunk) implements PeerMessage {}
 
   /** The reply to an {@link InstallSnapshot}, with the progress of the transfer. */
-  record InstallSnapshotReply(PeerId from, Term term, SnapshotAck answer, Incarnation incarnation)
+  record InstallSnapshotReply(PeerId from, Term term, SnapshotAck ack, Incarnation incarnation)
       implements Reply {}
 
   /**
-   * Acknowledges entries: the sender's log is identical to the leader's up to {@code matched}, and
+   * Acknowledges entries: the sender's log is identical to the leader's up to {@code matchIndex}, and
    * this part is on disk.
    *
-   * @param matched at most the index of the last entry that the {@link AppendEntries} covers; the
+   * @param matchIndex at most the index of the last entry that the {@link AppendEntries} covers; the
    *     sender's log may be longer
    * @param round the round of the message that is answered
    */
   record AppendAccepted(
-      PeerId from, Term term, LogIndex matched, long round, Incarnation incarnation)
+      PeerId from, Term term, LogIndex matchIndex, long round, Incarnation incarnation)
       implements Reply {}
 
   /**

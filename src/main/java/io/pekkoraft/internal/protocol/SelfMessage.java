@@ -65,7 +65,7 @@ public sealed interface SelfMessage extends RaftMessage
    * The state that the peer has recovered from its journal. The peer's store sends it once, before
    * any {@link Stored}.
    *
-   * @param lease the duration of the longest lease that this peer has promised to a leader and that
+   * @param leaseNanos the duration of the longest lease that this peer has promised to a leader and that
    *     may still be valid, in nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
@@ -73,7 +73,7 @@ public sealed interface SelfMessage extends RaftMessage
   record Recovered(
       Term term,
       Optional<PeerId> votedFor,
-      long lease,
+      long leaseNanos,
       Optional<SnapshotMeta> snapshot,
       LogPosition base,
       EntryList entries,
@@ -81,12 +81,12 @@ public sealed interface SelfMessage extends RaftMessage
       implements SelfMessage {
     /** The same state after the peer has joined a group. */
     public Recovered with(PeerIdentity joined) {
-      return new Recovered(term, votedFor, lease, snapshot, base, entries, Optional.of(joined));
+      return new Recovered(term, votedFor, leaseNanos, snapshot, base, entries, Optional.of(joined));
     }
   }
 
-  /** The peer's store has written all store events up to and including number {@code staged}. */
-  record Stored(long staged) implements SelfMessage {}
+  /** The peer's store has written all store events up to and including number {@code eventNumber}. */
+  record Stored(long eventNumber) implements SelfMessage {}
 
   /** The peer's store has failed and is stopping. */
   record StoreFailed(Throwable cause) implements SelfMessage {}

@@ -45,9 +45,9 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /**
    * A chunk of the incoming snapshot was written to its file.
    *
-   * @param through the number of bytes of the snapshot that have been written so far
+   * @param writtenBytes the number of bytes of the snapshot that have been written so far
    */
-  record Appended(Attempt attempt, long through) implements Receiving {}
+  record Appended(Attempt attempt, long writtenBytes) implements Receiving {}
 
   /** The snapshot is complete, valid and on disk, and {@code state} has been read from it. */
   record Received(Attempt attempt, SnapshotMeta meta, State state) implements Receiving {}

@@ -74,12 +74,12 @@ final class Follower extends Role {
 
   /** Appends the leader's entries if this peer's log contains the position before them (§5.3). */
   Role onAppendEntries(AppendEntries request) {
-    peer.leasePromise().give(request.lease());
+    peer.leasePromise().give(request.leaseNanos());
     if (!quiescence.isStaleRound(request.round())) {
       quiescence.end();
       leaderSeen(request.from());
     }
-    peer.applyLoop().recordLeaderCommit(request.committed());
+    peer.applyLoop().recordLeaderCommit(request.commitIndex());
     reads.repeatRequest(request.from());
     if (!state.log().contains(request.previous())) {
       reject(request.from(), rejection(request));
@@ -97,7 +97,7 @@ final class Follower extends Role {
     // The log is known to match the leader's only through the entries of this request. Later
     // entries may come from an earlier leader, even if their index is below the leader's commit
     // index.
-    return commitThrough(request.committed().min(request.lastIndex()));
+    return commitThrough(request.commitIndex().min(request.lastIndex()));
   }
 
   /**
@@ -115,7 +115,7 @@ final class Follower extends Role {
             LogPosition.ORIGIN,
             request.round(),
             state.incarnation()));
-    return commitThrough(request.committed().min(request.previous().index()));
+    return commitThrough(request.commitIndex().min(request.previous().index()));
   }
 
   /**
@@ -184,7 +184,7 @@ final class Follower extends Role {
   // Quiescence.
 
   Role onQuiesce(Quiesce request) {
-    peer.leasePromise().give(request.lease());
+    peer.leasePromise().give(request.leaseNanos());
     if (!quiescence.isStaleRound(request.round())) {
       leaderSeen(request.from());
       peer.applyLoop().recordLeaderCommit(request.last().index());

@@ -61,7 +61,7 @@ final class FollowerReads {
         && applied.isAtLeast(confirmed.index())
         && confirmed
             .requestedAt()
-            .map(requested -> peer.nanoTime() - requested <= stale.atMost().toNanos())
+            .map(requested -> peer.nanoTime() - requested <= stale.maxStaleness().toNanos())
             .orElse(false);
   }
 

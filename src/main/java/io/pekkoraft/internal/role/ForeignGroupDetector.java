@@ -87,14 +87,14 @@ final class ForeignGroupDetector {
 
   /** Handles the discovery request of a peer that belongs to no group. */
   void onDiscoveryRequest(DiscoverGroup request) {
-    var founded = state.identity().founded();
+    var initialConfiguration = state.identity().initialConfiguration();
     // The request is a problem only if this peer is configured with the same founders as the
     // sender, but this peer's group was founded by other peers. Otherwise the sender may be a
     // removed founder.
-    if (state.identity().former().equals(GroupId.NONE)
-        && !founded.equals(Configuration.NONE)
+    if (state.identity().formerGroup().equals(GroupId.NONE)
+        && !initialConfiguration.equals(Configuration.NONE)
         && !request.founders().equals(Configuration.NONE)
-        && !founded.peers().equals(peer.founders().peers())
+        && !initialConfiguration.peers().equals(peer.founders().peers())
         && request.founders().voters().equals(peer.founders().voters())) {
       discovery = Optional.of(new Discovery(request, peer.nanoTime()));
     }
@@ -114,7 +114,7 @@ final class ForeignGroupDetector {
                 "belongs to group "
                     + state.groupId()
                     + ", which was founded by "
-                    + state.identity().founded().voters()
+                    + state.identity().initialConfiguration().voters()
                     + ", but "
                     + request.from()
                     + " waits to found a group with "

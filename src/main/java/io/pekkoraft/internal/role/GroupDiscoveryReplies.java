@@ -25,7 +25,7 @@ final class GroupDiscoveryReplies {
     var from = request.from();
     var configuration = state.configuration();
     if (isFounder(request)) {
-      replyDiscovered(request, state.identity().founded());
+      replyDiscovered(request, state.identity().initialConfiguration());
     } else if (role.admit(request)) {
       replyDiscovered(request, Configuration.NONE);
     } else if (!configuration.allows(from, request.incarnation())) {
@@ -33,7 +33,7 @@ final class GroupDiscoveryReplies {
       replyMismatch(request, state.membership().version());
     } else if (!role.isMember(from)
         && !request.founders().equals(Configuration.NONE)
-        && !state.identity().founded().allows(from, request.incarnation())) {
+        && !state.identity().initialConfiguration().allows(from, request.incarnation())) {
       // The sender is a removed founder with a new journal. It must not found another group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!role.isMember(from)) {
@@ -45,7 +45,7 @@ final class GroupDiscoveryReplies {
   /** Whether the sender is a founder that is still a member. */
   private boolean isFounder(DiscoverGroup request) {
     var reported = Optional.of(request.incarnation());
-    return state.identity().founded().incarnationOf(request.from()).equals(reported)
+    return state.identity().initialConfiguration().incarnationOf(request.from()).equals(reported)
         && state.configuration().incarnationOf(request.from()).equals(reported);
   }
 
@@ -55,8 +55,8 @@ final class GroupDiscoveryReplies {
     peer.outbox().now(request.from(), mismatch);
   }
 
-  private void replyDiscovered(DiscoverGroup request, Configuration founded) {
+  private void replyDiscovered(DiscoverGroup request, Configuration initialConfiguration) {
     peer.outbox()
-        .now(request.from(), new GroupDiscovered(state.id(), request.incarnation(), founded));
+        .now(request.from(), new GroupDiscovered(state.id(), request.incarnation(), initialConfiguration));
   }
 }

@@ -114,7 +114,7 @@ final class GroupFormation {
         recovered
             .map(PeerIdentity::incarnation)
             .orElseGet(() -> Incarnation.of(setup.environment().random().nextLong()));
-    this.formerGroup = recovered.map(PeerIdentity::former).orElse(GroupId.NONE);
+    this.formerGroup = recovered.map(PeerIdentity::formerGroup).orElse(GroupId.NONE);
     var events = new ArrayList<StoreEvent>();
     if (recovered.isEmpty()) {
       events.add(new PeerCreated(incarnation));
@@ -148,15 +148,15 @@ final class GroupFormation {
     if (!incarnationDurable && joining.isEmpty()) {
       startDiscovery();
     }
-    if (joining.isEmpty() || stored.staged() < lastWriteNumber) {
+    if (joining.isEmpty() || stored.eventNumber() < lastWriteNumber) {
       return Optional.empty();
     }
     timers.cancel(RETRY);
     var joined = joining.get();
-    var identity = new PeerIdentity(incarnation, joined.group(), joined.founded());
+    var identity = new PeerIdentity(incarnation, joined.group(), joined.initialConfiguration());
     peerEventLog.publish(
         new RaftEvent.GroupJoined(
-            setup.group(), setup.id(), joined.group(), joined.founded().peers()));
+            setup.group(), setup.id(), joined.group(), joined.initialConfiguration().peers()));
     if (isFirstFounder()) {
       admitOthers(identity);
     }
@@ -164,11 +164,11 @@ final class GroupFormation {
   }
 
   private void admitOthers(PeerIdentity identity) {
-    var founded = identity.founded();
-    for (var other : founded.peersExcept(setup.id())) {
+    var initialConfiguration = identity.initialConfiguration();
+    for (var other : initialConfiguration.peersExcept(setup.id())) {
       // A founder that is being replaced has no recorded incarnation.
-      Optional.ofNullable(founded.incarnations().get(other))
-          .map(known -> new GroupDiscovered(setup.id(), known, founded))
+      Optional.ofNullable(initialConfiguration.incarnations().get(other))
+          .map(known -> new GroupDiscovered(setup.id(), known, initialConfiguration))
           .ifPresent(message -> network().send(other, new Envelope(identity.group(), message)));
     }
   }
@@ -254,7 +254,7 @@ final class GroupFormation {
     } else if (message instanceof GroupDiscovered groupDiscovered) {
       if (groupDiscovered.incarnation().equals(incarnation)
           && isFromKnownFounder(groupDiscovered)) {
-        joining = Optional.of(new GroupJoined(envelope.group(), groupDiscovered.founded()));
+        joining = Optional.of(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration()));
         write(List.of(joining.get()));
       }
     } else {
@@ -270,7 +270,7 @@ final class GroupFormation {
       // Each founder has to learn which incarnations this peer knows.
       founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
     }
-    if (!request.heard().equals(Optional.of(incarnation))) {
+    if (!request.receiverIncarnation().equals(Optional.of(incarnation))) {
       sendDiscovery(request.from());
     }
     foundIfAllAreEmpty();
@@ -283,7 +283,7 @@ final class GroupFormation {
   private boolean isFromKnownFounder(GroupDiscovered groupDiscovered) {
     var founder = discoveryRequests.get(groupDiscovered.from());
     return founder == null
-        || groupDiscovered.founded().allows(groupDiscovered.from(), founder.incarnation());
+        || groupDiscovered.initialConfiguration().allows(groupDiscovered.from(), founder.incarnation());
   }
 
   /** Handles a message of a peer that belongs to a group. */
@@ -292,7 +292,7 @@ final class GroupFormation {
     discoveryRequests.remove(message.from());
     groupsOfOthers.put(message.from(), envelope.group());
     if (message instanceof IncarnationMismatch incarnationMismatch) {
-      if (incarnationMismatch.heard().equals(incarnation) && !hasIncarnationMismatch()) {
+      if (incarnationMismatch.receiverIncarnation().equals(incarnation) && !hasIncarnationMismatch()) {
         formerGroup = envelope.group();
         write(List.of(new StoreEvent.IncarnationMismatch(formerGroup)));
         peerEventLog.publish(

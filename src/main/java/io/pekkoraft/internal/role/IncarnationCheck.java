@@ -35,7 +35,7 @@ final class IncarnationCheck {
    */
   boolean accept(IncarnationMismatch message, boolean byLeader) {
     var ownVersion = state.membership().version();
-    if (!message.heard().equals(state.incarnation())) {
+    if (!message.receiverIncarnation().equals(state.incarnation())) {
       return false;
     }
     if (byLeader && mayBeReplaced(ownVersion)) {

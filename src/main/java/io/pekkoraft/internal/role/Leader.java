@@ -428,7 +428,7 @@ final class Leader extends Role {
   }
 
   Role onAppendAccepted(AppendAccepted reply) {
-    if (reply.matched().isAfter(state.log().lastIndex())) {
+    if (reply.matchIndex().isAfter(state.log().lastIndex())) {
       peer.peerEventLog()
           .log(
               Level.WARN,
@@ -436,7 +436,7 @@ final class Leader extends Role {
                   + " this leader was started from an old copy of its data directory, replace its"
                   + " node.",
               reply.from(),
-              reply.matched(),
+              reply.matchIndex(),
               state.log().last());
       return this;
     }

@@ -102,9 +102,9 @@ final class LeaderMembership {
     try {
       requireNoChangeOrTransfer();
       // Checked before any peer has to catch up.
-      requireQuorum(nextConfiguration(request), request.change().voters());
+      requireQuorum(nextConfiguration(request), request.change().addedVoters());
       currentChange = Optional.of(request);
-      for (var newVoter : request.change().voters()) {
+      for (var newVoter : request.change().addedVoters()) {
         restartReplication(newVoter);
         catchingUp.put(
             newVoter,

@@ -78,7 +78,7 @@ final class LeaderReads {
     var confirmedRoundStart = replicator.rounds().confirmedRoundStart();
     if (consistency instanceof ReadConsistency.Stale stale) {
       return hasAppliedAllCommitted
-          && peer.nanoTime() - confirmedRoundStart <= stale.atMost().toNanos();
+          && peer.nanoTime() - confirmedRoundStart <= stale.maxStaleness().toNanos();
     }
     return consistency instanceof ReadConsistency.Lease
         && hasAppliedAllCommitted

@@ -134,7 +134,7 @@ final class LeaderSnapshots {
       begin(reply.from());
       return Optional.empty();
     }
-    sender.onAck(reply.answer());
+    sender.onAck(reply.ack());
     if (sender.isInstalled()) {
       end(reply.from());
       return Optional.of(sender.meta().position().index());

@@ -19,8 +19,8 @@ final class Outbox {
   private final StoreWriter store;
   private final Deque<Held> held = new ArrayDeque<>();
 
-  /** A message that is sent when the store event with the number {@code staged} is durable. */
-  private record Held(long staged, PeerId to, PeerMessage message) {
+  /** A message that is sent when the store event with the number {@code eventNumber} is durable. */
+  private record Held(long eventNumber, PeerId to, PeerMessage message) {
     /**
      * Whether {@code later} makes this message superfluous. Both must be acceptances, or both
      * rejections, for the same leader and term. The round of {@code later} must not be lower; for
@@ -36,7 +36,7 @@ final class Outbox {
       }
       return message instanceof PeerMessage.AppendAccepted before
           && later.message instanceof PeerMessage.AppendAccepted after
-          && after.matched().isAtLeast(before.matched())
+          && after.matchIndex().isAtLeast(before.matchIndex())
           && after.round() >= before.round();
     }
   }
@@ -62,14 +62,14 @@ final class Outbox {
 
   /** Sends a message when all changes that the peer has made so far are durable. */
   void whenDurable(PeerId to, PeerMessage message) {
-    var staged = store.lastStaged();
-    if (store.isDurable(staged)) {
+    var eventNumber = store.lastStaged();
+    if (store.isDurable(eventNumber)) {
       network.send(to, new Envelope(group, message));
       return;
     }
-    var latest = new Held(staged, to, message);
+    var latest = new Held(eventNumber, to, message);
     if (!held.isEmpty()
-        && held.peekLast().staged() == staged
+        && held.peekLast().eventNumber() == eventNumber
         && held.peekLast().isSupersededBy(latest)) {
       held.removeLast();
     }
@@ -87,6 +87,6 @@ final class Outbox {
   }
 
   private boolean isReleased(Held message) {
-    return message != null && store.isDurable(message.staged());
+    return message != null && store.isDurable(message.eventNumber());
   }
 }

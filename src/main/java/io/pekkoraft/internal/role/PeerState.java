@@ -67,7 +67,7 @@ final class PeerState {
     this.requestFlush = requestFlush;
     this.identity = recovered.identity().filter(PeerIdentity::hasGroup).orElseThrow();
     this.termAndVote = new TermAndVote(recovered.term(), recovered.votedFor());
-    this.promisedLease = recovered.lease();
+    this.promisedLease = recovered.leaseNanos();
     this.log = new RaftLog(recovered.base(), recovered.entries());
     recovered.snapshot().ifPresent(meta -> log.commitThrough(meta.position().index()));
     this.membership =
@@ -75,7 +75,7 @@ final class PeerState {
             recovered
                 .snapshot()
                 .map(this::configurationIn)
-                .orElseGet(() -> VersionedConfiguration.bootstrap(identity.founded())));
+                .orElseGet(() -> VersionedConfiguration.bootstrap(identity.initialConfiguration())));
     log.forEach(
         LogEntry.Kind.CONFIGURATION,
         (index, entry) -> {

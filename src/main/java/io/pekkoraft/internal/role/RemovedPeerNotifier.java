@@ -41,7 +41,7 @@ final class RemovedPeerNotifier {
   boolean isAcknowledgedBy(AppendAccepted reply) {
     return committedInRound.isPresent()
         && reply.round() > committedInRound.getAsLong()
-        && reply.matched().isAtLeast(version);
+        && reply.matchIndex().isAtLeast(version);
   }
 
   /**

@@ -350,7 +350,7 @@ final class Replicator {
   void accepted(AppendAccepted reply) {
     var progress = followers.get(reply.from());
     answered(reply.from(), reply.round());
-    progress.accepted(reply.matched(), reply.round());
+    progress.accepted(reply.matchIndex(), reply.round());
     endSnapshot(reply.from(), progress);
     if (hasCaughtUp(progress) && catchingUp.remove(reply.from())) {
       peer.snapshots().discardLog(logNeededAfter());

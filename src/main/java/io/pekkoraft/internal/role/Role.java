@@ -147,7 +147,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     if (reply.term().isNewerThan(state.term())) {
       return become.toFollower(reply.term());
     }
-    return this instanceof PreCandidate preCandidate && reply.asked().equals(state.term())
+    return this instanceof PreCandidate preCandidate && reply.requestTerm().equals(state.term())
         ? preCandidate.count(reply)
         : this;
   }
@@ -370,7 +370,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   Role onStored(Stored stored) {
     peer.metrics().written(peer.disk().writingFor().toNanos());
     peer.disk().writeConfirmed();
-    peer.stored(stored.staged());
+    peer.stored(stored.eventNumber());
     peer.disk().watchWrite();
     peer.outbox().release();
     peer.snapshots().deleteSuperseded(this::snapshotsBeingSent);

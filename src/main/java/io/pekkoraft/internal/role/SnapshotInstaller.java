@@ -82,7 +82,7 @@ final class SnapshotInstaller {
     } else if (result instanceof Opened opened) {
       acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
     } else if (result instanceof Appended appended) {
-      acknowledge(result, receiver.written(appended.attempt(), appended.through()), leader);
+      acknowledge(result, receiver.written(appended.attempt(), appended.writtenBytes()), leader);
     }
     return false;
   }

@@ -16,14 +16,14 @@ public sealed interface SessionEntry {
   /**
    * The time at which the leader appended the entry, by its {@link LeaderClock}, in milliseconds.
    */
-  long stamp();
+  long timestampMillis();
 
   /**
    * Opens a session and sets the limits for all sessions.
    *
    * @param limits the limits from the leader's settings
    */
-  record Open(SessionId session, SessionLimits limits, long stamp) implements SessionEntry {
+  record Open(SessionId session, SessionLimits limits, long timestampMillis) implements SessionEntry {
     public Open {
       Objects.requireNonNull(session, "session must not be null");
       Objects.requireNonNull(limits, "limits must not be null");
@@ -35,7 +35,7 @@ public sealed interface SessionEntry {
    *
    * @param command the command as serialized by the application's serializer
    */
-  record Command(SerialNumber number, long stamp, Bytes command) implements SessionEntry {
+  record Command(SerialNumber number, long timestampMillis, Bytes command) implements SessionEntry {
     public Command {
       Objects.requireNonNull(number, "number must not be null");
       Objects.requireNonNull(command, "command must not be null");
@@ -47,7 +47,7 @@ public sealed interface SessionEntry {
    *
    * @param lowestUnanswered the lowest sequence number whose reply the client still needs
    */
-  record KeepAlive(SessionId session, long lowestUnanswered, long stamp) implements SessionEntry {
+  record KeepAlive(SessionId session, long lowestUnanswered, long timestampMillis) implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
       SerialNumber.requireValidSequence(lowestUnanswered);
@@ -55,7 +55,7 @@ public sealed interface SessionEntry {
   }
 
   /** Closes a session. */
-  record Close(SessionId session, long stamp) implements SessionEntry {
+  record Close(SessionId session, long timestampMillis) implements SessionEntry {
     public Close {
       Objects.requireNonNull(session, "session must not be null");
     }

@@ -9,14 +9,14 @@ import java.nio.ByteBuffer;
 
 /**
  * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format
- * needs a new format version. Below, {@code stamp:8} is a field of 8 bytes: the leader's timestamp.
+ * needs a new format version. Below, {@code timestamp:8} is a field of 8 bytes: the leader's timestamp.
  * Times are in milliseconds.
  *
  * <pre>
- *   OPEN_SESSION     version:1 stamp:8 session:8 limits
- *   SESSION_COMMAND  version:1 stamp:8 session:8 sequence:8 lowest-unanswered:8 command
- *   KEEP_ALIVE       version:1 stamp:8 session:8 lowest-unanswered:8
- *   CLOSE_SESSION    version:1 stamp:8 session:8
+ *   OPEN_SESSION     version:1 timestamp:8 session:8 limits
+ *   SESSION_COMMAND  version:1 timestamp:8 session:8 sequence:8 lowest-unanswered:8 command
+ *   KEEP_ALIVE       version:1 timestamp:8 session:8 lowest-unanswered:8
+ *   CLOSE_SESSION    version:1 timestamp:8 session:8
  *   limits           expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
  * </pre>
  */
@@ -74,7 +74,7 @@ final class SessionEntryFormat {
   }
 
   private static ByteBuffer allocateWithHeader(SessionEntry entry, int bodyBytes) {
-    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes).put(VERSION).putLong(entry.stamp());
+    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes).put(VERSION).putLong(entry.timestampMillis());
   }
 
   static SessionEntry decode(LogEntry.Kind kind, Bytes payload) {
@@ -101,21 +101,21 @@ final class SessionEntryFormat {
   }
 
   private static SessionEntry read(LogEntry.Kind kind, Bytes payload, ByteBuffer in) {
-    var stamp = in.getLong();
+    var timestampMillis = in.getLong();
     return switch (kind) {
       case OPEN_SESSION ->
           new SessionEntry.Open(
               SessionId.of(in.getLong()),
               SessionLimitsFormat.read(in, problem -> malformed(kind, problem)),
-              stamp);
+              timestampMillis);
       case SESSION_COMMAND -> {
         var session = SessionId.of(in.getLong());
         var number = new SerialNumber(session, in.getLong(), in.getLong());
-        yield new SessionEntry.Command(number, stamp, remainingBytes(payload, in));
+        yield new SessionEntry.Command(number, timestampMillis, remainingBytes(payload, in));
       }
       case KEEP_ALIVE ->
-          new SessionEntry.KeepAlive(SessionId.of(in.getLong()), in.getLong(), stamp);
-      case CLOSE_SESSION -> new SessionEntry.Close(SessionId.of(in.getLong()), stamp);
+          new SessionEntry.KeepAlive(SessionId.of(in.getLong()), in.getLong(), timestampMillis);
+      case CLOSE_SESSION -> new SessionEntry.Close(SessionId.of(in.getLong()), timestampMillis);
       default -> throw malformed(kind, "is not about a session");
     };
   }

@@ -70,11 +70,11 @@ public final class SessionTable {
    * opened; the unused one expires.
    *
    * @param limits the leader's limits, which apply to all sessions from now on
-   * @param stamp the leader's timestamp, in milliseconds
+   * @param timestampMillis the leader's timestamp
    */
-  public void open(SessionId id, SessionLimits limits, long stamp) {
+  public void open(SessionId id, SessionLimits limits, long timestampMillis) {
     this.limits = limits;
-    advance(stamp);
+    advance(timestampMillis);
     add(new Session(id, clock, new CachedReplies(1)));
     expireExcess();
   }
@@ -83,10 +83,10 @@ public final class SessionTable {
    * Decides whether a committed command is applied. If the decision is {@link
    * SessionDecision.Kind#APPLY}, the next call must be {@link #applied} or {@link #notApplied}.
    *
-   * @param stamp the leader's timestamp, in milliseconds
+   * @param timestampMillis the leader's timestamp
    */
-  public SessionDecision decide(SerialNumber number, long stamp) {
-    var session = touch(number.session(), number.lowestUnanswered(), stamp);
+  public SessionDecision decide(SerialNumber number, long timestampMillis) {
+    var session = touch(number.session(), number.lowestUnanswered(), timestampMillis);
     if (session == null) {
       return SessionDecision.EXPIRED;
     }
@@ -143,16 +143,16 @@ public final class SessionTable {
    * Keeps a session open while its client sends no commands.
    *
    * @param lowestUnanswered the cached replies below this sequence number are discarded
-   * @param stamp the leader's timestamp, in milliseconds
+   * @param timestampMillis the leader's timestamp
    * @return whether the session is open
    */
-  public boolean keepAlive(SessionId id, long lowestUnanswered, long stamp) {
-    return touch(id, lowestUnanswered, stamp) != null;
+  public boolean keepAlive(SessionId id, long lowestUnanswered, long timestampMillis) {
+    return touch(id, lowestUnanswered, timestampMillis) != null;
   }
 
   /** Closes a session. Closing it again has no effect. */
-  public void close(SessionId id, long stamp) {
-    advance(stamp);
+  public void close(SessionId id, long timestampMillis) {
+    advance(timestampMillis);
     var session = byLastHeard.get(id);
     if (session != null) {
       remove(session);
@@ -160,12 +160,12 @@ public final class SessionTable {
   }
 
   /**
-   * Advances the clock to {@code stamp}, in milliseconds, and expires idle sessions. An earlier
+   * Advances the clock to {@code timestampMillis} and expires idle sessions. An earlier
    * timestamp leaves the clock unchanged.
    */
-  public void advance(long stamp) {
+  public void advance(long timestampMillis) {
     requireNotApplying();
-    clock = Math.max(clock, stamp);
+    clock = Math.max(clock, timestampMillis);
     while (!byLastHeard.isEmpty()
         && clock - leastRecentlyHeard().lastHeard() >= limits.expireAfterMillis()) {
       remove(leastRecentlyHeard());
@@ -212,8 +212,8 @@ public final class SessionTable {
    * Records a request of the session's client, and discards the replies that the client no longer
    * needs. Returns null if the session is not open.
    */
-  private Session touch(SessionId id, long lowestUnanswered, long stamp) {
-    advance(stamp);
+  private Session touch(SessionId id, long lowestUnanswered, long timestampMillis) {
+    advance(timestampMillis);
     var session = byLastHeard.get(id);
     if (session != null) {
       session.setLastHeard(clock);

@@ -44,7 +44,7 @@ final class CommandEnvelopeCodec {
     var bytes = new ByteArrayOutputStream();
     try (var out = new DataOutputStream(bytes)) {
       out.writeLong(stream.id());
-      out.writeBoolean(stream.opens());
+      out.writeBoolean(stream.isFirstCommand());
       out.writeUTF(entityId);
       out.write(encoded.array(), encoded.offset(), encoded.size());
     } catch (IOException e) {

@@ -10,6 +10,6 @@ package io.pekkoraft.internal.sharding;
  * in order, on a new stream.
  *
  * @param id the id of the stream, unique among all nodes
- * @param opens whether this is the first command of the stream
+ * @param isFirstCommand whether this is the first command of the stream
  */
-record CommandStream(long id, boolean opens) {}
+record CommandStream(long id, boolean isFirstCommand) {}

@@ -10,7 +10,7 @@ import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.internal.sharding.CommandDelivery.DeliveryState;
 import io.pekkoraft.internal.sharding.GroupCommand.SetAside;
 import io.pekkoraft.internal.sharding.GroupCommand.Write;
-import io.pekkoraft.internal.sharding.GroupResult.Checked;
+import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.internal.util.ApplicationCode;
@@ -264,7 +264,7 @@ final class EntityProcessor<Command, Event, State> {
   private Outcome outcomeOf(GroupResult result) {
     var isAsExpected =
         result instanceof Persisted
-            || result instanceof Checked checked && isUnchangedByOthers(checked.current());
+            || result instanceof CurrentVersion currentVersion && isUnchangedByOthers(currentVersion.version());
     return isAsExpected ? Outcome.DONE : Outcome.MISMATCH;
   }
 
@@ -343,12 +343,12 @@ final class EntityProcessor<Command, Event, State> {
   private State load(EntityLoaded entityLoaded) {
     try {
       var loadedState = handlers.load(entityLoaded.state(), entityLoaded.events(), payloadCodec);
-      if (!entityLoaded.setAside().isEmpty()) {
+      if (!entityLoaded.setAsideReason().isEmpty()) {
         group.report(new SetAside(id, entityLoaded.current(), ""));
       }
       return loadedState;
     } catch (ApplicationFailure failure) {
-      if (failure.isDeterministic() && entityLoaded.setAside().isEmpty()) {
+      if (failure.isDeterministic() && entityLoaded.setAsideReason().isEmpty()) {
         group.report(new SetAside(id, entityLoaded.current(), failure.getMessage()));
       }
       throw new CommandRefused(
@@ -459,7 +459,7 @@ final class EntityProcessor<Command, Event, State> {
    */
   private void confirmRead(CommandDelivery delivery, Runnable reply) {
     pending.put(++lastRequest, new Pending(delivery, false, reply));
-    group.read(this, lastRequest, new GroupCommand.Check(id));
+    group.read(this, lastRequest, new GroupCommand.GetVersion(id));
   }
 
   /**

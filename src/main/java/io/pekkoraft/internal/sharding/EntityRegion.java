@@ -161,10 +161,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private Optional<LeaderCache> leaderCache(int group) {
     return commandRouter.spansNodes()
         ? Optional.of(
-            new LeaderCache(
-                () -> commandRouter.peers(group),
-                LEADER_SEARCH_BACKOFF.toNanos(),
-                OPENING_TIMEOUT.toNanos()))
+            new LeaderCache(() -> commandRouter.peers(group), LEADER_SEARCH_BACKOFF.toNanos()))
         : Optional.empty();
   }
 
@@ -333,8 +330,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       return SendResult.WAIT_FOR_LEADER;
     }
     inFlightCommands.sent(delivery.entityId(), stream.id());
-    leaderCache.requestSent(now);
-    if (stream.opens()) {
+    leaderCache.requestSent(now, OPENING_TIMEOUT);
+    if (stream.isFirstCommand()) {
       lastStreamId = stream.id();
       group.streamOpened(stream.id());
     }

@@ -72,7 +72,7 @@ public record EntityRepair(
                   entityLoaded.current(),
                   entityLoaded.state(),
                   entityLoaded.events(),
-                  entityLoaded.setAside());
+                  entityLoaded.setAsideReason());
             });
   }
 

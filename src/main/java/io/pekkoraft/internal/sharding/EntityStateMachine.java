@@ -5,10 +5,10 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.internal.sharding.GroupCommand.Check;
+import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
 import io.pekkoraft.internal.sharding.GroupCommand.EntityChange;
-import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
+import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.ListSetAside;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
@@ -18,9 +18,9 @@ import io.pekkoraft.internal.sharding.GroupCommand.Write;
 import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
 import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
 import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
-import io.pekkoraft.internal.sharding.GroupResult.Checked;
+import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
-import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.sharding.EntityVersion;
@@ -49,7 +49,7 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
         .onCommand(Persist.class, writeIfCurrent::apply)
         .onCommand(Replace.class, writeIfCurrent::apply)
         .onCommand(WriteBatch.class, this::writeBatch)
-        .onCommand(FixGroupCount.class, this::fixGroupCount)
+        .onCommand(InitGroupCount.class, this::initGroupCount)
         .onCommand(SetAside.class, ifCurrent(this::setAside))
         .onCommand(Delete.class, ifCurrent(this::delete))
         .build();
@@ -77,9 +77,9 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
   @Override
   public QueryHandler<EntityTable> queryHandler() {
     return newQueryHandlerBuilder()
-        .onQuery(Check.class, (table, check) -> new Checked(table.find(check.entityId()).version()))
+        .onQuery(GetVersion.class, (table, query) -> new CurrentVersion(table.find(query.entityId()).version()))
         .onQuery(LoadEntity.class, EntityStateMachine::load)
-        .onQuery(ListSetAside.class, (table, list) -> new AllSetAside(table.setAside()))
+        .onQuery(ListSetAside.class, (table, list) -> new AllSetAside(table.setAsideReasons()))
         .build();
   }
 
@@ -119,28 +119,28 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
       EntityTable table, StoredEntity current, SetAside setAside) {
     return Effect()
         .persist(table.withSetAsideReason(setAside.entityId(), setAside.reason()))
-        .thenReply(new Checked(current.version()));
+        .thenReply(new CurrentVersion(current.version()));
   }
 
-  private Effect<GroupCountFixed, EntityTable> fixGroupCount(
-      EntityTable table, FixGroupCount fixGroupCount) {
+  private Effect<StoredGroupCount, EntityTable> initGroupCount(
+      EntityTable table, InitGroupCount initGroupCount) {
     return table.groups() == 0
         ? Effect()
-            .persist(table.withGroups(fixGroupCount.groups()))
-            .thenReply(new GroupCountFixed(fixGroupCount.groups()))
-        : Effect().reply(new GroupCountFixed(table.groups()));
+            .persist(table.withGroups(initGroupCount.groups()))
+            .thenReply(new StoredGroupCount(initGroupCount.groups()))
+        : Effect().reply(new StoredGroupCount(table.groups()));
   }
 
   private static EntityLoaded load(EntityTable table, LoadEntity loadEntity) {
     var id = loadEntity.entityId();
     var stored = table.find(id);
-    var reason = table.setAside().getOrDefault(id, "");
+    var reason = table.setAsideReasons().getOrDefault(id, "");
     return new EntityLoaded(stored.version(), stored.state(), stored.events(), reason);
   }
 
   @Override
   public SortedMap<String, String> unavailableParts(EntityTable table) {
-    return table.setAside();
+    return table.setAsideReasons();
   }
 
   @Override

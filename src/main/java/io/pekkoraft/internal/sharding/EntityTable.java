@@ -13,15 +13,15 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * @param groups the number of groups of the entity type. Only the first group stores it; the value
  *     is 0 in the other groups, and in the first group until the number is stored
- * @param setAside the ids of the entities that can't be loaded, each with the reason
+ * @param setAsideReasons the ids of the entities that can't be loaded, each with the reason
  */
 record EntityTable(
-    int groups, HashMap<String, StoredEntity> byId, SortedMap<String, String> setAside) {
+    int groups, HashMap<String, StoredEntity> byId, SortedMap<String, String> setAsideReasons) {
   static final EntityTable EMPTY =
       new EntityTable(0, new HashMap<>(), Collections.emptySortedMap());
 
   EntityTable withGroups(int count) {
-    return new EntityTable(count, byId, setAside);
+    return new EntityTable(count, byId, setAsideReasons);
   }
 
   /** The entity with this id; {@link StoredEntity#NONE} if there is none. */
@@ -34,11 +34,11 @@ record EntityTable(
   }
 
   EntityTable with(String id, StoredEntity entity) {
-    return new EntityTable(groups, byId.updated(id, entity), setAside);
+    return new EntityTable(groups, byId.updated(id, entity), setAsideReasons);
   }
 
   EntityTable without(String id) {
-    return new EntityTable(groups, byId.removed(id), setAside).withSetAsideReason(id, "");
+    return new EntityTable(groups, byId.removed(id), setAsideReasons).withSetAsideReason(id, "");
   }
 
   /**
@@ -47,10 +47,10 @@ record EntityTable(
    * @param reason why the entity can't be loaded; empty to clear the mark
    */
   EntityTable withSetAsideReason(String id, String reason) {
-    if (setAside.getOrDefault(id, "").equals(reason)) {
+    if (setAsideReasons.getOrDefault(id, "").equals(reason)) {
       return this;
     }
-    var next = new TreeMap<>(setAside);
+    var next = new TreeMap<>(setAsideReasons);
     if (reason.isEmpty()) {
       next.remove(id);
     } else {

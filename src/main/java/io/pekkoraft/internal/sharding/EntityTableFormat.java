@@ -41,8 +41,8 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
         writeSized(data, event);
       }
     }
-    data.writeInt(table.setAside().size());
-    for (var setAside : table.setAside().entrySet()) {
+    data.writeInt(table.setAsideReasons().size());
+    for (var setAside : table.setAsideReasons().entrySet()) {
       writeSized(data, setAside.getKey().getBytes(StandardCharsets.UTF_8));
       writeSized(data, setAside.getValue().getBytes(StandardCharsets.UTF_8));
     }

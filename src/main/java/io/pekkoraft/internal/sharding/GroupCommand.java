@@ -3,9 +3,9 @@ package io.pekkoraft.internal.sharding;
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
 import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
-import io.pekkoraft.internal.sharding.GroupResult.Checked;
+import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
-import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.sharding.EntityVersion;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
 import java.util.Arrays;
@@ -72,10 +72,10 @@ public sealed interface GroupCommand {
   record WriteBatch(List<Write> writes) implements GroupCommand, Command<GroupResult> {}
 
   /** Sets the number of groups of the entity type, unless it is set already. */
-  record FixGroupCount(int groups) implements GroupCommand, Command<GroupCountFixed> {}
+  record InitGroupCount(int groups) implements GroupCommand, Command<StoredGroupCount> {}
 
   /** A query for the current version of an entity. */
-  record Check(String entityId) implements GroupCommand, Query<Checked> {}
+  record GetVersion(String entityId) implements GroupCommand, Query<CurrentVersion> {}
 
   /** A query for the stored state and events of an entity. */
   record LoadEntity(String entityId) implements GroupCommand, Query<EntityLoaded> {}

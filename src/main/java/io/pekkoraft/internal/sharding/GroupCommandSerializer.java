@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.internal.serialization.ManifestSerializer;
-import io.pekkoraft.internal.sharding.GroupCommand.Check;
+import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
-import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
+import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.ListSetAside;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
@@ -13,9 +13,9 @@ import io.pekkoraft.internal.sharding.GroupCommand.Write;
 import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
 import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
 import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
-import io.pekkoraft.internal.sharding.GroupResult.Checked;
+import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
-import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.internal.util.PrintableText;
@@ -42,24 +42,24 @@ import org.apache.pekko.util.ByteString;
  * and {@code 1:1} are a tag of one byte with the value 0 or 1.
  *
  * <pre>
- *   persist           := id base epoch:8 events
- *   fix-group-count   := groups:4
- *   check             := id
- *   load-entity       := id
- *   set-aside         := id base reason
- *   list-set-aside    :=
- *   replace           := id base epoch:8 state events
- *   delete            := id base
- *   write-batch       := count:4 (0:1 persist | 1:1 replace)*
- *   batch-results     := count:4 (0:1 persisted | 1:1 mismatch)*
- *   persisted         := version
- *   mismatch          := version
- *   group-count-fixed := groups:4
- *   checked           := version
- *   entity-loaded     := version state events reason
- *   all-set-aside     := count:4 (id reason)*
- *   version, base     := write-count:8 epoch:8
- *   events            := count:4 event*
+ *   persist            := id base epoch:8 events
+ *   init-group-count   := groups:4
+ *   get-version        := id
+ *   load-entity        := id
+ *   set-aside          := id base reason
+ *   list-set-aside     :=
+ *   replace            := id base epoch:8 state events
+ *   delete             := id base
+ *   write-batch        := count:4 (0:1 persist | 1:1 replace)*
+ *   batch-results      := count:4 (0:1 persisted | 1:1 mismatch)*
+ *   persisted          := version
+ *   mismatch           := version
+ *   stored-group-count := groups:4
+ *   current-version    := version
+ *   entity-loaded      := version state events reason
+ *   all-set-aside      := count:4 (id reason)*
+ *   version, base      := write-count:8 epoch:8
+ *   events             := count:4 event*
  *   id, reason, state, event := size:4 byte* (a text is UTF-8)
  * </pre>
  */
@@ -75,8 +75,8 @@ final class GroupCommandSerializer extends ManifestSerializer {
   private static final Map<Class<?>, String> MANIFESTS =
       Map.ofEntries(
           Map.entry(Persist.class, "persist/1"),
-          Map.entry(FixGroupCount.class, "fix-group-count/1"),
-          Map.entry(Check.class, "check/1"),
+          Map.entry(InitGroupCount.class, "init-group-count/1"),
+          Map.entry(GetVersion.class, "get-version/1"),
           Map.entry(LoadEntity.class, "load-entity/1"),
           Map.entry(SetAside.class, "set-aside/1"),
           Map.entry(ListSetAside.class, "list-set-aside/1"),
@@ -86,8 +86,8 @@ final class GroupCommandSerializer extends ManifestSerializer {
           Map.entry(BatchResults.class, "batch-results/1"),
           Map.entry(Persisted.class, "persisted/1"),
           Map.entry(Mismatch.class, "mismatch/1"),
-          Map.entry(GroupCountFixed.class, "group-count-fixed/1"),
-          Map.entry(Checked.class, "checked/1"),
+          Map.entry(StoredGroupCount.class, "stored-group-count/1"),
+          Map.entry(CurrentVersion.class, "current-version/1"),
           Map.entry(EntityLoaded.class, "entity-loaded/1"),
           Map.entry(AllSetAside.class, "all-set-aside/1"));
 
@@ -119,10 +119,10 @@ final class GroupCommandSerializer extends ManifestSerializer {
       write(out, persist.base());
       out.writeLong(persist.writerEpoch().value());
       writeEvents(out, persist.events());
-    } else if (object instanceof FixGroupCount fixGroupCount) {
-      out.writeInt(fixGroupCount.groups());
-    } else if (object instanceof Check check) {
-      writeText(out, check.entityId());
+    } else if (object instanceof InitGroupCount initGroupCount) {
+      out.writeInt(initGroupCount.groups());
+    } else if (object instanceof GetVersion getVersion) {
+      writeText(out, getVersion.entityId());
     } else if (object instanceof LoadEntity loadEntity) {
       writeText(out, loadEntity.entityId());
     } else if (object instanceof SetAside setAside) {
@@ -160,15 +160,15 @@ final class GroupCommandSerializer extends ManifestSerializer {
         out.writeBoolean(each instanceof Mismatch);
         writeResult(each, out);
       }
-    } else if (result instanceof GroupCountFixed groupCountFixed) {
-      out.writeInt(groupCountFixed.groups());
-    } else if (result instanceof Checked checked) {
-      write(out, checked.current());
+    } else if (result instanceof StoredGroupCount storedGroupCount) {
+      out.writeInt(storedGroupCount.groups());
+    } else if (result instanceof CurrentVersion currentVersion) {
+      write(out, currentVersion.version());
     } else if (result instanceof EntityLoaded entityLoaded) {
       write(out, entityLoaded.current());
       write(out, entityLoaded.state());
       writeEvents(out, entityLoaded.events());
-      writeText(out, entityLoaded.setAside());
+      writeText(out, entityLoaded.setAsideReason());
     } else if (result instanceof AllSetAside all) {
       out.writeInt(all.reasons().size());
       for (var entry : all.reasons().entrySet()) {
@@ -214,13 +214,13 @@ final class GroupCommandSerializer extends ManifestSerializer {
   private static Object read(ByteBuffer in, String manifest) throws IOException {
     return switch (manifest) {
       case "persist/1" -> readPersist(in);
-      case "fix-group-count/1" -> new FixGroupCount(in.getInt());
-      case "check/1" -> new Check(readText(in));
+      case "init-group-count/1" -> new InitGroupCount(in.getInt());
+      case "get-version/1" -> new GetVersion(readText(in));
       case "load-entity/1" -> new LoadEntity(readText(in));
       case "persisted/1" -> new Persisted(readVersion(in));
       case "mismatch/1" -> new Mismatch(readVersion(in));
-      case "group-count-fixed/1" -> new GroupCountFixed(in.getInt());
-      case "checked/1" -> new Checked(readVersion(in));
+      case "stored-group-count/1" -> new StoredGroupCount(in.getInt());
+      case "current-version/1" -> new CurrentVersion(readVersion(in));
       case "entity-loaded/1" ->
           new EntityLoaded(readVersion(in), readBytes(in), readEvents(in), readText(in));
       case "set-aside/1" -> new SetAside(readText(in), readVersion(in), readText(in));

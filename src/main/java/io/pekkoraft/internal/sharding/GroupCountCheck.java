@@ -1,11 +1,12 @@
 package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.RaftException;
-import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
-import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
+import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,15 +24,15 @@ public final class GroupCountCheck {
   private final ActorSystem<?> system;
   private final String type;
   private final RaftGroup firstGroup;
-  private final int configured;
+  private final ShardingSettings settings;
   private final CompletableFuture<Done> checked = new CompletableFuture<>();
 
   private GroupCountCheck(
-      ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
+      ActorSystem<?> system, String type, RaftGroup firstGroup, ShardingSettings settings) {
     this.system = system;
     this.type = type;
     this.firstGroup = firstGroup;
-    this.configured = configured;
+    this.settings = settings;
   }
 
   /**
@@ -41,17 +42,17 @@ public final class GroupCountCheck {
    *     fails with {@link GroupCountMismatchException}
    */
   public static CompletionStage<Done> run(
-      ActorSystem<?> system, String type, RaftGroup firstGroup, int configured) {
-    var check = new GroupCountCheck(system, type, firstGroup, configured);
+      ActorSystem<?> system, String type, RaftGroup firstGroup, ShardingSettings settings) {
+    var check = new GroupCountCheck(system, type, firstGroup, settings);
     check.propose();
     return check.checked;
   }
 
   private void propose() {
-    firstGroup.propose(new FixGroupCount(configured)).whenComplete(this::onResult);
+    firstGroup.propose(new InitGroupCount(settings.groups())).whenComplete(this::onResult);
   }
 
-  private void onResult(GroupCountFixed result, Throwable failure) {
+  private void onResult(StoredGroupCount result, Throwable failure) {
     if (failure instanceof RaftException
         && !system.getWhenTerminated().toCompletableFuture().isDone()) {
       system
@@ -59,11 +60,11 @@ public final class GroupCountCheck {
           .scheduleOnce(RETRY_INTERVAL, this::propose, RaftDispatchers.clients(system));
     } else if (failure != null) {
       checked.completeExceptionally(failure);
-    } else if (result.groups() == configured) {
+    } else if (result.groups() == settings.groups()) {
       checked.complete(Done.done());
     } else {
       checked.completeExceptionally(
-          new GroupCountMismatchException(type, result.groups(), configured));
+          new GroupCountMismatchException(type, result.groups(), settings));
     }
   }
 }

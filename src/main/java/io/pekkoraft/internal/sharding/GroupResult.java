@@ -16,19 +16,19 @@ public sealed interface GroupResult {
   record BatchResults(List<GroupResult> results) implements GroupResult {}
 
   /** The number of groups of the entity type, which can't be changed any more. */
-  record GroupCountFixed(int groups) implements GroupResult {}
+  record StoredGroupCount(int groups) implements GroupResult {}
 
   /** The current version of an entity. */
-  record Checked(EntityVersion current) implements GroupResult {}
+  record CurrentVersion(EntityVersion version) implements GroupResult {}
 
   /**
    * The stored state and events of an entity.
    *
    * @param state the serialized state; an empty array stands for the entity's {@code emptyState}
    * @param events the serialized events after that state
-   * @param setAside why the entity is set aside; empty when it is not
+   * @param setAsideReason why the entity is set aside; empty when it is not
    */
-  record EntityLoaded(EntityVersion current, byte[] state, List<byte[]> events, String setAside)
+  record EntityLoaded(EntityVersion current, byte[] state, List<byte[]> events, String setAsideReason)
       implements GroupResult {
     public EntityLoaded {
       events = List.copyOf(events);

@@ -136,7 +136,7 @@ final class GroupRoute {
    * first of its stream, the stream is opened.
    */
   boolean admit(CommandStream stream) {
-    if (stream.opens()
+    if (stream.isFirstCommand()
         && acceptedStreams.add(stream.id())
         && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
       // The next command of the oldest stream is refused, and its sender opens another stream.

@@ -16,7 +16,7 @@ public record SnapshotAck(
   /** The decision of a follower about a chunk. */
   public enum Decision {
     /** The chunk was accepted, was only a probe, or had been received before. */
-    TAKEN,
+    ACCEPTED,
     /** A previous chunk is missing. The leader must continue from {@code accepted}. */
     GAP,
     /** The snapshot is installed, or the follower already had all entries that it includes. */

@@ -117,7 +117,7 @@ public final class SnapshotReceiver {
   /** The reply to the latest chunk. */
   private SnapshotAck reply() {
     var gap = !latestChunk.isProbe() && latestChunk.offset() > accepted;
-    return reply(gap ? Decision.GAP : Decision.TAKEN);
+    return reply(gap ? Decision.GAP : Decision.ACCEPTED);
   }
 
   private SnapshotAck reply(Decision decision) {

@@ -55,10 +55,10 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   /**
    * Writes all {@code events} or none.
    *
-   * @param staged the number that the {@link StoreWriter} gave to the last of these events; {@link
+   * @param lastEventNumber the number that the {@link StoreWriter} gave to the last of these events; {@link
    *     Stored} repeats it
    */
-  public record Write(long staged, List<StoreEvent> events) {}
+  public record Write(long lastEventNumber, List<StoreEvent> events) {}
 
   public static String persistenceId(String group, PeerId peer) {
     return "raft|" + group + "/" + peer.value();
@@ -154,7 +154,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
     }
 
     private void onStored(Write write) {
-      peer.tell(new Stored(write.staged()));
+      peer.tell(new Stored(write.lastEventNumber()));
       var lastUnneeded = lastSequenceNr() - state.neededEvents();
       if (lastUnneeded > 0
           && write.events().stream().anyMatch(StoreEvent.Compacted.class::isInstance)) {

@@ -31,9 +31,9 @@ final class StagedEvents {
   /**
    * The content of one write.
    *
-   * @param through the number of its last event
+   * @param lastEventNumber the number of its last event
    */
-  record NextWrite(List<StoreEvent> events, long through) {}
+  record NextWrite(List<StoreEvent> events, long lastEventNumber) {}
 
   void add(StoreEvent event) {
     lastNumber++;

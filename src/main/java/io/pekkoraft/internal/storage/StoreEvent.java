@@ -21,18 +21,18 @@ public sealed interface StoreEvent {
   record PeerCreated(Incarnation incarnation) implements StoreEvent {}
 
   /**
-   * The group {@code by} has reported an incarnation mismatch: it knows a peer with this name, but
+   * The group {@code reportingGroup} has reported an incarnation mismatch: it knows a peer with this name, but
    * with another journal.
    */
-  record IncarnationMismatch(GroupId by) implements StoreEvent {}
+  record IncarnationMismatch(GroupId reportingGroup) implements StoreEvent {}
 
   /**
    * The peer has formed or joined this group.
    *
-   * @param founded the initial configuration of the group, if this peer is one of its founders;
+   * @param initialConfiguration the initial configuration of the group, if this peer is one of its founders;
    *     {@link Configuration#NONE} otherwise
    */
-  record GroupJoined(GroupId group, Configuration founded) implements StoreEvent {}
+  record GroupJoined(GroupId group, Configuration initialConfiguration) implements StoreEvent {}
 
   /**
    * An operator has made this peer the only member of a new group. The peer keeps its log; the
@@ -72,7 +72,7 @@ public sealed interface StoreEvent {
    * A snapshot replaces the log up to {@code base} (§7). This event repeats everything that the
    * journal contains besides entries, so that older events can be deleted.
    *
-   * @param lease the longest duration of a lease promise, in nanoseconds; see {@link LeasePromised}
+   * @param leaseNanos the longest duration of a lease promise, in nanoseconds; see {@link LeasePromised}
    * @param base the position before the first remaining entry; at most the position of {@code
    *     snapshot}
    */
@@ -80,7 +80,7 @@ public sealed interface StoreEvent {
       PeerIdentity identity,
       Term term,
       Optional<PeerId> votedFor,
-      long lease,
+      long leaseNanos,
       SnapshotMeta snapshot,
       LogPosition base)
       implements StoreEvent {}

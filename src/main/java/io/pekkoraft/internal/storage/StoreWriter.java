@@ -110,7 +110,7 @@ public final class StoreWriter {
     writingBytes = staged.bytes();
     var write = staged.take(maxWriteBytes);
     writingBytes -= staged.bytes();
-    lastSentEvent = write.through();
+    lastSentEvent = write.lastEventNumber();
     sentAtNanos = nanoTime.getAsLong();
     for (var event : write.events()) {
       if (event instanceof EntriesAppended appended) {

@@ -158,7 +158,7 @@ final class HeartbeatCoalescer {
       return delivery.message() instanceof AppendAccepted reply
           && heartbeats.remove(
               new PeerKey(delivery.group(), delivery.sender()),
-              new Heartbeat(delivery.to(), reply.term(), reply.round(), reply.matched()));
+              new Heartbeat(delivery.to(), reply.term(), reply.round(), reply.matchIndex()));
     }
   }
 }

@@ -67,13 +67,13 @@ final class ReplicationFrames {
     if (delivery.message() instanceof AppendEntries append) {
       out.writeLong(append.previous().term().value());
       out.writeLong(append.previous().index().value());
-      out.writeLong(append.committed().value());
+      out.writeLong(append.commitIndex().value());
       out.writeLong(append.round());
-      out.writeLong(append.lease());
+      out.writeLong(append.leaseNanos());
       var entries = append.entries().packed();
       out.writeBytes(entries.array(), entries.offset(), entries.size());
     } else if (delivery.message() instanceof AppendAccepted accepted) {
-      out.writeLong(accepted.matched().value());
+      out.writeLong(accepted.matchIndex().value());
       out.writeLong(accepted.round());
       out.writeLong(accepted.incarnation().value());
     }

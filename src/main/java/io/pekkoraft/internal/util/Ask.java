@@ -34,8 +34,8 @@ public final class Ask implements Extension {
   private volatile LongSupplier clock = System::nanoTime;
   private volatile boolean hasTerminated;
 
-  /** A scheduled check for timeouts; {@code at} is its due time, see {@link #nanoTime}. */
-  private record TimeoutCheck(long at) {}
+  /** A scheduled check for timeouts; {@code dueAtNanos} is its due time, see {@link #nanoTime}. */
+  private record TimeoutCheck(long dueAtNanos) {}
 
   private Ask(ActorSystem<?> system) {
     this.system = system;
@@ -152,7 +152,7 @@ public final class Ask implements Extension {
 
   private void scheduleTimeoutCheck(long deadline) {
     var next = nextCheck.get();
-    if (next != null && next.at() - deadline <= 0) {
+    if (next != null && next.dueAtNanos() - deadline <= 0) {
       return;
     }
     var earlier = new TimeoutCheck(deadline);

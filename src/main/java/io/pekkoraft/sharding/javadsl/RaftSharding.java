@@ -359,7 +359,7 @@ public class RaftSharding implements Extension {
             RaftGroup.spawn(system, groupName(key, number), peers, EntityStateMachine::new, raft),
         CommandRouter.LOCAL,
         raft,
-        first -> GroupCountCheck.run(system, key.name(), first, settings.groups()));
+        first -> GroupCountCheck.run(system, key.name(), first, settings));
   }
 
   private StartedType startOnCluster(

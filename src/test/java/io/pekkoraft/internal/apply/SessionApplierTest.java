@@ -78,18 +78,18 @@ class SessionApplierTest {
     }
   }
 
-  private LogEntry open(long stamp) {
-    return new SessionEntry.Open(SESSION, LIMITS, stamp).toLogEntry(TERM);
+  private LogEntry open(long timestampMillis) {
+    return new SessionEntry.Open(SESSION, LIMITS, timestampMillis).toLogEntry(TERM);
   }
 
-  private LogEntry command(long sequence, long lowestUnanswered, long stamp, String command) {
+  private LogEntry command(long sequence, long lowestUnanswered, long timestampMillis, String command) {
     var number = new SerialNumber(SESSION, sequence, lowestUnanswered);
-    return new SessionEntry.Command(number, stamp, codec.encode(new Text(command)))
+    return new SessionEntry.Command(number, timestampMillis, codec.encode(new Text(command)))
         .toLogEntry(TERM);
   }
 
-  private static LogEntry keepAlive(long lowestUnanswered, long stamp) {
-    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, stamp).toLogEntry(TERM);
+  private static LogEntry keepAlive(long lowestUnanswered, long timestampMillis) {
+    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, timestampMillis).toLogEntry(TERM);
   }
 
   private static void assertFailure(Outcome outcome, Class<? extends RaftException> type) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
@@ -17,11 +18,11 @@ class LeaderCacheTest {
   private static final long REPLY_TIMEOUT_NANOS = 1000;
 
   private final LeaderCache cache =
-      new LeaderCache(() -> List.of(P1, P2, P3), BACKOFF_NANOS, REPLY_TIMEOUT_NANOS);
+      new LeaderCache(() -> List.of(P1, P2, P3), BACKOFF_NANOS);
 
   private void assertAsks(long now, PeerId peer) {
     assertThat(cache.peerToAsk(now)).contains(peer);
-    cache.requestSent(now);
+    cache.requestSent(now, Duration.ofNanos(REPLY_TIMEOUT_NANOS));
   }
 
   private void assertWaits(long now) {

@@ -104,13 +104,13 @@ class DiagnosisTest {
         SETTINGS);
   }
 
-  private static void assertBlocked(Explanation explanation, Diagnostic... findings) {
-    assertThat(explanation.findings()).containsExactly(findings);
+  private static void assertBlocked(Explanation explanation, Diagnostic... diagnostics) {
+    assertThat(explanation.diagnostics()).containsExactly(diagnostics);
     assertThat(explanation.isProgressing()).isFalse();
   }
 
-  private static void assertProgressing(Explanation explanation, Diagnostic... findings) {
-    assertThat(explanation.findings()).containsExactly(findings);
+  private static void assertProgressing(Explanation explanation, Diagnostic... diagnostics) {
+    assertThat(explanation.diagnostics()).containsExactly(diagnostics);
     assertThat(explanation.isProgressing()).isTrue();
   }
 

@@ -190,12 +190,12 @@ class EveryConfigurationTest {
 
   private static boolean isPossible(Configuration before, MembershipChange change) {
     var voters = new TreeSet<>(before.voters());
-    voters.addAll(change.voters());
+    voters.addAll(change.addedVoters());
     voters.removeAll(change.removed());
-    voters.removeAll(change.learners());
-    return !(change.voters().isEmpty() && change.removed().isEmpty() && change.learners().isEmpty())
-        && change.voters().stream().noneMatch(before::isVoter)
-        && change.learners().stream().noneMatch(before::isLearner)
+    voters.removeAll(change.addedLearners());
+    return !(change.addedVoters().isEmpty() && change.removed().isEmpty() && change.addedLearners().isEmpty())
+        && change.addedVoters().stream().noneMatch(before::isVoter)
+        && change.addedLearners().stream().noneMatch(before::isLearner)
         && change.removed().stream().allMatch(before::contains)
         && !voters.isEmpty();
   }
@@ -210,9 +210,9 @@ class EveryConfigurationTest {
     assertThat(after.mayFollow(next)).as("%s may follow %s", after, next).isTrue();
     for (var i = 0; i < 4; i++) {
       var peer = PeerId.of("p" + i);
-      if (change.voters().contains(peer)) {
+      if (change.addedVoters().contains(peer)) {
         assertThat(after.isVoter(peer) && next.isVoter(peer)).as("%s %s", before, change).isTrue();
-      } else if (change.learners().contains(peer)) {
+      } else if (change.addedLearners().contains(peer)) {
         assertThat(after.isLearner(peer)).as("%s %s", before, change).isTrue();
       } else if (change.removed().contains(peer)) {
         assertThat(after.contains(peer)).as("%s %s", before, change).isFalse();

@@ -45,7 +45,7 @@ class DiskStallDetectorTest {
     leader.receives(requestVoteInTransfer(P2, 2, at(1, 2)));
     leader.diskRecovers();
     assertThat(leader.events(DiskRecovered.class))
-        .extracting(DiskRecovered::after)
+        .extracting(DiskRecovered::duration)
         .containsExactly(Duration.ofSeconds(1));
   }
 

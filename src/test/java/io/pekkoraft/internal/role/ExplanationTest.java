@@ -28,7 +28,7 @@ class ExplanationTest {
   private static List<Diagnostic> diagnosticsOf(PeerUnderTest peer) {
     var inbox = TestInbox.<Explanation>create();
     peer.receives(new Explain(inbox.getRef()));
-    return inbox.receiveMessage().findings();
+    return inbox.receiveMessage().diagnostics();
   }
 
   @Test

@@ -111,11 +111,11 @@ class GroupFormationTest {
     assertThat(peer.status().groupProblem().orElseThrow()).contains("p3").doesNotContain("p2");
     peer.receives(emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-    var founded = peer.status().configuration().configuration();
-    assertThat(founded.incarnations())
+    var initialConfiguration = peer.status().configuration().configuration();
+    assertThat(initialConfiguration.incarnations())
         .isEqualTo(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, incarnationOf(P3)));
     assertThat(peer.sentTo(P3, GroupDiscovered.class))
-        .containsExactly(new GroupDiscovered(P1, incarnationOf(P3), founded));
+        .containsExactly(new GroupDiscovered(P1, incarnationOf(P3), initialConfiguration));
   }
 
   @Test
@@ -163,7 +163,7 @@ class GroupFormationTest {
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.sentTo(P3, DiscoverGroup.class))
         .last()
-        .extracting(DiscoverGroup::heard)
+        .extracting(DiscoverGroup::receiverIncarnation)
         .isEqualTo(Optional.of(incarnationOf(P3)));
   }
 
@@ -309,19 +309,19 @@ class GroupFormationTest {
   @DisplayName(
       "a founder that joins the new group answers the leader only when GroupJoined is durable")
   void joinsDurablyBeforeAnswering() {
-    var founded = withIncarnations(THREE_FOUNDERS);
+    var initialConfiguration = withIncarnations(THREE_FOUNDERS);
     var peer = newPeer(THREE_FOUNDERS);
     peer.diskStalls();
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, founded)));
+    peer.receives(envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, initialConfiguration)));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
 
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
+    peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
     peer.clearOutput();
     peer.receives(append(1, P2, at(0, 0)));
     peer.sendsNothing();
 
     peer.diskRecovers();
-    assertThat(peer.written()).containsExactly(new GroupJoined(GROUP, founded));
+    assertThat(peer.written()).containsExactly(new GroupJoined(GROUP, initialConfiguration));
 
     peer.receives(append(1, P2, at(0, 0)));
     assertThat(peer.sentTo(P2, AppendAccepted.class)).hasSize(1);
@@ -332,13 +332,13 @@ class GroupFormationTest {
       "a peer ignores GroupDiscovered from a founder that has lost its disk since it sent the"
           + " message")
   void founderLostItsDiskMeanwhile() {
-    var founded =
+    var initialConfiguration =
         THREE_FOUNDERS.withIncarnations(
             Map.of(P1, P1_INCARNATION, P2, OTHER_INCARNATION, P3, incarnationOf(P3)));
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
         emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
-        envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
+        envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
   }
 
@@ -401,12 +401,12 @@ class GroupFormationTest {
   }
 
   private static PeerUnderTest peerAfterRemovalOfP3() {
-    var founded = withIncarnations(THREE_FOUNDERS);
+    var initialConfiguration = withIncarnations(THREE_FOUNDERS);
     var without =
         new Configuration(
-            PeerId.setOf("p1", "p2"), founded.voters(), PeerId.setOf(), founded.incarnations());
+            PeerId.setOf("p1", "p2"), initialConfiguration.voters(), PeerId.setOf(), initialConfiguration.incarnations());
     var peer = newPeer(THREE_FOUNDERS);
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, founded)));
+    peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
     peer.receives(append(1, P2, at(0, 0), entry(1, without), entry(1, without.leaveJoint())));
     peer.clearOutput();
     return peer;

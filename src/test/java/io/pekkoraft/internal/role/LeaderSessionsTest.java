@@ -141,7 +141,7 @@ class LeaderSessionsTest {
     return leader.written(EntriesAppended.class).stream()
         .flatMap(event -> event.entries().entries().stream())
         .filter(entry -> entry.kind() == LogEntry.Kind.OPEN_SESSION)
-        .map(entry -> SessionEntry.of(entry).stamp())
+        .map(entry -> SessionEntry.of(entry).timestampMillis())
         .toList();
   }
 

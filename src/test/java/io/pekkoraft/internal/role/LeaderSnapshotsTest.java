@@ -96,7 +96,7 @@ class LeaderSnapshotsTest {
     void sendsAWindowAtATime() {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       var slices = leader.snapshotReads(Read.class).stream().map(Read::slice).toList();
       assertThat(slices).extracting(slice -> slice.offset()).containsExactly(0L, 4L);
 
@@ -105,7 +105,7 @@ class LeaderSnapshotsTest {
           .singleElement()
           .satisfies(chunk -> assertThat(chunk.content()).isEqualTo(bytes("a,b,")));
 
-      leader.receives(reply(4, Decision.TAKEN));
+      leader.receives(reply(4, Decision.ACCEPTED));
       assertThat(leader.snapshotReads(Read.class))
           .extracting(read -> read.slice().offset())
           .containsExactly(8L);
@@ -133,7 +133,7 @@ class LeaderSnapshotsTest {
     @DisplayName("rejected AppendEntries do not restart the transfer")
     void rejectionsDoNotRestart() {
       var leader = leaderWithEmptyFollower();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       leader.snapshotReads();
       leader.clearOutput();
       leader.receives(rejected(P2, 5, at(0, 0)));
@@ -149,7 +149,7 @@ class LeaderSnapshotsTest {
             + " chunk")
     void slowReading() {
       var leader = leaderWithEmptyFollower();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       var slices = leader.snapshotReads(Read.class).stream().map(Read::slice).toList();
       leader.clearOutput();
       for (var i = 0; i < 5; i++) {
@@ -175,7 +175,7 @@ class LeaderSnapshotsTest {
     @DisplayName("a chunk that was read for an ended transfer is not sent")
     void chunkOfAnEndedTransfer() {
       var leader = leaderWithEmptyFollower();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       var slice = leader.snapshotReads(Read.class).get(0).slice();
       leader.receives(reply(LENGTH, Decision.INSTALLED));
       leader.clearOutput();
@@ -252,7 +252,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.heartbeats();
       leader.heartbeats();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       assertThat(leader.snapshotReads(Read.class)).hasSize(2);
     }
 
@@ -268,7 +268,7 @@ class LeaderSnapshotsTest {
       var newest = snapshot(at(2, 9), "more");
       leader.receives(new Taken(newest));
       leader.clearOutput();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       assertThat(leader.snapshotReads(Read.class)).isEmpty();
       assertThat(chunksSentToP2(leader))
           .singleElement()
@@ -315,7 +315,7 @@ class LeaderSnapshotsTest {
     @DisplayName("a snapshot that can't be read is replaced by a new one, which is sent instead")
     void replacesAnUnreadableSnapshot() {
       var leader = leaderWithEmptyFollower();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       var slice = leader.snapshotReads(Read.class).get(0).slice();
       leader.snapshotWrites();
       leader.receives(new SliceNotRead(slice, "on purpose"));
@@ -338,7 +338,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.kit().clearLog();
       for (var number = 1; number <= 3; number++) {
-        leader.receives(reply(transfer(number), 0, Decision.TAKEN));
+        leader.receives(reply(transfer(number), 0, Decision.ACCEPTED));
         var slice = leader.snapshotReads(Read.class).get(0).slice();
         leader.receives(
             new SliceNotRead(slice, "on purpose"), new NotTaken(at(2, 6), "on purpose"));
@@ -355,7 +355,7 @@ class LeaderSnapshotsTest {
             + " entries")
     void failedTransfer() {
       var leader = leaderWithEmptyFollower();
-      leader.receives(reply(0, Decision.TAKEN));
+      leader.receives(reply(0, Decision.ACCEPTED));
       leader.receives(
           new SliceNotRead(leader.snapshotReads(Read.class).get(0).slice(), "on purpose"));
       leader.receives(new NotTaken(at(2, 6), "on purpose"));
@@ -387,7 +387,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.receives(
           new InstallSnapshotReply(
-              P2, Term.of(3), ack(transfer(1), 0, Decision.TAKEN), incarnationOf(P2)));
+              P2, Term.of(3), ack(transfer(1), 0, Decision.ACCEPTED), incarnationOf(P2)));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
       assertThat(leader.snapshotReads(Read.class)).isEmpty();
     }

@@ -159,7 +159,7 @@ final class PeerUnderTest {
   private void finishOneWrite() {
     var write = pendingWrites.remove(0);
     written.addAll(write.events());
-    kit.run(new Stored(write.staged()));
+    kit.run(new Stored(write.lastEventNumber()));
   }
 
   private TestInbox<RaftStore.Write> store() {

@@ -108,9 +108,9 @@ final class SampleGroup {
         request.term(),
         request.previous(),
         request.entries(),
-        request.committed(),
+        request.commitIndex(),
         round,
-        request.lease());
+        request.leaseNanos());
   }
 
   /** A copy of {@code request} that asks the follower to promise a lease (thesis §6.4.1). */
@@ -120,7 +120,7 @@ final class SampleGroup {
         request.term(),
         request.previous(),
         request.entries(),
-        request.committed(),
+        request.commitIndex(),
         request.round(),
         lease.toNanos());
   }
@@ -141,7 +141,7 @@ final class SampleGroup {
 
   static AppendAccepted inRound(long round, AppendAccepted reply) {
     return new AppendAccepted(
-        reply.from(), reply.term(), reply.matched(), round, reply.incarnation());
+        reply.from(), reply.term(), reply.matchIndex(), round, reply.incarnation());
   }
 
   /** A reply in term 1. */

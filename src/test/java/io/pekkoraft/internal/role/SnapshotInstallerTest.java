@@ -62,7 +62,7 @@ class SnapshotInstallerTest {
   }
 
   private static InstallSnapshotReply chunkTakenReply(long written) {
-    return reply(ack(transfer(1), written, Decision.TAKEN));
+    return reply(ack(transfer(1), written, Decision.ACCEPTED));
   }
 
   private static InstallSnapshotReply installedReply() {
@@ -134,7 +134,7 @@ class SnapshotInstallerTest {
       follower.sendsNothing();
 
       follower.receives(new Appended(attempt, 3));
-      var ack = follower.sent(InstallSnapshotReply.class).get(0).answer();
+      var ack = follower.sent(InstallSnapshotReply.class).get(0).ack();
       assertThat(ack.written()).isEqualTo(3);
       assertThat(ack.accepted()).as("the offset of the next chunk").isEqualTo(5);
     }

@@ -77,7 +77,7 @@ class RaftSerializerTest {
     return List.of(
         new StoreEvent.PeerCreated(Incarnation.of(-3)),
         new StoreEvent.IncarnationMismatch(IDENTITY.group()),
-        new StoreEvent.GroupJoined(IDENTITY.group(), IDENTITY.founded()),
+        new StoreEvent.GroupJoined(IDENTITY.group(), IDENTITY.initialConfiguration()),
         new StoreEvent.GroupForced(PeerIdentity.forced(P1, IDENTITY, GroupId.of(301))),
         new StoreEvent.TermStarted(TERM),
         new StoreEvent.VoteCast(TERM, P1),
@@ -97,11 +97,11 @@ class RaftSerializerTest {
             P1,
             TERM,
             new SnapshotAck(
-                new SnapshotTransfer(TERM, 2), 3, 70_005, 70_000, SnapshotAck.Decision.TAKEN),
+                new SnapshotTransfer(TERM, 2), 3, 70_005, 70_000, SnapshotAck.Decision.ACCEPTED),
             Incarnation.of(-3)),
         new PeerMessage.DiscoverGroup(
-            P1, Incarnation.of(-3), IDENTITY.founded(), Optional.of(Incarnation.of(4))),
-        new PeerMessage.GroupDiscovered(P1, Incarnation.of(-3), IDENTITY.founded()),
+            P1, Incarnation.of(-3), IDENTITY.initialConfiguration(), Optional.of(Incarnation.of(4))),
+        new PeerMessage.GroupDiscovered(P1, Incarnation.of(-3), IDENTITY.initialConfiguration()),
         new PeerMessage.OtherGroup(P1),
         new PeerMessage.IncarnationMismatch(P1, TERM, LogIndex.of(70_002), Incarnation.of(-3)),
         new PeerMessage.PreVote(P1, TERM, LAST),

@@ -262,21 +262,21 @@ class SessionTableTest {
     assertThat(send(a, last, last, 0).kind()).isEqualTo(ALREADY_APPLIED);
   }
 
-  private SessionId open(long id, long stamp) {
-    return open(id, GENEROUS_LIMITS, stamp);
+  private SessionId open(long id, long timestampMillis) {
+    return open(id, GENEROUS_LIMITS, timestampMillis);
   }
 
-  private SessionId open(long id, SessionLimits limits, long stamp) {
+  private SessionId open(long id, SessionLimits limits, long timestampMillis) {
     var session = SessionId.of(id);
-    sessions.open(session, limits, stamp);
+    sessions.open(session, limits, timestampMillis);
     return session;
   }
 
   /** Applies a command, unless the table refuses it. The reply is the command's serial number. */
   private SessionDecision send(
-      SessionId session, long sequence, long lowestUnanswered, long stamp) {
+      SessionId session, long sequence, long lowestUnanswered, long timestampMillis) {
     var number = new SerialNumber(session, sequence, lowestUnanswered);
-    var decision = sessions.decide(number, stamp);
+    var decision = sessions.decide(number, timestampMillis);
     if (decision.kind() == APPLY) {
       sessions.applied(number, bytes(number.toString()));
     }

@@ -146,12 +146,12 @@ final class UnreliableClients {
   }
 
   private SessionId open() {
-    var stamp = stamp();
+    var timestampMillis = timestampMillis();
     index++;
     var id = SessionId.of(index);
-    firstTable.open(id, limits, stamp);
-    secondTable.open(id, limits, stamp);
-    expireInModel(stamp);
+    firstTable.open(id, limits, timestampMillis);
+    secondTable.open(id, limits, timestampMillis);
+    expireInModel(timestampMillis);
     model.put(id, new SessionModel());
     heardFromInModel(id);
     expireExcessInModel();
@@ -159,13 +159,13 @@ final class UnreliableClients {
   }
 
   private void handleCommand(Client client, SerialNumber number) {
-    var stamp = stamp();
+    var timestampMillis = timestampMillis();
     index++;
-    var expected = decideInModel(number, stamp);
+    var expected = decideInModel(number, timestampMillis);
     decisions.merge(expected, 1, Integer::sum);
-    var decision = firstTable.decide(number, stamp);
+    var decision = firstTable.decide(number, timestampMillis);
     assertThat(decision.kind()).as("%s at index %s", number, index).isEqualTo(expected);
-    assertThat(secondTable.decide(number, stamp))
+    assertThat(secondTable.decide(number, timestampMillis))
         .as("second table, %s", number)
         .isEqualTo(decision);
     var reply = decision.kind() == SessionDecision.Kind.ALREADY_APPLIED ? decision.reply() : null;
@@ -192,8 +192,8 @@ final class UnreliableClients {
     return reply;
   }
 
-  private SessionDecision.Kind decideInModel(SerialNumber number, long stamp) {
-    expireInModel(stamp);
+  private SessionDecision.Kind decideInModel(SerialNumber number, long timestampMillis) {
+    expireInModel(timestampMillis);
     var session = model.get(number.session());
     if (session == null) {
       return SessionDecision.Kind.EXPIRED;
@@ -211,8 +211,8 @@ final class UnreliableClients {
         : SessionDecision.Kind.APPLY;
   }
 
-  private void expireInModel(long stamp) {
-    modelClock = Math.max(modelClock, stamp);
+  private void expireInModel(long timestampMillis) {
+    modelClock = Math.max(modelClock, timestampMillis);
     model
         .values()
         .removeIf(session -> modelClock - session.lastHeard >= limits.expireAfterMillis());
@@ -236,7 +236,7 @@ final class UnreliableClients {
   }
 
   /** The timestamp of a leader, whose clock may be wrong by up to 20 ms. */
-  private long stamp() {
+  private long timestampMillis() {
     return time + random.nextInt(41) - 20;
   }
 

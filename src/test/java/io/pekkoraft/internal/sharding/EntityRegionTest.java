@@ -11,6 +11,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
 import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -235,7 +236,7 @@ class EntityRegionTest {
       route("c" + i, Duration.ofSeconds(20));
     }
     var old = List.of(router.next(), router.next(), router.next(), router.next());
-    assertThat(old).allMatch(one -> one.to().equals(R2) && !one.stream().opens());
+    assertThat(old).allMatch(one -> one.to().equals(R2) && !one.stream().isFirstCommand());
     learnLeader(2, R3);
     route("c5", Duration.ofSeconds(20));
     old.get(0).handled();
@@ -245,7 +246,7 @@ class EntityRegionTest {
     old.get(3).refused(R3);
     var first = router.next();
     assertThat(first.command()).isEqualTo("c2");
-    assertThat(first.stream().opens()).isTrue();
+    assertThat(first.stream().isFirstCommand()).isTrue();
     requireNothingSent();
     first.handled();
     for (var i = 3; i < 6; i++) {
@@ -448,7 +449,7 @@ class EntityRegionTest {
   @DisplayName("when the number of groups differs, waiting and later commands fail")
   void groupCountMismatch() throws Exception {
     spawnRegion();
-    var refused = new GroupCountMismatchException("Show", 2, 4);
+    var refused = new GroupCountMismatchException("Show", 2, ShardingSettings.create(kit.system()).withGroups(4));
     route("waiting", Duration.ofSeconds(20));
     region.tell(new EntityRegion.Started(Optional.of(refused)));
     route("later", Duration.ofSeconds(20));

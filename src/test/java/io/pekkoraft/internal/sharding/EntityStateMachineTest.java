@@ -7,7 +7,7 @@ import io.pekkoraft.CommandContext;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
-import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
+import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
@@ -96,7 +96,7 @@ class EntityStateMachineTest {
   @Test
   @DisplayName("§7 a snapshot contains all entities and the number of groups")
   void snapshot() throws IOException {
-    var table = apply(machine.emptyState(), new FixGroupCount(4));
+    var table = apply(machine.emptyState(), new InitGroupCount(4));
     for (var id : List.of("a", "b", "c")) {
       table = persist(table, id, new byte[] {(byte) id.charAt(0)});
     }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.serialization.PekkoCommandCodec;
-import io.pekkoraft.internal.sharding.GroupCommand.Check;
-import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
+import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
+import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
-import io.pekkoraft.internal.sharding.GroupResult.Checked;
+import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
-import io.pekkoraft.internal.sharding.GroupResult.GroupCountFixed;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.sharding.EntityVersion;
@@ -60,13 +60,13 @@ class GroupCommandSerializerTest {
     for (var object :
         new Object[] {
           PERSIST,
-          new FixGroupCount(16),
-          new Check("a"),
+          new InitGroupCount(16),
+          new GetVersion("a"),
           new LoadEntity(""),
           new Persisted(VERSION),
           new Mismatch(VERSION),
-          new GroupCountFixed(3),
-          new Checked(EntityVersion.NONE),
+          new StoredGroupCount(3),
+          new CurrentVersion(EntityVersion.NONE),
           entityLoaded,
           new GroupCommand.SetAside("a", VERSION, "why"),
           new GroupCommand.ListSetAside(),

@@ -10,7 +10,7 @@ import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.LeaderRouter;
-import io.pekkoraft.internal.sharding.GroupCommand.FixGroupCount;
+import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.sharding.ReplyEffect;
 import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.testkit.Chaos;
@@ -350,9 +350,9 @@ public final class SimulatedEntities {
 
   private void chaos() {
     sendRequests(cluster.time().plus(CHAOS_DURATION));
-    // Chaos.run proposes commands of its own. FixGroupCount is used for them, because it affects no
+    // Chaos.run proposes commands of its own. InitGroupCount is used for them, because it affects no
     // entity.
-    Chaos.run(cluster, CHAOS_DURATION, number -> new FixGroupCount(number + 1));
+    Chaos.run(cluster, CHAOS_DURATION, number -> new InitGroupCount(number + 1));
     if (!cluster.isLost()) {
       cluster.recover();
       cluster.runFor(TIMEOUT);

@@ -185,7 +185,7 @@ class UnreadableEntityTest {
         .hasSize(3)
         .allSatisfy(
             peer ->
-                assertThat(peer.findings())
+                assertThat(peer.diagnostics())
                     .hasAtLeastOneElementOfType(Diagnostic.PartUnavailable.class));
 
     // New code is deployed.

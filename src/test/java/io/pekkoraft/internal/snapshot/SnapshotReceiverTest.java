@@ -29,7 +29,7 @@ class SnapshotReceiverTest {
   void opens() {
     assertThat(receiver.onChunk(probe(TRANSFER, 0))).isEqualTo(new Step.Open(FIRST_ATTEMPT, META));
     assertThat(receiver.onChunk(probe(TRANSFER, 1))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.opened(FIRST_ATTEMPT, 20)).contains(reply(1, 20, 20, Decision.TAKEN));
+    assertThat(receiver.opened(FIRST_ATTEMPT, 20)).contains(reply(1, 20, 20, Decision.ACCEPTED));
     assertThat(receiver.progress()).isEqualTo(0.5);
   }
 
@@ -41,7 +41,7 @@ class SnapshotReceiverTest {
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
         .isEqualTo(new Step.Write(FIRST_ATTEMPT, 0, piece(CONTENT, 0, 10)));
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Write.class);
-    assertThat(receiver.written(FIRST_ATTEMPT, 10)).contains(reply(0, 20, 10, Decision.TAKEN));
+    assertThat(receiver.written(FIRST_ATTEMPT, 10)).contains(reply(0, 20, 10, Decision.ACCEPTED));
   }
 
   @Test
@@ -54,7 +54,7 @@ class SnapshotReceiverTest {
     assertThat(receiver.onChunk(chunk(0, 20, 10)))
         .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.GAP)));
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
-        .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.TAKEN)));
+        .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.ACCEPTED)));
   }
 
   @Test
@@ -84,7 +84,7 @@ class SnapshotReceiverTest {
     openedAt(20);
     var newer = transfer(5, 1);
     assertThat(receiver.onChunk(probe(newer, 0)))
-        .isEqualTo(new Step.Reply(new SnapshotAck(newer, 0, 20, 20, Decision.TAKEN)));
+        .isEqualTo(new Step.Reply(new SnapshotAck(newer, 0, 20, 20, Decision.ACCEPTED)));
   }
 
   @Test
@@ -114,10 +114,10 @@ class SnapshotReceiverTest {
     receiver.onChunk(chunk(0, 30, 10));
 
     assertThat(receiver.isComplete()).isFalse();
-    assertThat(receiver.written(FIRST_ATTEMPT, 40)).contains(reply(0, 40, 40, Decision.TAKEN));
+    assertThat(receiver.written(FIRST_ATTEMPT, 40)).contains(reply(0, 40, 40, Decision.ACCEPTED));
     assertThat(receiver.isComplete()).isTrue();
     assertThat(receiver.onChunk(probe(TRANSFER, 1)))
-        .isEqualTo(new Step.Reply(reply(1, 40, 40, Decision.TAKEN)));
+        .isEqualTo(new Step.Reply(reply(1, 40, 40, Decision.ACCEPTED)));
     assertThat(receiver.installed(FIRST_ATTEMPT)).contains(reply(1, 40, 40, Decision.INSTALLED));
     assertThat(receiver.receiving()).isEmpty();
   }
@@ -142,7 +142,7 @@ class SnapshotReceiverTest {
     assertThat(receiver.written(FIRST_ATTEMPT, 10)).isEmpty();
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Ignore.class);
     assertThat(receiver.onChunk(probe(TRANSFER, 1))).isEqualTo(new Step.Open(SECOND_ATTEMPT, META));
-    assertThat(receiver.opened(SECOND_ATTEMPT, 0)).contains(reply(1, 0, 0, Decision.TAKEN));
+    assertThat(receiver.opened(SECOND_ATTEMPT, 0)).contains(reply(1, 0, 0, Decision.ACCEPTED));
   }
 
   @Test

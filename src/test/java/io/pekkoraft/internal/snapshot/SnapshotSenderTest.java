@@ -32,7 +32,7 @@ class SnapshotSenderTest {
     startAt(40);
     assertThat(takeOffsets()).containsExactly(40L, 50L, 60L);
 
-    reply(0, 70, 50, Decision.TAKEN);
+    reply(0, 70, 50, Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(70L);
     assertThat(sender.progress()).isEqualTo(0.5);
   }
@@ -74,7 +74,7 @@ class SnapshotSenderTest {
     assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 1, 0, 0));
     assertThat(read).noneMatch(sender::isCurrent);
 
-    reply(1, 20, 10, Decision.TAKEN);
+    reply(1, 20, 10, Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(20L, 30L);
   }
 
@@ -85,7 +85,7 @@ class SnapshotSenderTest {
     sender.tick();
     sender.tick();
     takeSlices();
-    reply(0, 0, 0, Decision.TAKEN);
+    reply(0, 0, 0, Decision.ACCEPTED);
 
     assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
   }
@@ -102,7 +102,7 @@ class SnapshotSenderTest {
     sender.tick();
     assertThat(takeSlices()).hasSize(1);
 
-    reply(1, 0, 0, Decision.TAKEN);
+    reply(1, 0, 0, Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
     assertThat(sender.progress()).isZero();
   }
@@ -112,10 +112,10 @@ class SnapshotSenderTest {
   void ignoresInvalidReplies() {
     takeSlices();
     sender.onAck(new SnapshotAck(transfer(4, 0), 0, 100, 100, Decision.INSTALLED));
-    sender.onAck(new SnapshotAck(transfer(3, 1), 0, 10, 10, Decision.TAKEN));
-    reply(0, 101, 0, Decision.TAKEN);
-    reply(0, 10, 20, Decision.TAKEN);
-    reply(0, 10, -1, Decision.TAKEN);
+    sender.onAck(new SnapshotAck(transfer(3, 1), 0, 10, 10, Decision.ACCEPTED));
+    reply(0, 101, 0, Decision.ACCEPTED);
+    reply(0, 10, 20, Decision.ACCEPTED);
+    reply(0, 10, -1, Decision.ACCEPTED);
 
     assertThat(takeSlices()).isEmpty();
     assertThat(sender.isInstalled()).isFalse();
@@ -150,7 +150,7 @@ class SnapshotSenderTest {
 
   private void startAt(long offset) {
     takeSlices();
-    reply(0, offset, offset, Decision.TAKEN);
+    reply(0, offset, offset, Decision.ACCEPTED);
   }
 
   private void reply(long round, long accepted, long written, Decision decision) {

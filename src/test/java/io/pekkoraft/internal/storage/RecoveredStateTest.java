@@ -44,7 +44,7 @@ class RecoveredStateTest {
     Journal() {
       storeState.toRecovered();
       persist(new PeerCreated(IDENTITY.incarnation()));
-      persist(new GroupJoined(IDENTITY.group(), IDENTITY.founded()));
+      persist(new GroupJoined(IDENTITY.group(), IDENTITY.initialConfiguration()));
       persist(new TermStarted(TERM));
     }
 

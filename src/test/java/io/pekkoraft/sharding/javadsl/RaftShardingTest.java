@@ -199,14 +199,14 @@ class RaftShardingTest {
   void keepsNumberOfGroups() throws Exception {
     var key = start("Fixed", oneGroup.withGroups(2));
     var first = sharding.groups(key).get(0);
-    assertThat(await(first.propose(new GroupCommand.FixGroupCount(4))))
-        .isEqualTo(new GroupResult.GroupCountFixed(2));
+    assertThat(await(first.propose(new GroupCommand.InitGroupCount(4))))
+        .isEqualTo(new GroupResult.StoredGroupCount(2));
   }
 
   @Test
   @DisplayName("a group count mismatch names the setting and the value that it must have")
   void namesTheNumber() {
-    assertThat(new GroupCountMismatchException("Fixed", 2, 4))
+    assertThat(new GroupCountMismatchException("Fixed", 2, oneGroup.withGroups(4)))
         .hasMessageContaining("pekko-raft.sharding.groups = 2");
   }
 

@@ -231,7 +231,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
           + " are unreachable. Only "
           + tooFewReachable.reachable()
           + " of "
-          + tooFewReachable.all()
+          + tooFewReachable.total()
           + " nodes can be reached. The others may be running, so this node does not down them."
           + " Start one of the unreachable nodes under its old address. Only if you are sure that"
           + " no unreachable node is running, restart all other nodes.";

@@ -140,7 +140,7 @@ final class DowningDecider {
 
     /** Down no member, because at most half of the nodes with a store are reachable. */
     record TooFewReachable(
-        SortedSet<Address> unreachable, SortedSet<Address> waiting, int reachable, int all)
+        SortedSet<Address> unreachable, SortedSet<Address> waiting, int reachable, int total)
         implements DowningDecision {}
   }
 

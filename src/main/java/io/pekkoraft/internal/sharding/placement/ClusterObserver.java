@@ -49,9 +49,9 @@ final class ClusterObserver {
    */
   private final Map<String, RecentTransfer> transfers = new HashMap<>();
 
-  private record ReceivedReport(Report report, long at) {}
+  private record ReceivedReport(Report report, long receivedAtNanos) {}
 
-  private record RecentTransfer(int to, long at) {}
+  private record RecentTransfer(int to, long recordedAtNanos) {}
 
   void recordReport(Report report, long now) {
     reports.put(report.member(), new ReceivedReport(report, now));
@@ -73,7 +73,7 @@ final class ClusterObserver {
 
   private boolean hasReportedRecently(String member, long now) {
     var last = reports.get(member);
-    return last != null && now - last.at() < REPORT_TIMEOUT;
+    return last != null && now - last.receivedAtNanos() < REPORT_TIMEOUT;
   }
 
   /** The current state of the cluster, for {@link PlacementRules}. */
@@ -208,14 +208,14 @@ final class ClusterObserver {
               .filter(node -> hasReportedRecently(member, now))
               .flatMap(NodeInfo::store)
               .flatMap(known -> table.storeWith(known.id()));
-      for (var group : received.report().leads()) {
+      for (var group : received.report().ledGroups()) {
         store
             .filter(
                 number -> !group.equals(PlacementTable.GROUP) && hasReplica(table, group, number))
             .ifPresent(number -> leaders.put(group, number));
       }
     }
-    transfers.values().removeIf(recent -> now - recent.at() > REPORT_TIMEOUT);
+    transfers.values().removeIf(recent -> now - recent.recordedAtNanos() > REPORT_TIMEOUT);
     transfers.forEach((group, recent) -> leaders.put(group, recent.to()));
     return leaders;
   }

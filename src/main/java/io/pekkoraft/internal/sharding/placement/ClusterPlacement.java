@@ -6,7 +6,6 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.sharding.placement.HostedTypes.HostedType;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.RaftDispatchers;
@@ -113,7 +112,7 @@ public final class ClusterPlacement {
     return new TypePlacement(
         new HostedType(
             type,
-            new EntityType(settings.groups(), settings.replicas()),
+            settings,
             machine,
             raft,
             new CompletableFuture<>()));

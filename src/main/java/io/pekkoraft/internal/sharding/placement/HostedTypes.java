@@ -4,6 +4,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.sharding.ShardingSettings;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -23,24 +24,28 @@ final class HostedTypes {
   /**
    * An entity type that this node has started.
    *
-   * @param layout the number of groups, and of replicas in each group
    * @param machine creates the state machine of a peer
    * @param ready completes when the placement table contains the type; fails if the table has a
    *     different number of groups, or if this node must not use its store
    */
   record HostedType(
       String name,
-      EntityType layout,
+      ShardingSettings settings,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings raft,
       CompletableFuture<Done> ready) {
+    /** The numbers of groups and replicas that this node is configured for. */
+    EntityType layout() {
+      return new EntityType(settings.groups(), settings.replicas());
+    }
+
     void updateReadiness(PlacementTable table) {
       var placed = table.types().get(name);
-      if (placed != null && placed.groups() == layout.groups()) {
+      if (placed != null && placed.groups() == settings.groups()) {
         ready.complete(Done.done());
       } else if (placed != null) {
         ready.completeExceptionally(
-            new GroupCountMismatchException(name, placed.groups(), layout.groups()));
+            new GroupCountMismatchException(name, placed.groups(), settings));
       }
     }
 

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
 import io.pekkoraft.internal.sharding.placement.OwnStore.RemovedPeer;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.GetReport;
-import io.pekkoraft.internal.sharding.placement.PlacementMessage.Greeting;
+import io.pekkoraft.internal.sharding.placement.PlacementMessage.HelloReply;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Hello;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.TableChanged;
@@ -164,7 +164,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
         .onMessage(TypeStarted.class, started -> reconcile())
         .onMessage(StartNextPeers.class, more -> reconcile())
         .onMessage(Hello.class, this::onHello)
-        .onMessage(Greeting.class, this::onGreeting)
+        .onMessage(HelloReply.class, this::onHelloReply)
         .onMessage(TableChanged.class, this::onTableChanged)
         .onMessage(GetReport.class, this::onGetReport)
         .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
@@ -254,8 +254,8 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     var newer =
         table
             .filter(known -> ownInfo.store().isPresent())
-            .filter(known -> hello.version() == 0 || known.version() > hello.version());
-    hello.replyTo().tell(new Greeting(ownInfo, newer));
+            .filter(known -> hello.tableVersion() == 0 || known.version() > hello.tableVersion());
+    hello.replyTo().tell(new HelloReply(ownInfo, newer));
     if (table.isEmpty() && !membersWithoutTable.contains(hello.sender().member())) {
       // This node's first Hello may have been lost, because the other node had not started yet.
       hello.replyTo().tell(new Hello(ownInfo, version(), getContext().getSelf()));
@@ -263,13 +263,13 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     return reconcile();
   }
 
-  private Behavior<Message> onGreeting(Greeting greeting) {
-    directory = directory.with(greeting.sender());
+  private Behavior<Message> onHelloReply(HelloReply reply) {
+    directory = directory.with(reply.sender());
     // The table of another cluster is ignored here. Otherwise a single node with the store of
     // another cluster could stop all nodes of this one.
-    greeting.newer().filter(newer -> !isFromOtherCluster(newer)).ifPresent(this::adopt);
-    if (greeting.newer().isEmpty()) {
-      membersWithoutTable.add(greeting.sender().member());
+    reply.newerTable().filter(newer -> !isFromOtherCluster(newer)).ifPresent(this::adopt);
+    if (reply.newerTable().isEmpty()) {
+      membersWithoutTable.add(reply.sender().member());
     }
     return reconcile();
   }

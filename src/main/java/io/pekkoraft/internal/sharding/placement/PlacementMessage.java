@@ -18,19 +18,19 @@ import org.apache.pekko.actor.typed.ActorSystem;
 sealed interface PlacementMessage
     extends PlacementActor.Message, JsonSerializable, DeadLetterSuppression {
   /**
-   * Tells the receiver which store the sender has, and asks for a {@link Greeting}.
+   * Tells the receiver which store the sender has, and asks for a {@link HelloReply}.
    *
-   * @param version the version of the table that the sender knows; 0 if it knows none
+   * @param tableVersion the version of the table that the sender knows; 0 if it knows none
    */
-  record Hello(NodeInfo sender, long version, ActorRef<PlacementActor.Message> replyTo)
+  record Hello(NodeInfo sender, long tableVersion, ActorRef<PlacementActor.Message> replyTo)
       implements PlacementMessage {}
 
   /**
    * The reply to {@link Hello}.
    *
-   * @param newer a table that the sender of the {@code Hello} may not know; empty if there is none
+   * @param newerTable a table that the sender of the {@code Hello} may not know; empty if there is none
    */
-  record Greeting(NodeInfo sender, Optional<PlacementTable> newer) implements PlacementMessage {}
+  record HelloReply(NodeInfo sender, Optional<PlacementTable> newerTable) implements PlacementMessage {}
 
   /** Announces the sender's current table. */
   record TableChanged(PlacementTable table) implements PlacementMessage {}
@@ -42,21 +42,21 @@ sealed interface PlacementMessage
    * The state of a node, as the node reports it to the placement driver.
    *
    * @param member the node's name as a cluster member
-   * @param version the version of the node's table
-   * @param placement the id of that table; empty if the node has no table
-   * @param leads the groups that the node's peers lead
+   * @param tableVersion the version of the node's table
+   * @param tableId the id of that table; empty if the node has no table
+   * @param ledGroups the groups that the node's peers lead
    * @param types the entity types that the node has started
    */
   record Report(
       String member,
-      long version,
-      String placement,
-      SortedSet<String> leads,
+      long tableVersion,
+      String tableId,
+      SortedSet<String> ledGroups,
       SortedMap<String, EntityType> types)
       implements JsonSerializable {
     /** Whether the node knows this version of the table. */
     boolean knows(PlacementTable table) {
-      return version == table.version() && !isFromOtherCluster(table);
+      return tableVersion == table.version() && !isFromOtherCluster(table);
     }
 
     /**
@@ -64,7 +64,7 @@ sealed interface PlacementMessage
      * has stored it yet, so it can still be replaced.
      */
     boolean isFromOtherCluster(PlacementTable table) {
-      return version > 0 && !placement.equals(table.id());
+      return tableVersion > 0 && !tableId.equals(table.id());
     }
   }
 

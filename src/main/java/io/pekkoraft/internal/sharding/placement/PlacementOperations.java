@@ -116,9 +116,9 @@ public final class PlacementOperations {
     for (var report : reports) {
       var id =
           Optional.ofNullable(nodes.get(report.member())).flatMap(NodeInfo::store).map(Store::id);
-      id.ifPresent(known -> leaderCounts.put(known, entityGroups(report.leads()).size()));
+      id.ifPresent(known -> leaderCounts.put(known, entityGroups(report.ledGroups()).size()));
       id.flatMap(table::storeWith)
-          .ifPresent(number -> report.leads().forEach(group -> leaders.put(group, number)));
+          .ifPresent(number -> report.ledGroups().forEach(group -> leaders.put(group, number)));
     }
     var stores = new ArrayList<PlacementStatus.Store>();
     table.stores().forEach((number, store) -> stores.add(status(table, number, leaderCounts)));

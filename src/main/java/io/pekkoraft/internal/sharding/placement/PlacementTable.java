@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
  * @param paused whether moving replicas and leaders is paused
- * @param lastStore the highest number of a store so far
+ * @param highestStoreNumber the highest number of a store so far
  * @param stores the stores by their numbers
  * @param types the entity types by name
  * @param groups the stores of each group, by the name of the group
@@ -37,7 +37,7 @@ record PlacementTable(
     String id,
     long version,
     boolean paused,
-    int lastStore,
+    int highestStoreNumber,
     SortedMap<Integer, Store> stores,
     SortedMap<String, EntityType> types,
     SortedMap<String, SortedSet<Integer>> groups,
@@ -186,22 +186,22 @@ record PlacementTable(
       SortedMap<String, SortedSet<Integer>> newGroups,
       List<Move> newMoves) {
     return new PlacementTable(
-        id, version, paused, lastStore, newStores, types, newGroups, newMoves);
+        id, version, paused, highestStoreNumber, newStores, types, newGroups, newMoves);
   }
 
   PlacementTable withVersion(long next) {
-    return new PlacementTable(id, next, paused, lastStore, stores, types, groups, moves);
+    return new PlacementTable(id, next, paused, highestStoreNumber, stores, types, groups, moves);
   }
 
   PlacementTable withPaused(boolean next) {
-    return new PlacementTable(id, version, next, lastStore, stores, types, groups, moves);
+    return new PlacementTable(id, version, next, highestStoreNumber, stores, types, groups, moves);
   }
 
   /** Adds a store under the next number. */
   PlacementTable withNewStore(Store store) {
     var next = new TreeMap<>(stores);
-    next.put(lastStore + 1, store);
-    return new PlacementTable(id, version, paused, lastStore + 1, next, types, groups, moves);
+    next.put(highestStoreNumber + 1, store);
+    return new PlacementTable(id, version, paused, highestStoreNumber + 1, next, types, groups, moves);
   }
 
   PlacementTable withStore(int number, UnaryOperator<Store> change) {
@@ -233,7 +233,7 @@ record PlacementTable(
     for (var number = 0; number < members.size(); number++) {
       next.put(groupName(name, number), members.get(number));
     }
-    return new PlacementTable(id, version, paused, lastStore, stores, nextTypes, next, moves);
+    return new PlacementTable(id, version, paused, highestStoreNumber, stores, nextTypes, next, moves);
   }
 
   PlacementTable withGroup(String name, SortedSet<Integer> members) {

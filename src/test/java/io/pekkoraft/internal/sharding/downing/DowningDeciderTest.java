@@ -122,7 +122,7 @@ class DowningDeciderTest {
             TooFewReachable.class,
             few -> {
               assertThat(few.reachable()).isEqualTo(reachable);
-              assertThat(few.all()).isEqualTo(all);
+              assertThat(few.total()).isEqualTo(all);
             });
   }
 
