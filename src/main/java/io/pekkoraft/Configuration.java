@@ -235,7 +235,10 @@ public record Configuration(
     }
     change.requireWellFormed();
     refuseIfAny(
-        ChangeRefused.Reason.ALREADY_MEMBER, "already a voter", change.addedVoters(), voters::contains);
+        ChangeRefused.Reason.ALREADY_MEMBER,
+        "already a voter",
+        change.addedVoters(),
+        voters::contains);
     refuseIfAny(
         ChangeRefused.Reason.ALREADY_MEMBER,
         "already a learner",

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One fact about a peer in an {@link Explanation}, available as record components and as a text. New versions
- * may add subtypes and record components: code that distinguishes the subtypes needs a default
- * branch.
+ * One fact about a peer in an {@link Explanation}, available as record components and as a text.
+ * New versions may add subtypes and record components: code that distinguishes the subtypes needs a
+ * default branch.
  */
 public sealed interface Diagnostic {
   /**
-   * The diagnostic as text. It continues a sentence that begins with the peer's name: {@code has known
-   * no leader for 1200 ms}.
+   * The diagnostic as text. It continues a sentence that begins with the peer's name: {@code has
+   * known no leader for 1200 ms}.
    */
   String description();
 
@@ -330,8 +330,9 @@ public sealed interface Diagnostic {
           + (equalAt.equals(LogIndex.ZERO) ? "" : "after index " + equalAt + " and ")
           + "not later than index "
           + differentAt
-          + ". Usually the peers run different versions of the state machine, or it is not"
-          + " deterministic. Run the same deterministic version on all nodes, then remove the peer"
+          + ". Usually the peers run different versions of the state machine, or the state machine"
+          + " is not deterministic. Run the same deterministic version on all nodes, then remove"
+          + " the peer"
           + " with the wrong state from the group and add it again with an empty disk";
     }
   }

@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
  *
  * @param role empty if the peer did not answer
  * @param term the current term of the peer; 0 if it is unknown
- * @param diagnostics the facts about the peer's state; the {@linkplain Diagnostic#isObstacle obstacles} come
- *     first
+ * @param diagnostics the facts about the peer's state; the {@linkplain Diagnostic#isObstacle
+ *     obstacles} come first
  */
 public record Explanation(
     PeerId peer,
@@ -26,10 +26,10 @@ public record Explanation(
   }
 
   /**
-   * Whether the peer works correctly: no diagnostic {@linkplain Diagnostic#isObstacle is an obstacle}.
-   * The group may continue to commit even if this is false. For example, a group whose peers'
-   * {@linkplain Diagnostic.StateDiverged states have diverged} still commits, although its results
-   * may be wrong.
+   * Whether the peer works correctly: no diagnostic {@linkplain Diagnostic#isObstacle is an
+   * obstacle}. The group may continue to commit even if this is false. For example, a group whose
+   * peers' {@linkplain Diagnostic.StateDiverged states have diverged} still commits, although its
+   * results may be wrong.
    */
   public boolean isProgressing() {
     return diagnostics.stream().noneMatch(Diagnostic::isObstacle);

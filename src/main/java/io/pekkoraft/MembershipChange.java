@@ -15,8 +15,8 @@ import org.apache.pekko.annotation.InternalApi;
  * @param addedVoters new voters, or learners that become voters
  * @param removed voters or learners that leave the group
  * @param addedLearners new learners, or voters that become learners
- * @param baseVersion the version of the configuration that the change is based on. The leader refuses the
- *     change if its own configuration has another version
+ * @param baseVersion the version of the configuration that the change is based on. The leader
+ *     refuses the change if its own configuration has another version
  */
 public record MembershipChange(
     SortedSet<PeerId> addedVoters,

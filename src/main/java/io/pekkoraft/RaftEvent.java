@@ -43,12 +43,10 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return String.format(
-          Locale.ROOT,
-          "is %s in term %s, leader %s",
-          role,
-          term,
-          leader.map(PeerId::value).orElse("unknown"));
+      var roleAndTerm = "is " + role + " in term " + term;
+      return role == RaftStatus.Role.LEADER
+          ? roleAndTerm
+          : roleAndTerm + leader.map(id -> "; the leader is " + id).orElse("; no leader is known");
     }
 
     @Override
@@ -64,7 +62,8 @@ public sealed interface RaftEvent {
    * @param silent the voters that did not answer
    * @param timeWithoutQuorum the time since a quorum last answered
    */
-  record QuorumLost(String group, PeerId peer, Term term, SortedSet<PeerId> silent, Duration timeWithoutQuorum)
+  record QuorumLost(
+      String group, PeerId peer, Term term, SortedSet<PeerId> silent, Duration timeWithoutQuorum)
       implements RaftEvent {
     public QuorumLost {
       silent = PeerId.sorted(silent);
@@ -74,8 +73,8 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          "steps down in term %s: no quorum has answered for %d ms; no reply from %s. Check that"
-              + " these peers are running and reachable",
+          "steps down in term %s: it has not heard from a quorum for %d ms. Check that the peers"
+              + " %s, which did not reply, are running and reachable",
           term,
           timeWithoutQuorum.toMillis(),
           silent);
@@ -90,15 +89,17 @@ public sealed interface RaftEvent {
   /**
    * The peer knows a leader again, after it stepped down with {@link QuorumLost}.
    *
-   * @param timeWithoutQuorum the time since a quorum last answered this peer while it was the leader
+   * @param timeWithoutQuorum the time since a quorum last answered this peer while it was the
+   *     leader
    */
-  record QuorumRegained(String group, PeerId peer, Term term, PeerId leader, Duration timeWithoutQuorum)
+  record QuorumRegained(
+      String group, PeerId peer, Term term, PeerId leader, Duration timeWithoutQuorum)
       implements RaftEvent {
     @Override
     public String description() {
       return String.format(
           Locale.ROOT,
-          "has a leader again after %d ms: %s in term %s",
+          "has a leader again, %d ms after it last heard from a quorum: %s leads in term %s",
           timeWithoutQuorum.toMillis(),
           leader,
           term);
@@ -124,7 +125,15 @@ public sealed interface RaftEvent {
 
     @Override
     public String description() {
-      return String.format(Locale.ROOT, "transfers leadership to %s (%s)", to, cause);
+      var why =
+          switch (cause) {
+            case REQUESTED -> "an operator or the application requested it";
+            case STOPPING -> peer + " is about to stop";
+            case PREFERRED_LEADER -> to + " is preferred as leader";
+            case DISK_STALLED -> "the disk of " + peer + " is stalled";
+            case APPLY_FAILED -> peer + " can't apply a committed entry";
+          };
+      return "starts to transfer leadership to " + to + " in term " + term + ", because " + why;
     }
   }
 
@@ -143,12 +152,19 @@ public sealed interface RaftEvent {
 
     @Override
     public String description() {
-      return String.format(
-          Locale.ROOT,
-          "ended the leadership transfer to %s: %s%s",
-          to,
-          outcome,
-          isWarning() ? ". If you requested the transfer, request it again" : "");
+      return switch (outcome) {
+        case COMPLETED -> "has completed the leadership transfer to " + to;
+        case TIMED_OUT -> aborted("the transfer timed out");
+        case SUPERSEDED -> aborted(peer + " stopped leading for another reason");
+      };
+    }
+
+    private String aborted(String why) {
+      return "has aborted the leadership transfer to "
+          + to
+          + ", because "
+          + why
+          + ". If you requested the transfer, request it again; otherwise no action is needed";
     }
 
     @Override
@@ -175,8 +191,8 @@ public sealed interface RaftEvent {
     @Override
     public String description() {
       return founders.isEmpty()
-          ? "was added to group " + groupId
-          : "belongs to group " + groupId + ", founded by " + founders;
+          ? "was added to the group with id " + groupId
+          : "belongs to the group with id " + groupId + ", founded by " + founders;
     }
   }
 
@@ -206,13 +222,14 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return "belongs to group "
-          + ownGroup
-          + " and ignores messages from a peer "
+      return "ignores messages from peer "
           + from
-          + " of group "
+          + ", which belongs to another group (id "
           + senderGroup
-          + "; an address may be wrong, or the group may have been founded twice";
+          + " instead of "
+          + ownGroup
+          + "). Check the node addresses on all nodes. If they are correct, the group was founded"
+          + " twice: see \"The group does not form\" in docs/operations/failures.md";
     }
 
     @Override
@@ -234,7 +251,9 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          committed ? "knows that configuration %s is committed: %s" : "uses configuration %s: %s",
+          committed
+              ? "has learned that configuration version %s is committed: %s"
+              : "uses configuration version %s: %s",
           configuration.version(),
           configuration.configuration().description());
     }
@@ -255,12 +274,14 @@ public sealed interface RaftEvent {
   record IncarnationMismatch(String group, PeerId peer, PeerId reporter) implements RaftEvent {
     @Override
     public String description() {
-      return String.format(
-          Locale.ROOT,
-          "has lost its disk or was started with another data directory: %s has recorded another"
-              + " incarnation for it. It neither votes nor leads. Restart it with its former data"
-              + " directory; if that is lost, remove it from the group and add it again",
-          reporter);
+      return "has lost its disk or was started with another data directory: peer "
+          + reporter
+          + " knows it under another incarnation. Until this is corrected, "
+          + peer
+          + " neither votes nor leads. Restart it with its former data directory. If that directory"
+          + " is lost, remove "
+          + peer
+          + " from the group and add it again";
     }
 
     @Override
@@ -280,7 +301,7 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return String.format(Locale.ROOT, "has taken a snapshot at %s, %d bytes", position, length);
+      return "has taken a snapshot of " + length + " bytes at " + describe(position);
     }
   }
 
@@ -297,9 +318,9 @@ public sealed interface RaftEvent {
     public String description() {
       return String.format(
           Locale.ROOT,
-          "has received %d %% of the snapshot at %s, which has %d bytes",
+          "has received %d %% of the leader's snapshot at %s, which has %d bytes",
           percent,
-          position,
+          describe(position),
           length);
     }
   }
@@ -314,11 +335,10 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return String.format(
-          Locale.ROOT,
-          "has restored its state from the snapshot at %s, %d bytes",
-          position,
-          length);
+      return "has restored its state from a snapshot of "
+          + length
+          + " bytes at "
+          + describe(position);
     }
   }
 
@@ -327,8 +347,11 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return String.format(
-          Locale.ROOT, "could not write or receive the snapshot at %s: %s", position, reason);
+      return "could not write or receive the snapshot at "
+          + describe(position)
+          + ", and tries again later. If this repeats, check the free disk space and the state's"
+          + " serializer. Cause: "
+          + reason;
     }
 
     @Override
@@ -371,7 +394,11 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.PartUnavailable(part, reason).description();
+      return "has an unavailable part of its state, \""
+          + part
+          + "\"; the other parts are not affected. If the part is an entity, see \"An entity cannot"
+          + " be loaded\" in docs/operations/failures.md. Cause: "
+          + reason;
     }
 
     @Override
@@ -440,18 +467,23 @@ public sealed interface RaftEvent {
 
     @Override
     public String description() {
-      return String.format(
-          Locale.ROOT, "has refused %d commands (%s): %s", count, reason, remedy(reason));
+      var commands = count == 1 ? "1 command" : count + " commands";
+      return "has refused " + commands + ", because " + causeAndRemedy();
     }
 
-    private static String remedy(Reason reason) {
+    private String causeAndRemedy() {
       return switch (reason) {
-        case TRANSFERRING_LEADERSHIP -> "they can be sent again";
+        case TRANSFERRING_LEADERSHIP ->
+            "it is transferring leadership. A refused command can be sent again";
         case OVERLOADED ->
-            "they can be sent again later; if this continues, see the section Overload of"
-                + " docs/operations/failures.md";
-        case TOO_LARGE -> "send smaller commands, or raise pekko-raft.proposals.max-command-size";
-        case NOT_SERIALIZABLE -> "make them CborSerializable, or bind a serializer to their class";
+            "it is overloaded or can't apply a committed entry. A refused command can be sent again"
+                + " later. If this continues, `pekko-raft ctl explain` shows the cause";
+        case TOO_LARGE ->
+            "the size limit for a command was exceeded. Send smaller commands, or raise"
+                + " pekko-raft.proposals.max-command-size";
+        case NOT_SERIALIZABLE ->
+            "serialization failed. Let the command's class implement CborSerializable, or bind a"
+                + " serializer to it";
       };
     }
 
@@ -471,7 +503,8 @@ public sealed interface RaftEvent {
     public String description() {
       return "can't apply the entry at index "
           + index
-          + ", and applies nothing after it: "
+          + ", so it applies no later entries and keeps retrying. If this persists, fix the command"
+          + " handler or skip the entry with `pekko-raft ctl skip-entry`. Cause: "
           + reason;
     }
 
@@ -516,12 +549,20 @@ public sealed interface RaftEvent {
                       "failed and will be restarted in %d ms: %s",
                       wait.toMillis(),
                       reason))
-          .orElse("failed and will not be restarted: " + reason);
+          .orElse(
+              "failed and will not be restarted, because it has detected a violation of Raft's"
+                  + " safety rules. If a node was started from an old copy of its data directory,"
+                  + " replace that node and restart this one. Otherwise replace this node. Cause: "
+                  + reason);
     }
 
     @Override
     public boolean isWarning() {
       return true;
     }
+  }
+
+  private static String describe(LogPosition position) {
+    return "index " + position.index() + " (term " + position.term() + ")";
   }
 }

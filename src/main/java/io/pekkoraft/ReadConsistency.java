@@ -32,9 +32,9 @@ public sealed interface ReadConsistency {
   record Follower() implements ReadConsistency {}
 
   /**
-   * Sees every write that was acknowledged more than {@code maxStaleness} ago. Any peer can answer; if
-   * its state may be older than {@code maxStaleness}, the peer first asks its leader for the commit
-   * index.
+   * Sees every write that was acknowledged more than {@code maxStaleness} ago. Any peer can answer;
+   * if its state may be older than {@code maxStaleness}, the peer first asks its leader for the
+   * commit index.
    *
    * @param maxStaleness from 0 to 36500 days
    */
@@ -46,7 +46,9 @@ public sealed interface ReadConsistency {
       Objects.requireNonNull(maxStaleness, "maxStaleness must not be null");
       if (maxStaleness.isNegative()) {
         throw new IllegalArgumentException(
-            "maxStaleness must not be negative, but was " + SettingsReader.text(maxStaleness) + ".");
+            "maxStaleness must not be negative, but was "
+                + SettingsReader.text(maxStaleness)
+                + ".");
       }
       if (maxStaleness.compareTo(MAX_STALENESS) > 0) {
         throw new IllegalArgumentException(

@@ -23,7 +23,10 @@ final class DashboardMessages {
    * The first message to a page: the group name, the features and the settings that the page needs.
    */
   static ServerSentEvent hello(
-      String group, Set<Dashboard.Feature> features, RaftSettings raft, DashboardSettings settings) {
+      String group,
+      Set<Dashboard.Feature> features,
+      RaftSettings raft,
+      DashboardSettings settings) {
     var json =
         JSON.objectNode()
             .put("group", group)

@@ -8,8 +8,8 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.demo.IdempotentKeyValue.State;
 import io.pekkoraft.demo.KeyValue.Get;
-import io.pekkoraft.demo.KeyValue.KeyReused;
 import io.pekkoraft.demo.KeyValue.IdempotentWrite;
+import io.pekkoraft.demo.KeyValue.KeyReused;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
 import io.pekkoraft.demo.KeyValue.Result;
@@ -70,7 +70,8 @@ public final class IdempotentKeyValue extends StateMachine<State> {
         : keyValue.remove(context, state.keys(), (Remove) write);
   }
 
-  private Effect<Result, State> applyIdempotentWrite(CommandContext context, State state, IdempotentWrite idempotentWrite) {
+  private Effect<Result, State> applyIdempotentWrite(
+      CommandContext context, State state, IdempotentWrite idempotentWrite) {
     var earlier = state.results().get(idempotentWrite.idempotencyKey());
     if (earlier.isPresent()) {
       var isSameRequest = earlier.get().fingerprint().equals(idempotentWrite.fingerprint());
@@ -78,7 +79,8 @@ public final class IdempotentKeyValue extends StateMachine<State> {
     }
     var effect = apply(context, state, idempotentWrite.command());
     var cached = new IdempotencyCache.CachedResult(idempotentWrite.fingerprint(), effect.result());
-    var results = state.results().plus(idempotentWrite.idempotencyKey(), cached, context.index().value());
+    var results =
+        state.results().plus(idempotentWrite.idempotencyKey(), cached, context.index().value());
     return toEffect(state, results, effect);
   }
 

@@ -21,6 +21,8 @@ public final class KeyValueLabels {
     if (command instanceof Remove remove) {
       return Optional.of("remove " + remove.key());
     }
-    return command instanceof IdempotentWrite idempotentWrite ? of(idempotentWrite.command()) : Optional.empty();
+    return command instanceof IdempotentWrite idempotentWrite
+        ? of(idempotentWrite.command())
+        : Optional.empty();
   }
 }

@@ -98,7 +98,8 @@ public final class TicketDatabase implements AutoCloseable {
    */
   static void requireReachable(String url) throws StartupException {
     try (var connection = DriverManager.getConnection(url, USER, "")) {
-      LoggerFactory.getLogger(TicketDatabase.class).debug("Connected to {}.", connection);
+      LoggerFactory.getLogger(TicketDatabase.class)
+          .debug("Connected to the database: {}", connection);
     } catch (SQLException e) {
       throw new StartupException(
           "the database at --plain "

@@ -262,8 +262,8 @@ final class TicketOfficeNodes {
       }
     } catch (IOException e) {
       LOG.warn(
-          "Can't delete {}, the data of a removed node. Delete the directory, or the node returns"
-              + " at the next start of the demo.",
+          "Can't delete {}, the data directory of a removed node. Delete it by hand; otherwise the"
+              + " node is started again at the next start of the demo.",
           directory,
           e);
     }
@@ -295,8 +295,8 @@ final class TicketOfficeNodes {
                     (done, failure) -> {
                       if (failure != null) {
                         LOG.error(
-                            "The cluster removed node {}, and its restart failed. Start it on the"
-                                + " ticket office's page.",
+                            "The cluster removed node {}, and the node's automatic restart failed."
+                                + " Start the node from the ticket office's web page.",
                             slot.id(),
                             failure);
                       }

@@ -46,8 +46,9 @@ final class TicketOfficeService implements DemoService {
                 system
                     .log()
                     .error(
-                        "The ticket office's entities failed to start, so this node sells no seats."
-                            + " Correct the cause and restart the node: {}",
+                        "The ticket office's entities failed to start on node {}, so this node"
+                            + " sells no seats. Correct the cause and restart the node. Cause: {}",
+                        system.address(),
                         failure.getMessage());
               }
             });

@@ -57,7 +57,7 @@ final class ProblemHandler extends AllDirectives {
   private static Problem unexpected(HttpRequest request, Throwable failure) {
     LOG.error(
         "The request {} {} failed with an unexpected exception and was answered with status 500."
-            + " The stack trace shows the cause",
+            + " Correct the cause that the stack trace shows, or report it as a bug",
         PrintableText.line(request.method().name()),
         PrintableText.line(request.getUri().path()),
         failure);

@@ -18,7 +18,11 @@ import java.util.List;
  *     loaded
  */
 public record SerializedEntity(
-    String entityId, EntityVersion version, byte[] state, List<byte[]> events, String setAsideReason) {
+    String entityId,
+    EntityVersion version,
+    byte[] state,
+    List<byte[]> events,
+    String setAsideReason) {
   public SerializedEntity {
     events = List.copyOf(events);
   }

@@ -1,6 +1,7 @@
 package io.pekkoraft.tls;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -91,7 +92,11 @@ public final class TlsContexts {
       current = loadContext.get();
     } catch (IllegalArgumentException e) {
       LOG.warn(
-          "The certificates can't be reloaded; the previous ones stay in use: {}", e.getMessage());
+          "The TLS certificates can't be reloaded, so the previous ones stay in use. Correct the"
+              + " files that pekko-raft.tls names; the reload is retried every {} s while"
+              + " connections are opened. Cause: {}",
+          TimeUnit.NANOSECONDS.toSeconds(reloadAfterNanos),
+          e.getMessage());
     }
   }
 }

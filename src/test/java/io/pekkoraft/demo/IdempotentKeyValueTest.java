@@ -10,9 +10,9 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.demo.IdempotentKeyValue.State;
 import io.pekkoraft.demo.KeyValue.Created;
+import io.pekkoraft.demo.KeyValue.IdempotentWrite;
 import io.pekkoraft.demo.KeyValue.KeyReused;
 import io.pekkoraft.demo.KeyValue.Missing;
-import io.pekkoraft.demo.KeyValue.IdempotentWrite;
 import io.pekkoraft.demo.KeyValue.PreconditionFailed;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.demo.KeyValue.Remove;
@@ -87,10 +87,13 @@ class IdempotentKeyValueTest {
   void snapshots() throws IOException {
     apply(1, idempotentWrite("a", put("k", "1")));
     apply(2, idempotentWrite("b", put("k", "2")));
-    apply(3, idempotentWrite("c", new Remove("k", List.of(new VersionCondition.OneOf(List.of(9L))))));
+    apply(
+        3, idempotentWrite("c", new Remove("k", List.of(new VersionCondition.OneOf(List.of(9L))))));
     apply(4, idempotentWrite("d", new Remove("k", List.of())));
     apply(5, idempotentWrite("e", new Remove("k", List.of())));
-    apply(6, idempotentWrite("f", new Put("k", new byte[0], List.of(new VersionCondition.Present()))));
+    apply(
+        6,
+        idempotentWrite("f", new Put("k", new byte[0], List.of(new VersionCondition.Present()))));
     var format = machine.snapshotFormat(null);
     var out = new ByteArrayOutputStream();
     format.write(state, out);

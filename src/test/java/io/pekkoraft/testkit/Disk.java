@@ -195,7 +195,8 @@ public final class Disk {
       if (record.event() instanceof StoreEvent.PeerCreated created) {
         identity = PeerIdentity.of(created.incarnation());
       } else if (record.event() instanceof StoreEvent.GroupJoined joined) {
-        identity = new PeerIdentity(identity.incarnation(), joined.group(), joined.initialConfiguration());
+        identity =
+            new PeerIdentity(identity.incarnation(), joined.group(), joined.initialConfiguration());
       } else if (record.event() instanceof StoreEvent.GroupForced forced) {
         identity = forced.identity();
       } else if (record.event() instanceof StoreEvent.Compacted compacted) {

@@ -74,9 +74,7 @@ final class LogOracle {
     } else if (message instanceof InstallSnapshotReply reply
         && reply.ack().decision() == Decision.INSTALLED) {
       requireDurable(
-          reply.from(),
-          transfers.get(reply.ack().transfer()),
-          "an installed snapshot is durable");
+          reply.from(), transfers.get(reply.ack().transfer()), "an installed snapshot is durable");
     }
   }
 

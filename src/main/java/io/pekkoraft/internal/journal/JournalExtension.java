@@ -54,7 +54,14 @@ public final class JournalExtension implements Extension {
                       : EventStore.reopen(settings, executors, metrics, onFailure),
               executors.readers(),
               config.getDuration("reopen-backoff"),
-              error -> log.error(error, error.getMessage()));
+              error ->
+                  log.error(
+                      error,
+                      "The journal in [{}] is unavailable, and will be reopened automatically. If"
+                          + " this error repeats, check the disk for free space and for errors."
+                          + " Cause: {}",
+                      settings.directory(),
+                      error.getMessage()));
       opened = reopening;
       metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
       metrics.queue(() -> reopening.queued().writes(), () -> reopening.queued().bytes());
@@ -108,7 +115,12 @@ public final class JournalExtension implements Extension {
   static JournalExtension get(ActorSystem system) {
     var extension = ID.get(system);
     if (extension.openFailure != null) {
-      extension.log.error(extension.openFailure, extension.openFailure.getMessage());
+      extension.log.error(
+          extension.openFailure,
+          "The journal of actor system {} can't be opened, so all its reads and writes fail."
+              + " Correct the cause and restart the node. Cause: {}",
+          system.name(),
+          extension.openFailure.getMessage());
     }
     return extension;
   }

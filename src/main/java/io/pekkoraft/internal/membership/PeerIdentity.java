@@ -14,18 +14,23 @@ import java.util.Objects;
  *
  * @param group the group that the peer belongs to; {@link GroupId#NONE} until it has founded or
  *     joined one
- * @param initialConfiguration the first configuration of the group, if this peer is a founder; {@link
- *     Configuration#NONE} for a peer that a leader added later
- * @param formerGroup usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced a
- *     new group}, it is the peer's previous group. For a peer without a group, it is the group that
- *     has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
+ * @param initialConfiguration the first configuration of the group, if this peer is a founder;
+ *     {@link Configuration#NONE} for a peer that a leader added later
+ * @param formerGroup usually {@link GroupId#NONE}. After an operator has {@linkplain #forced forced
+ *     a new group}, it is the peer's previous group. For a peer without a group, it is the group
+ *     that has {@linkplain #mismatchReportedBy reported an incarnation mismatch}
  */
 public record PeerIdentity(
-    Incarnation incarnation, GroupId group, Configuration initialConfiguration, GroupId formerGroup) {
+    Incarnation incarnation,
+    GroupId group,
+    Configuration initialConfiguration,
+    GroupId formerGroup) {
   public PeerIdentity {
     Objects.requireNonNull(incarnation, "incarnation must not be null");
     Objects.requireNonNull(group, "group must not be null; use GroupId.NONE instead");
-    Objects.requireNonNull(initialConfiguration, "initialConfiguration must not be null; use Configuration.NONE instead");
+    Objects.requireNonNull(
+        initialConfiguration,
+        "initialConfiguration must not be null; use Configuration.NONE instead");
     Objects.requireNonNull(formerGroup, "formerGroup must not be null; use GroupId.NONE instead");
   }
 

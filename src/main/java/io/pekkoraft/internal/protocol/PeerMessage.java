@@ -58,11 +58,14 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param founders the initial configuration of the group that the sender would found, with the
    *     incarnations of the founders that have reported an empty disk; {@link Configuration#NONE}
    *     if the sender waits to be added to a group
-   * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code DiscoverGroup}
-   *     from it
+   * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code
+   *     DiscoverGroup} from it
    */
   record DiscoverGroup(
-      PeerId from, Incarnation incarnation, Configuration founders, Optional<Incarnation> receiverIncarnation)
+      PeerId from,
+      Incarnation incarnation,
+      Configuration founders,
+      Optional<Incarnation> receiverIncarnation)
       implements Formation {}
 
   /**
@@ -70,8 +73,8 @@ public sealed interface PeerMessage extends RaftMessage {
    * group.
    *
    * @param incarnation the incarnation of the receiver; other incarnations ignore the message
-   * @param initialConfiguration the initial configuration of the group if the receiver is one of its founders;
-   *     {@link Configuration#NONE} if a leader adds it
+   * @param initialConfiguration the initial configuration of the group if the receiver is one of
+   *     its founders; {@link Configuration#NONE} if a leader adds it
    */
   record GroupDiscovered(PeerId from, Incarnation incarnation, Configuration initialConfiguration)
       implements Formation {}
@@ -87,9 +90,11 @@ public sealed interface PeerMessage extends RaftMessage {
    *     version ignores the message. There is one exception: if the receiver's configuration is not
    *     committed and comes from a deposed leader, the receiver accepts the message from the
    *     current leader
-   * @param receiverIncarnation the incarnation that the receiver reported in its message to the sender
+   * @param receiverIncarnation the incarnation that the receiver reported in its message to the
+   *     sender
    */
-  record IncarnationMismatch(PeerId from, Term term, LogIndex version, Incarnation receiverIncarnation)
+  record IncarnationMismatch(
+      PeerId from, Term term, LogIndex version, Incarnation receiverIncarnation)
       implements PeerMessage {}
 
   /**
@@ -106,7 +111,8 @@ public sealed interface PeerMessage extends RaftMessage {
    *
    * @param requestTerm the term of the pre-candidate when it sent the {@link PreVote}
    */
-  record PreVoteReply(PeerId from, Term term, Term requestTerm, boolean granted, Incarnation incarnation)
+  record PreVoteReply(
+      PeerId from, Term term, Term requestTerm, boolean granted, Incarnation incarnation)
       implements Reply {}
 
   /**
@@ -147,8 +153,8 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param previous the position before {@code entries}, which the follower's log must contain
    * @param commitIndex the leader's commit index
    * @param round the leader's heartbeat round; the reply contains it
-   * @param leaseNanos the duration of the leader's lease in nanoseconds (thesis §6.4.1); 0 if leases are
-   *     off
+   * @param leaseNanos the duration of the leader's lease in nanoseconds (thesis §6.4.1); 0 if
+   *     leases are off
    */
   record AppendEntries(
       PeerId from,
@@ -229,11 +235,11 @@ public sealed interface PeerMessage extends RaftMessage {
       implements Reply {}
 
   /**
-   * Acknowledges entries: the sender's log is identical to the leader's up to {@code matchIndex}, and
-   * this part is on disk.
+   * Acknowledges entries: the sender's log is identical to the leader's up to {@code matchIndex},
+   * and this part is on disk.
    *
-   * @param matchIndex at most the index of the last entry that the {@link AppendEntries} covers; the
-   *     sender's log may be longer
+   * @param matchIndex at most the index of the last entry that the {@link AppendEntries} covers;
+   *     the sender's log may be longer
    * @param round the round of the message that is answered
    */
   record AppendAccepted(

@@ -65,8 +65,8 @@ public sealed interface SelfMessage extends RaftMessage
    * The state that the peer has recovered from its journal. The peer's store sends it once, before
    * any {@link Stored}.
    *
-   * @param leaseNanos the duration of the longest lease that this peer has promised to a leader and that
-   *     may still be valid, in nanoseconds
+   * @param leaseNanos the duration of the longest lease that this peer has promised to a leader and
+   *     that may still be valid, in nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
    */
@@ -81,11 +81,14 @@ public sealed interface SelfMessage extends RaftMessage
       implements SelfMessage {
     /** The same state after the peer has joined a group. */
     public Recovered with(PeerIdentity joined) {
-      return new Recovered(term, votedFor, leaseNanos, snapshot, base, entries, Optional.of(joined));
+      return new Recovered(
+          term, votedFor, leaseNanos, snapshot, base, entries, Optional.of(joined));
     }
   }
 
-  /** The peer's store has written all store events up to and including number {@code eventNumber}. */
+  /**
+   * The peer's store has written all store events up to and including number {@code eventNumber}.
+   */
   record Stored(long eventNumber) implements SelfMessage {}
 
   /** The peer's store has failed and is stopping. */

@@ -47,8 +47,8 @@ final class ConsistencyCheck {
       peer.peerEventLog()
           .log(
               Level.DEBUG,
-              "can't capture its state after index {}, so the state is not compared with that of"
-                  + " other peers. The cause is: {}",
+              "can't capture its state at index {}, so this state is not compared with those of the"
+                  + " other peers. Cause: {}",
               index,
               e.toString());
     }

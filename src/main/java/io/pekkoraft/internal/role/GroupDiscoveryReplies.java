@@ -57,6 +57,8 @@ final class GroupDiscoveryReplies {
 
   private void replyDiscovered(DiscoverGroup request, Configuration initialConfiguration) {
     peer.outbox()
-        .now(request.from(), new GroupDiscovered(state.id(), request.incarnation(), initialConfiguration));
+        .now(
+            request.from(),
+            new GroupDiscovered(state.id(), request.incarnation(), initialConfiguration));
   }
 }

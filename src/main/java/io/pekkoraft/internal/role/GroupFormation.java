@@ -254,7 +254,8 @@ final class GroupFormation {
     } else if (message instanceof GroupDiscovered groupDiscovered) {
       if (groupDiscovered.incarnation().equals(incarnation)
           && isFromKnownFounder(groupDiscovered)) {
-        joining = Optional.of(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration()));
+        joining =
+            Optional.of(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration()));
         write(List.of(joining.get()));
       }
     } else {
@@ -283,7 +284,9 @@ final class GroupFormation {
   private boolean isFromKnownFounder(GroupDiscovered groupDiscovered) {
     var founder = discoveryRequests.get(groupDiscovered.from());
     return founder == null
-        || groupDiscovered.initialConfiguration().allows(groupDiscovered.from(), founder.incarnation());
+        || groupDiscovered
+            .initialConfiguration()
+            .allows(groupDiscovered.from(), founder.incarnation());
   }
 
   /** Handles a message of a peer that belongs to a group. */
@@ -292,7 +295,8 @@ final class GroupFormation {
     discoveryRequests.remove(message.from());
     groupsOfOthers.put(message.from(), envelope.group());
     if (message instanceof IncarnationMismatch incarnationMismatch) {
-      if (incarnationMismatch.receiverIncarnation().equals(incarnation) && !hasIncarnationMismatch()) {
+      if (incarnationMismatch.receiverIncarnation().equals(incarnation)
+          && !hasIncarnationMismatch()) {
         formerGroup = envelope.group();
         write(List.of(new StoreEvent.IncarnationMismatch(formerGroup)));
         peerEventLog.publish(
@@ -355,13 +359,14 @@ final class GroupFormation {
     var missing = new TreeSet<>(founders.peersExcept(setup.id()));
     missing.removeAll(discoveryRequests.keySet());
     return missing.isEmpty()
-        ? "waits until "
+        ? "waits until the founders "
             + founders.voters()
-            + " have heard from each other and the first of them has founded the group"
+            + " have heard from each other and the first of them has founded the group. If this"
+            + " persists, check that all founders can reach each other"
         : "waits for "
             + missing
-            + ": a group is founded when all of its founders answer. Start them; if they run,"
-            + " compare the addresses on all nodes";
+            + ": a group is founded when all of its founders answer. Start the missing founders. If"
+            + " they are already running, compare the node addresses on all nodes";
   }
 
   /**
@@ -370,24 +375,26 @@ final class GroupFormation {
    */
   String problem() {
     if (hasIncarnationMismatch()) {
-      return "is known to group "
+      return "has lost its disk or was started with another data directory: the group with id "
           + formerGroup
-          + " under another incarnation. Restart it with its former data directory; if that is"
-          + " lost, remove "
+          + " knows it under another incarnation. Restart it with its former data directory. If"
+          + " that directory is lost, remove "
           + setup.id()
-          + " from the group, if it is still a member, and add it again";
+          + " from the group (if it is still a member) and add it again";
     }
     if (!groupsOfOthers.isEmpty()) {
       return "belongs to no group, but "
           + groupsOfOthers.firstKey()
-          + " already belongs to group "
+          + " already belongs to the group with id "
           + groupsOfOthers.get(groupsOfOthers.firstKey())
           + ". Add "
           + setup.id()
           + " to that group";
     }
     if (founders.equals(Configuration.NONE)) {
-      return "belongs to no group and waits until a group adds it";
+      return "belongs to no group and waits until a group adds it. Add "
+          + setup.id()
+          + " to an existing group, for example with `pekko-raft ctl add`";
     }
     return discoveryRequests.values().stream()
         .filter(other -> founders.contains(other.from()))
@@ -412,8 +419,8 @@ final class GroupFormation {
                 + founders.voters()
                 + ", but "
                 + other.from()
-                + " with "
+                + " was started with "
                 + other.founders().voters()
-                + ". Start all of them with the same founders");
+                + ". Start all founders with the same list of founders");
   }
 }

@@ -432,12 +432,13 @@ final class Leader extends Role {
       peer.peerEventLog()
           .log(
               Level.WARN,
-              "ignored {}'s acknowledgement of index {}, because this leader's log ends at {}. If"
+              "ignored {}'s acknowledgement of index {}, because this leader's log ends at index"
+                  + " {}. If"
                   + " this leader was started from an old copy of its data directory, replace its"
                   + " node.",
               reply.from(),
               reply.matchIndex(),
-              state.log().last());
+              state.log().lastIndex());
       return this;
     }
     if (replicator.isStaleRound(reply.from(), reply.round())) {

@@ -105,9 +105,9 @@ final class LeaderSnapshots {
       peer.peerEventLog()
           .log(
               Level.ERROR,
-              "can't read its snapshot {}. It takes a new one and sends that to {}. Check this"
-                  + " peer's disk. The cause is: {}",
-              meta,
+              "can't read its snapshot at index {}, so it takes a new snapshot for follower {}."
+                  + " Check this node's disk for errors. Cause: {}",
+              meta.position().index(),
               follower,
               reason);
     }

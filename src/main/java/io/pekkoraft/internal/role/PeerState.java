@@ -75,7 +75,8 @@ final class PeerState {
             recovered
                 .snapshot()
                 .map(this::configurationIn)
-                .orElseGet(() -> VersionedConfiguration.bootstrap(identity.initialConfiguration())));
+                .orElseGet(
+                    () -> VersionedConfiguration.bootstrap(identity.initialConfiguration())));
     log.forEach(
         LogEntry.Kind.CONFIGURATION,
         (index, entry) -> {
@@ -155,8 +156,9 @@ final class PeerState {
     if (committed && !latest.configuration().contains(id())) {
       peerEventLog.log(
           Level.INFO,
-          "is not in the committed configuration of its group: {}. This is normal while it is being"
-              + " added and after it was removed. Otherwise add it to the group.",
+          "is not in the committed configuration of its group ({}). This is normal while the peer"
+              + " is being added, and after it was removed. If the peer should be a member, add it"
+              + " to the group.",
           latest.configuration().description());
     }
   }

@@ -26,9 +26,10 @@ record SnapshotWorkers(
     var blocking = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
     @SuppressWarnings("unchecked") // The format is the state machine's own.
     var format = (SnapshotFormat<Object>) setup.format();
+    var peerName = setup.group() + "/" + setup.id();
     var writer =
         context.spawn(
-            SnapshotWriter.create(store, format, cancellationFlag, self.narrow()),
+            SnapshotWriter.create(peerName, store, format, cancellationFlag, self.narrow()),
             "snapshot-writer",
             blocking);
     var reader =

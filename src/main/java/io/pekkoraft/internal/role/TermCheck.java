@@ -67,7 +67,8 @@ final class TermCheck {
     peer.peerEventLog()
         .log(
             Level.DEBUG,
-            "ignored a message from a peer that is not a member of the group: {}",
+            "ignored a message from peer {}, which is not a member of the group: {}",
+            message.from(),
             message);
     return true;
   }

@@ -62,8 +62,8 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
       system
           .log()
           .error(
-              "A snapshot of {} can be written, but not read back. While snapshots fail, the log"
-                  + " grows, and commands are refused when it reaches"
+              "A snapshot of the state class {} can be written, but not read back. While snapshots"
+                  + " fail, the Raft log grows, and commands are refused when the log reaches"
                   + " pekko-raft.snapshots.max-log-size. Make sure that the state's serializer can"
                   + " read the state and everything that it contains, or override"
                   + " StateMachine.snapshotFormat. Cause: {}",

@@ -23,7 +23,8 @@ public sealed interface SessionEntry {
    *
    * @param limits the limits from the leader's settings
    */
-  record Open(SessionId session, SessionLimits limits, long timestampMillis) implements SessionEntry {
+  record Open(SessionId session, SessionLimits limits, long timestampMillis)
+      implements SessionEntry {
     public Open {
       Objects.requireNonNull(session, "session must not be null");
       Objects.requireNonNull(limits, "limits must not be null");
@@ -47,7 +48,8 @@ public sealed interface SessionEntry {
    *
    * @param lowestUnanswered the lowest sequence number whose reply the client still needs
    */
-  record KeepAlive(SessionId session, long lowestUnanswered, long timestampMillis) implements SessionEntry {
+  record KeepAlive(SessionId session, long lowestUnanswered, long timestampMillis)
+      implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
       SerialNumber.requireValidSequence(lowestUnanswered);

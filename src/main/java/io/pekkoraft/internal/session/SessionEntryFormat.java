@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 
 /**
  * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format
- * needs a new format version. Below, {@code timestamp:8} is a field of 8 bytes: the leader's timestamp.
- * Times are in milliseconds.
+ * needs a new format version. Below, {@code timestamp:8} is a field of 8 bytes: the leader's
+ * timestamp. Times are in milliseconds.
  *
  * <pre>
  *   OPEN_SESSION     version:1 timestamp:8 session:8 limits
@@ -74,7 +74,9 @@ final class SessionEntryFormat {
   }
 
   private static ByteBuffer allocateWithHeader(SessionEntry entry, int bodyBytes) {
-    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes).put(VERSION).putLong(entry.timestampMillis());
+    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes)
+        .put(VERSION)
+        .putLong(entry.timestampMillis());
   }
 
   static SessionEntry decode(LogEntry.Kind kind, Bytes payload) {

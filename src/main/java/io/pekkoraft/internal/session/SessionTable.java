@@ -160,8 +160,8 @@ public final class SessionTable {
   }
 
   /**
-   * Advances the clock to {@code timestampMillis} and expires idle sessions. An earlier
-   * timestamp leaves the clock unchanged.
+   * Advances the clock to {@code timestampMillis} and expires idle sessions. An earlier timestamp
+   * leaves the clock unchanged.
    */
   public void advance(long timestampMillis) {
     requireNotApplying();

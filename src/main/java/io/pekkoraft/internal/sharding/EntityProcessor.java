@@ -264,7 +264,8 @@ final class EntityProcessor<Command, Event, State> {
   private Outcome outcomeOf(GroupResult result) {
     var isAsExpected =
         result instanceof Persisted
-            || result instanceof CurrentVersion currentVersion && isUnchangedByOthers(currentVersion.version());
+            || result instanceof CurrentVersion currentVersion
+                && isUnchangedByOthers(currentVersion.version());
     return isAsExpected ? Outcome.DONE : Outcome.MISMATCH;
   }
 

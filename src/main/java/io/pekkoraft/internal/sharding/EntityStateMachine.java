@@ -5,9 +5,9 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
 import io.pekkoraft.internal.sharding.GroupCommand.EntityChange;
+import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
 import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.ListSetAside;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
@@ -20,9 +20,9 @@ import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
 import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
-import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.sharding.EntityVersion;
 import java.util.ArrayList;
 import java.util.SortedMap;
@@ -77,7 +77,9 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
   @Override
   public QueryHandler<EntityTable> queryHandler() {
     return newQueryHandlerBuilder()
-        .onQuery(GetVersion.class, (table, query) -> new CurrentVersion(table.find(query.entityId()).version()))
+        .onQuery(
+            GetVersion.class,
+            (table, query) -> new CurrentVersion(table.find(query.entityId()).version()))
         .onQuery(LoadEntity.class, EntityStateMachine::load)
         .onQuery(ListSetAside.class, (table, list) -> new AllSetAside(table.setAsideReasons()))
         .build();

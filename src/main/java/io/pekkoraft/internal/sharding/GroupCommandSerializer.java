@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.internal.serialization.ManifestSerializer;
-import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
+import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
 import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
 import io.pekkoraft.internal.sharding.GroupCommand.ListSetAside;
 import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
@@ -15,9 +15,9 @@ import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
 import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.sharding.GroupResult.CurrentVersion;
 import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
-import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
+import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.sharding.EntityVersion;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;

@@ -28,7 +28,8 @@ public sealed interface GroupResult {
    * @param events the serialized events after that state
    * @param setAsideReason why the entity is set aside; empty when it is not
    */
-  record EntityLoaded(EntityVersion current, byte[] state, List<byte[]> events, String setAsideReason)
+  record EntityLoaded(
+      EntityVersion current, byte[] state, List<byte[]> events, String setAsideReason)
       implements GroupResult {
     public EntityLoaded {
       events = List.copyOf(events);

@@ -55,8 +55,8 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   /**
    * Writes all {@code events} or none.
    *
-   * @param lastEventNumber the number that the {@link StoreWriter} gave to the last of these events; {@link
-   *     Stored} repeats it
+   * @param lastEventNumber the number that the {@link StoreWriter} gave to the last of these
+   *     events; {@link Stored} repeats it
    */
   public record Write(long lastEventNumber, List<StoreEvent> events) {}
 
@@ -164,8 +164,9 @@ public record RaftStore(String persistenceId, String journalPluginId) {
 
     private void onDeleteFailed(DeleteMessagesFailure failed) {
       LOG.warn(
-          "Could not delete the events of persistence id {} up to sequence number {}. This is tried"
-              + " again after the next snapshot. If it fails again, check the journal: {}",
+          "Could not delete the events of persistence id {} up to sequence number {}. The deletion"
+              + " is retried after the next snapshot. If this warning repeats, check the journal's"
+              + " disk or database. Cause: {}",
           persistenceId,
           failed.toSequenceNr(),
           failed.cause().toString());

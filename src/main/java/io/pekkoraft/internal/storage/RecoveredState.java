@@ -60,12 +60,14 @@ final class RecoveredState {
       identity = Optional.of(PeerIdentity.of(created.incarnation()));
     } else if (event instanceof IncarnationMismatch incarnationMismatch) {
       check(identity.isPresent() && !identity.get().hasGroup(), event);
-      identity = identity.map(before -> before.mismatchReportedBy(incarnationMismatch.reportingGroup()));
+      identity =
+          identity.map(before -> before.mismatchReportedBy(incarnationMismatch.reportingGroup()));
     } else if (event instanceof GroupJoined joined) {
       check(identity.isPresent() && !identity.get().hasGroup(), event);
       identity =
           Optional.of(
-              new PeerIdentity(identity.get().incarnation(), joined.group(), joined.initialConfiguration()));
+              new PeerIdentity(
+                  identity.get().incarnation(), joined.group(), joined.initialConfiguration()));
     } else if (event instanceof GroupForced forced) {
       applyGroupForced(forced.identity());
     } else if (event instanceof TermStarted started) {
@@ -101,7 +103,8 @@ final class RecoveredState {
                     meta.position(),
                     ConfigurationFormat.encode(
                         forced.group(),
-                        new VersionedConfiguration(meta.position().index(), forced.initialConfiguration())),
+                        new VersionedConfiguration(
+                            meta.position().index(), forced.initialConfiguration())),
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {

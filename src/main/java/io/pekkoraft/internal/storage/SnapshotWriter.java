@@ -45,6 +45,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * because that requires serializing the state as well.
  */
 public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Command> {
+  private final String peerName;
   private final Supplier<SnapshotStore> storeSupplier;
   private final SnapshotFormat<Object> format;
   private final CancellationFlag cancellationFlag;
@@ -101,11 +102,13 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   private SnapshotWriter(
       ActorContext<Command> context,
+      String peerName,
       Supplier<SnapshotStore> storeSupplier,
       SnapshotFormat<Object> format,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     super(context);
+    this.peerName = peerName;
     this.storeSupplier = storeSupplier;
     this.format = format;
     this.cancellationFlag = cancellationFlag;
@@ -113,17 +116,20 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
+   * @param peerName names the peer in log lines, as {@code group/peer}
    * @param storeSupplier opens the snapshot directory; called when it is first needed
    * @param cancellationFlag aborts the reading or writing of a snapshot when the peer stops
    * @param peer receives the results
    */
   public static Behavior<Command> create(
+      String peerName,
       Supplier<SnapshotStore> storeSupplier,
       SnapshotFormat<Object> format,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     return Behaviors.setup(
-        context -> new SnapshotWriter(context, storeSupplier, format, cancellationFlag, peer));
+        context ->
+            new SnapshotWriter(context, peerName, storeSupplier, format, cancellationFlag, peer));
   }
 
   @Override
@@ -196,9 +202,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       getContext()
           .getLog()
           .warn(
-              "SnapshotFormat.release has failed for {}. The resources of the state may leak."
-                  + " Correct that method: {}",
-              peerPath(),
+              "{} could not release a frozen state, so its resources may leak. Fix the"
+                  + " application's SnapshotFormat.release, which threw: {}",
+              peerName,
               SnapshotException.reason(e));
     }
   }
@@ -228,8 +234,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           .getLog()
           .debug(
               "{} can't compute the digest of its state at index {}, so the leader does not compare"
-                  + " this state: {}",
-              peerPath(),
+                  + " this state with its own. Cause: {}",
+              peerName,
               request.index(),
               e.toString());
     } finally {
@@ -310,14 +316,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
           .getLog()
           .warn(
               "{} could not delete old snapshots, and tries again after the next snapshot. If this"
-                  + " repeats, check the permissions of the snapshot directory: {}",
-              peerPath(),
+                  + " repeats, check the permissions of the snapshot directory. Cause: {}",
+              peerName,
               SnapshotException.reason(e));
     }
-  }
-
-  private String peerPath() {
-    return peer.path().toStringWithoutAddress();
   }
 
   private void forgetNewSnapshotsBefore(LogIndex index) {

@@ -21,16 +21,16 @@ public sealed interface StoreEvent {
   record PeerCreated(Incarnation incarnation) implements StoreEvent {}
 
   /**
-   * The group {@code reportingGroup} has reported an incarnation mismatch: it knows a peer with this name, but
-   * with another journal.
+   * The group {@code reportingGroup} has reported an incarnation mismatch: it knows a peer with
+   * this name, but with another journal.
    */
   record IncarnationMismatch(GroupId reportingGroup) implements StoreEvent {}
 
   /**
    * The peer has formed or joined this group.
    *
-   * @param initialConfiguration the initial configuration of the group, if this peer is one of its founders;
-   *     {@link Configuration#NONE} otherwise
+   * @param initialConfiguration the initial configuration of the group, if this peer is one of its
+   *     founders; {@link Configuration#NONE} otherwise
    */
   record GroupJoined(GroupId group, Configuration initialConfiguration) implements StoreEvent {}
 
@@ -72,7 +72,8 @@ public sealed interface StoreEvent {
    * A snapshot replaces the log up to {@code base} (§7). This event repeats everything that the
    * journal contains besides entries, so that older events can be deleted.
    *
-   * @param leaseNanos the longest duration of a lease promise, in nanoseconds; see {@link LeasePromised}
+   * @param leaseNanos the longest duration of a lease promise, in nanoseconds; see {@link
+   *     LeasePromised}
    * @param base the position before the first remaining entry; at most the position of {@code
    *     snapshot}
    */

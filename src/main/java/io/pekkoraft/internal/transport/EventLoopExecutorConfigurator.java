@@ -92,9 +92,11 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
           && endNanos - last > WARNING_INTERVAL_NANOS
           && lastWarningNanos.compareAndSet(last, endNanos)) {
         LOG.warn(
-            "{} kept an event loop thread busy for {} ms, which can delay other groups. Possible"
-                + " causes are a slow or blocking handler, or a pause of the JVM. If handlers need"
-                + " that long, set pekko-raft.dispatcher.executor = fork-join-executor",
+            "The actor {} kept an event loop thread busy for {} ms, which can delay other groups."
+                + " Possible"
+                + " causes are a slow or blocking command or query handler, or a pause of the JVM."
+                + " If the handlers can't be made faster, set pekko-raft.dispatcher.executor ="
+                + " fork-join-executor",
             mailbox.actor().self().path(),
             TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));
       }

@@ -122,7 +122,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
     if (failure instanceof ProtocolException || failure instanceof DecoderException) {
       listener.malformed(sender, failure);
     } else { // For example a reset, because the other node has stopped.
-      LOG.debug("The connection from {} failed", sender, failure);
+      LOG.debug("The connection from {} failed and is closed", sender, failure);
     }
     context.close();
   }

@@ -139,8 +139,9 @@ final class InboundMessageHandler {
   private void dropFromUnknownSender(NodeMessage message) {
     dropCounters.unknownSender();
     LOG.debug(
-        "Dropped a message from {}, which is not the known address of its sender. Let the"
-            + " PeerLocator return this address, or set pekko-raft.node.accept-newcomers = on",
+        "Dropped a message from node {}, because this node does not know the sender under that"
+            + " address. If the sender belongs to the cluster, let the PeerLocator return its"
+            + " address, or set pekko-raft.node.accept-newcomers = on",
         PrintableText.line(message.from()));
   }
 
@@ -157,7 +158,11 @@ final class InboundMessageHandler {
         announcement.peer(),
         from,
         node -> nodeFailureDetector.uidOf(node).isPresent())) {
-      LOG.info("Peer {}/{} runs on {}", announcement.group(), announcement.peer(), from);
+      LOG.info(
+          "Peer {}/{} has announced that it runs on node {}",
+          announcement.group(),
+          announcement.peer(),
+          from);
     }
   }
 

@@ -44,9 +44,10 @@ public record NodeCounters(
 
     void malformed(String from, Throwable cause) {
       var message =
-          "Could not accept a message or connection from "
+          "This node rejected a message or connection from "
               + PrintableText.line(from)
-              + ". Check that the sender is a node of this cluster with a compatible version";
+              + ". Check that the sender is a node of this cluster with a compatible version and"
+              + " the same TLS settings";
       count(malformed, message, cause);
     }
 
@@ -54,7 +55,8 @@ public record NodeCounters(
       var message =
           "This node failed to handle a message from "
               + PrintableText.line(from)
-              + "; the message may have taken effect. See the exception for the cause";
+              + "; the message may have taken effect. Correct the cause that the stack trace shows,"
+              + " or report it as a bug";
       count(failed, message, cause);
     }
 
@@ -64,7 +66,7 @@ public record NodeCounters(
      */
     private static void count(AtomicLong counter, String message, Throwable cause) {
       if (counter.getAndIncrement() == 0) {
-        LOG.warn("{}. Further cases are logged at DEBUG", message, cause);
+        LOG.warn("{}. Further failures of this kind are logged at DEBUG level", message, cause);
       } else {
         LOG.debug("{}", message, cause);
       }

@@ -103,9 +103,10 @@ final class NodeFailureDetector {
     } catch (RuntimeException e) { // From a PeerLocator.
       if (lastRefreshSucceeded) {
         LOG.warn(
-            "A PeerLocator failed, so this node does not learn the addresses of new nodes. The"
-                + " locator is called again every {} ms. If this persists, correct the cause in the"
-                + " stack trace",
+            "A PeerLocator threw an exception, so node {} does not learn the addresses of new"
+                + " nodes. The locator is called again every {} ms, and further failures in a row"
+                + " are not logged. Correct the cause that the stack trace shows",
+            nodeTransport.self(),
             pingInterval.toMillis(),
             e);
       }
@@ -204,8 +205,9 @@ final class NodeFailureDetector {
       listener.accept(event);
     } catch (RuntimeException e) {
       LOG.warn(
-          "The failure detector's listener {} threw an exception on {}. If that node is"
-              + " unreachable, requests to it may wait until they time out, and quiescent groups"
+          "The failure detector's listener {} threw an exception while handling the event {}. If"
+              + " the node in this event is unreachable, requests to it may wait until they time"
+              + " out, and quiescent groups"
               + " may not detect its failure. Report this as a bug, with the stack trace.",
           listener.getClass().getName(),
           event,

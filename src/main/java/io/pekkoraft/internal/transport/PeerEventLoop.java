@@ -189,8 +189,9 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
           runAllTasks(TimeUnit.MILLISECONDS.toNanos(MAX_TASK_MILLIS));
         } catch (RuntimeException | Error e) { // For example, there is no memory left.
           LOG.error(
-              "The event loop on thread {} caught an unexpected error, and continues. If it is an"
-                  + " OutOfMemoryError, give the JVM more memory; otherwise report it as a bug",
+              "The event loop on thread {} caught an unexpected error, and continues. If the error"
+                  + " is an OutOfMemoryError, give the JVM more memory; otherwise report it as a"
+                  + " bug",
               getName(),
               e);
         }

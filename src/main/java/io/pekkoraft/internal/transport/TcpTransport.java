@@ -266,7 +266,10 @@ final class TcpTransport implements NodeTransport {
         new ChannelInboundHandlerAdapter() {
           @Override
           public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-            LOG.debug("The connection to {} failed", context.channel().remoteAddress(), failure);
+            LOG.debug(
+                "The connection to {} failed and is closed",
+                context.channel().remoteAddress(),
+                failure);
             context.close();
           }
         });
@@ -307,7 +310,7 @@ final class TcpTransport implements NodeTransport {
   }
 
   private void onConnectFailed(Address node, OutboundConnection connection, Throwable failure) {
-    LOG.debug("Can't connect to {}", node, failure);
+    LOG.debug("Can't connect to node {}", node, failure);
     if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
       processEndDetector.outboundRefused(node);
     }
@@ -316,9 +319,9 @@ final class TcpTransport implements NodeTransport {
 
   private void warnUnreachable(Address node, String reason) {
     LOG.warn(
-        "Can't reach the peers on {} at port {}: {}. This port is the node's Artery port plus"
-            + " pekko-raft.node.tcp.port-offset. If the node is running, check that no firewall"
-            + " blocks the port, and that pekko-raft.node.transport,"
+        "Can't reach the peers on {} at port {}: {}. This node keeps trying. If the other node is"
+            + " running, check that no firewall blocks this port (its Artery port plus the port"
+            + " offset), and that pekko-raft.node.transport,"
             + " pekko-raft.node.tcp.port-offset and pekko-raft.tls match on both nodes.",
         node,
         settings.uncheckedPort(node),

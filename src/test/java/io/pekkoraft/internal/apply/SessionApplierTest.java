@@ -82,7 +82,8 @@ class SessionApplierTest {
     return new SessionEntry.Open(SESSION, LIMITS, timestampMillis).toLogEntry(TERM);
   }
 
-  private LogEntry command(long sequence, long lowestUnanswered, long timestampMillis, String command) {
+  private LogEntry command(
+      long sequence, long lowestUnanswered, long timestampMillis, String command) {
     var number = new SerialNumber(SESSION, sequence, lowestUnanswered);
     return new SessionEntry.Command(number, timestampMillis, codec.encode(new Text(command)))
         .toLogEntry(TERM);

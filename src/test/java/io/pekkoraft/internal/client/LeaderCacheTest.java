@@ -17,8 +17,7 @@ class LeaderCacheTest {
   private static final long BACKOFF_NANOS = 20;
   private static final long REPLY_TIMEOUT_NANOS = 1000;
 
-  private final LeaderCache cache =
-      new LeaderCache(() -> List.of(P1, P2, P3), BACKOFF_NANOS);
+  private final LeaderCache cache = new LeaderCache(() -> List.of(P1, P2, P3), BACKOFF_NANOS);
 
   private void assertAsks(long now, PeerId peer) {
     assertThat(cache.peerToAsk(now)).contains(peer);

@@ -193,7 +193,9 @@ class EveryConfigurationTest {
     voters.addAll(change.addedVoters());
     voters.removeAll(change.removed());
     voters.removeAll(change.addedLearners());
-    return !(change.addedVoters().isEmpty() && change.removed().isEmpty() && change.addedLearners().isEmpty())
+    return !(change.addedVoters().isEmpty()
+            && change.removed().isEmpty()
+            && change.addedLearners().isEmpty())
         && change.addedVoters().stream().noneMatch(before::isVoter)
         && change.addedLearners().stream().noneMatch(before::isLearner)
         && change.removed().stream().allMatch(before::contains)

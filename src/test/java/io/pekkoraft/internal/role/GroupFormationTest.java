@@ -312,7 +312,8 @@ class GroupFormationTest {
     var initialConfiguration = withIncarnations(THREE_FOUNDERS);
     var peer = newPeer(THREE_FOUNDERS);
     peer.diskStalls();
-    peer.receives(envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, initialConfiguration)));
+    peer.receives(
+        envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, initialConfiguration)));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
 
     peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
@@ -404,7 +405,10 @@ class GroupFormationTest {
     var initialConfiguration = withIncarnations(THREE_FOUNDERS);
     var without =
         new Configuration(
-            PeerId.setOf("p1", "p2"), initialConfiguration.voters(), PeerId.setOf(), initialConfiguration.incarnations());
+            PeerId.setOf("p1", "p2"),
+            initialConfiguration.voters(),
+            PeerId.setOf(),
+            initialConfiguration.incarnations());
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
     peer.receives(append(1, P2, at(0, 0), entry(1, without), entry(1, without.leaveJoint())));

@@ -100,7 +100,10 @@ class RaftSerializerTest {
                 new SnapshotTransfer(TERM, 2), 3, 70_005, 70_000, SnapshotAck.Decision.ACCEPTED),
             Incarnation.of(-3)),
         new PeerMessage.DiscoverGroup(
-            P1, Incarnation.of(-3), IDENTITY.initialConfiguration(), Optional.of(Incarnation.of(4))),
+            P1,
+            Incarnation.of(-3),
+            IDENTITY.initialConfiguration(),
+            Optional.of(Incarnation.of(4))),
         new PeerMessage.GroupDiscovered(P1, Incarnation.of(-3), IDENTITY.initialConfiguration()),
         new PeerMessage.OtherGroup(P1),
         new PeerMessage.IncarnationMismatch(P1, TERM, LogIndex.of(70_002), Incarnation.of(-3)),

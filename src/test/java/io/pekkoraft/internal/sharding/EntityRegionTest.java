@@ -449,7 +449,9 @@ class EntityRegionTest {
   @DisplayName("when the number of groups differs, waiting and later commands fail")
   void groupCountMismatch() throws Exception {
     spawnRegion();
-    var refused = new GroupCountMismatchException("Show", 2, ShardingSettings.create(kit.system()).withGroups(4));
+    var refused =
+        new GroupCountMismatchException(
+            "Show", 2, ShardingSettings.create(kit.system()).withGroups(4));
     route("waiting", Duration.ofSeconds(20));
     region.tell(new EntityRegion.Started(Optional.of(refused)));
     route("later", Duration.ofSeconds(20));

@@ -261,7 +261,8 @@ class PlacementOverNodesTest {
 
       nodes.start("n4");
       nodes.init("n4"); // init may succeed before the other nodes have refused n4.
-      awaitValue(() -> problems(nodes, "n4"), problems -> problems.contains("another placement"));
+      awaitValue(
+          () -> problems(nodes, "n4"), problems -> problems.contains("two separate clusters"));
       nodes.depositInEachAccount("n1", 1);
       assertThat(replicas(placement(nodes, "n1"))).containsOnlyKeys("n1", "n2", "n3");
     }
@@ -286,7 +287,8 @@ class PlacementOverNodesTest {
       nodes.start("n4");
       nodes.awaitUp("n4"); // Once n4 is up, its groups work at once.
       nodes.init("n4");
-      awaitValue(() -> problems(nodes, "n4"), problems -> problems.contains("another placement"));
+      awaitValue(
+          () -> problems(nodes, "n4"), problems -> problems.contains("two separate clusters"));
 
       nodes.start("n5");
       await(nodes.init("n5"));

@@ -350,7 +350,8 @@ public final class SimulatedEntities {
 
   private void chaos() {
     sendRequests(cluster.time().plus(CHAOS_DURATION));
-    // Chaos.run proposes commands of its own. InitGroupCount is used for them, because it affects no
+    // Chaos.run proposes commands of its own. InitGroupCount is used for them, because it affects
+    // no
     // entity.
     Chaos.run(cluster, CHAOS_DURATION, number -> new InitGroupCount(number + 1));
     if (!cluster.isLost()) {

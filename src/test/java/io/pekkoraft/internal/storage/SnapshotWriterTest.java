@@ -87,7 +87,7 @@ class SnapshotWriterTest {
     store = FileSnapshotStore.open(directory, 1024, WriteThrottle.Pause.NONE);
     writer =
         BehaviorTestKit.create(
-            SnapshotWriter.create(() -> store, format, cancellationFlag, peer.getRef()));
+            SnapshotWriter.create("kv/p1", () -> store, format, cancellationFlag, peer.getRef()));
   }
 
   @AfterEach
@@ -311,6 +311,7 @@ class SnapshotWriterTest {
     var retryingWriter =
         BehaviorTestKit.create(
             SnapshotWriter.create(
+                "kv/p1",
                 () -> {
                   if (attempts.getAndIncrement() == 0) {
                     throw new IllegalStateException("injected failure");

@@ -193,7 +193,8 @@ public final class DownUnreachableOnJoin extends DowningProvider {
         getContext()
             .getLog()
             .warn(
-                "This node downs {}, because they were unreachable for at least {} ms, and {}. If a"
+                "This node downs the members {}, because they have been unreachable for at least {}"
+                    + " ms, and meanwhile {}. If a"
                     + " downed node is still running, its actor system terminates; restart it with"
                     + " its data directory.",
                 downUnreachable.unreachable(),
@@ -220,21 +221,23 @@ public final class DownUnreachableOnJoin extends DowningProvider {
 
     private String describeWaiting(SortedSet<Address> waiting) {
       return waiting.contains(cluster.selfAddress())
-          ? cluster.selfAddress() + " can't start its peers without the shard coordinator"
-          : waiting + " can't join";
+          ? "node " + cluster.selfAddress() + " can't start its peers without the shard coordinator"
+          : "the nodes " + waiting + " can't join the cluster";
     }
 
     private String describe(TooFewReachable tooFewReachable) {
-      return describeWaiting(tooFewReachable.waiting())
-          + " while "
+      return "The members "
           + tooFewReachable.unreachable()
-          + " are unreachable. Only "
+          + " are unreachable, so "
+          + describeWaiting(tooFewReachable.waiting())
+          + ". Only "
           + tooFewReachable.reachable()
           + " of "
           + tooFewReachable.total()
-          + " nodes can be reached. The others may be running, so this node does not down them."
-          + " Start one of the unreachable nodes under its old address. Only if you are sure that"
-          + " no unreachable node is running, restart all other nodes.";
+          + " nodes can be reached, which is not a majority. The unreachable nodes may still be"
+          + " running, so this node does not down them. Start one of them under its old address. If"
+          + " none of them can be started, make sure that none is still running, and then restart"
+          + " all other nodes.";
     }
 
     private void warnThrottled(String warning) {
@@ -259,9 +262,11 @@ public final class DownUnreachableOnJoin extends DowningProvider {
         getContext()
             .getLog()
             .error(
-                "{} has quarantined this node, usually because the cluster has downed it. This"
-                    + " actor system terminates. Restart it with its data directory.",
-                quarantinedBy.address());
+                "Node {} has quarantined this node ({}), usually because the cluster has downed"
+                    + " this node. This actor system terminates. Restart the node with the same"
+                    + " data directory.",
+                quarantinedBy.address(),
+                cluster.selfAddress());
         cluster.down(cluster.selfAddress());
       }
       return this;

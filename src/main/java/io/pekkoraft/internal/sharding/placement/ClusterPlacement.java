@@ -110,12 +110,7 @@ public final class ClusterPlacement {
       PeerFactory.requireReady(system, PlacementTable.groupName(type, 0), machine.get(), raft);
     }
     return new TypePlacement(
-        new HostedType(
-            type,
-            settings,
-            machine,
-            raft,
-            new CompletableFuture<>()));
+        new HostedType(type, settings, machine, raft, new CompletableFuture<>()));
   }
 
   /**

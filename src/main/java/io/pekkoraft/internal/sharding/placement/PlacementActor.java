@@ -8,8 +8,8 @@ import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
 import io.pekkoraft.internal.sharding.placement.OwnStore.RemovedPeer;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.GetReport;
-import io.pekkoraft.internal.sharding.placement.PlacementMessage.HelloReply;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Hello;
+import io.pekkoraft.internal.sharding.placement.PlacementMessage.HelloReply;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.TableChanged;
 import io.pekkoraft.internal.sharding.placement.StoreCheck.Decision;
@@ -187,7 +187,9 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
             .map(
                 failed ->
                     "Peer "
-                        + failed.getKey()
+                        + failed.getKey().group()
+                        + "/"
+                        + PlacementTable.peerOn(failed.getKey().store())
                         + " was moved to another node, but its data on this node can't be deleted"
                         + " yet. The deletion is retried. If this warning repeats, check this"
                         + " node's disk, and that the peer's group has a leader. Cause: "
@@ -204,14 +206,18 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   }
 
   private String describeNotUp() {
-    return "This node is not up in the cluster (its status is "
+    var unreachable = directory.members().stream().filter(member -> !member.isReachable()).toList();
+    var remedy =
+        unreachable.isEmpty()
+            ? "Start the first node in pekko.cluster.seed-nodes. If that node no longer exists,"
+                + " remove it from that setting and restart the other nodes."
+            : "Start the unreachable members " + NodeDirectory.names(unreachable) + ".";
+    return "Node "
+        + cluster.selfMember().address()
+        + " is not up in the cluster (its status is "
         + cluster.selfMember().status()
-        + "), so it does not start its peers. Unreachable members: "
-        + NodeDirectory.names(
-            directory.members().stream().filter(member -> !member.isReachable()).toList())
-        + ". Start these members. If no member is listed, start the first node in"
-        + " pekko.cluster.seed-nodes. If that node no longer exists, remove it from the list and"
-        + " restart the other nodes.";
+        + "), so it does not start its peers. "
+        + remedy;
   }
 
   private boolean isUp() {
@@ -317,7 +323,13 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     broadcastOwnInfo(new NodeInfo(self, Optional.empty(), false));
     setup.types().refuse(reason);
     placementView.setProblem(Optional.of(ReadinessProblem.local(reason)));
-    throttledLog.log(Topic.STORE_STATE, Level.ERROR, reason);
+    throttledLog.log(
+        Topic.STORE_STATE,
+        Level.ERROR,
+        "Node "
+            + cluster.selfMember().address()
+            + " runs no peers until it is restarted. "
+            + reason);
   }
 
   private void reportWaiting(String reason) {
@@ -344,9 +356,11 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
           "Entities start for the first time when "
               + replicas
               + " nodes with a store are present (pekko-raft.sharding.replicas), and all nodes have"
-              + " called RaftSharding.init. Present: "
+              + " called RaftSharding.init. Nodes with a store so far: "
               + stores.stream().map(PlacementTable.Store::node).toList()
-              + (missing.isEmpty() ? "" : ", missing: " + NodeDirectory.names(missing))
+              + (missing.isEmpty()
+                  ? ""
+                  : ". Nodes that have not answered yet: " + NodeDirectory.names(missing))
               + ".");
     } else if (ownInfo.open() && directory.isOldestWithStore(self)) {
       adopt(PlacementRules.firstTable(UUID.randomUUID().toString(), stores, replicas));
@@ -377,19 +391,25 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     var isNewer = table.isEmpty() || next.version() > version();
     if (isFromOtherCluster(next) && next.version() > 0 && refusalReason.isEmpty()) {
       refuseStore(
-          "This node knows another placement ("
+          "The placement table of this node (id "
               + table.get().id()
-              + ") than the other nodes ("
+              + ") differs from that of the other nodes (id "
               + next.id()
-              + "): they were created in two separate clusters. Do not empty any data directory:"
-              + " each may have entities that the others do not have. Continue as described in"
-              + " docs/operations/failures.md.");
+              + "): the tables were created in two separate clusters. Do not empty any data"
+              + " directory: each may have entities that the others do not have. See \"Entities"
+              + " were started in two clusters\" in docs/operations/failures.md.");
     } else if (isNewer && !isFromOtherCluster(next) && refusalReason.isEmpty()) {
       try {
         setup.ownStore().ifPresent(own -> own.save(next));
         table = Optional.of(next);
       } catch (UncheckedIOException e) {
-        throttledLog.log(Topic.STORE_STATE, Level.ERROR, e.getMessage());
+        throttledLog.log(
+            Topic.STORE_STATE,
+            Level.ERROR,
+            "This node can't save version "
+                + next.version()
+                + " of the placement table, so it does not use this version yet. "
+                + e.getMessage());
       }
     }
   }
@@ -442,7 +462,11 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     try {
       setup.ownStore().get().removalEnded(removal);
     } catch (UncheckedIOException e) { // The deletion is repeated at the next tick.
-      throttledLog.log(Topic.STORE_STATE, Level.ERROR, e.getMessage());
+      throttledLog.log(
+          Topic.STORE_STATE,
+          Level.ERROR,
+          "This node can't record that it has deleted a moved peer's data, and tries again. "
+              + e.getMessage());
     }
     return reconcile();
   }

@@ -168,8 +168,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         Topic.TABLE,
         tableFailure.map(
             reason ->
-                "The placement of replicas can't be read or changed, so no new moves begin."
-                    + " If nodes are down, start them. Cause: "
+                "The placement driver can't read or update the placement table in group "
+                    + PlacementTable.GROUP
+                    + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
+                    + " are down, start them. Cause: "
                     + reason));
     reachableMembers().forEach(member -> send(member, new GetReport(reportAdapter)));
     if (table.filter(known -> !known.moves().isEmpty()).isPresent()) {
@@ -304,7 +306,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
               if (!store.equals(before.get(number))) {
                 getContext()
                     .getLog()
-                    .info("Store {} of node {} is {}", number, store.node(), store.state());
+                    .info(
+                        "Store {} on node {} has the state {} in the placement table",
+                        number,
+                        store.node(),
+                        store.state());
               }
             });
   }
@@ -386,8 +392,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       getContext()
           .getLog()
           .debug(
-              "A step of {} has failed and is tried again: {}",
-              move,
+              "A step in moving a replica of group {} from store {} to store {} has failed and will"
+                  + " be retried. Cause: {}",
+              move.group(),
+              move.from(),
+              move.to(),
               Causes.unwrapped(ended.failure()).toString());
     } else if (table.orElseThrow().moves().contains(move)) {
       if (ended.next() == ReplicaMove.StepResult.CONTINUE) {

@@ -28,9 +28,11 @@ sealed interface PlacementMessage
   /**
    * The reply to {@link Hello}.
    *
-   * @param newerTable a table that the sender of the {@code Hello} may not know; empty if there is none
+   * @param newerTable a table that the sender of the {@code Hello} may not know; empty if there is
+   *     none
    */
-  record HelloReply(NodeInfo sender, Optional<PlacementTable> newerTable) implements PlacementMessage {}
+  record HelloReply(NodeInfo sender, Optional<PlacementTable> newerTable)
+      implements PlacementMessage {}
 
   /** Announces the sender's current table. */
   record TableChanged(PlacementTable table) implements PlacementMessage {}

@@ -201,7 +201,8 @@ record PlacementTable(
   PlacementTable withNewStore(Store store) {
     var next = new TreeMap<>(stores);
     next.put(highestStoreNumber + 1, store);
-    return new PlacementTable(id, version, paused, highestStoreNumber + 1, next, types, groups, moves);
+    return new PlacementTable(
+        id, version, paused, highestStoreNumber + 1, next, types, groups, moves);
   }
 
   PlacementTable withStore(int number, UnaryOperator<Store> change) {
@@ -233,7 +234,8 @@ record PlacementTable(
     for (var number = 0; number < members.size(); number++) {
       next.put(groupName(name, number), members.get(number));
     }
-    return new PlacementTable(id, version, paused, highestStoreNumber, stores, nextTypes, next, moves);
+    return new PlacementTable(
+        id, version, paused, highestStoreNumber, stores, nextTypes, next, moves);
   }
 
   PlacementTable withGroup(String name, SortedSet<Integer> members) {

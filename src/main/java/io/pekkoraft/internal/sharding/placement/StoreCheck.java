@@ -67,6 +67,6 @@ record StoreCheck(NodeInfo self) {
             + " is also used by "
             + NodeDirectory.names(others)
             + ": one of the two data directories is a copy of the other. Stop both nodes, and start"
-            + " only the one that was in use.");
+            + " only the node with the original directory.");
   }
 }
