@@ -26,11 +26,11 @@ import java.util.function.Function;
  */
 abstract class Load<Request> {
   static final int OPERATIONS_PER_KEY = 60;
-  private static final int CLIENTS = 4;
+  private static final int CLIENTS = Integer.getInteger("nodes.clients", 4);
   static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** The pause between two requests of a client. Nodes need processor time to start. */
-  private static final Duration PAUSE = Duration.ofMillis(Long.getLong("nodes.pause-millis", 100));
+  private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final NodeCluster cluster;
   private final StateMachine<?> model;
