@@ -108,10 +108,11 @@ final class GroupCommit implements AutoCloseable {
     return enqueue(new PendingWrite(BARRIER, 0, new CompletableFuture<>()));
   }
 
+  /** Nothing is queued after a failure, because a failure ends all writes. */
   Queued queued() {
     lock.lock();
     try {
-      return new Queued(writes, bytes);
+      return failure == null ? new Queued(writes, bytes) : Queued.NOTHING;
     } finally {
       lock.unlock();
     }
@@ -210,6 +211,7 @@ final class GroupCommit implements AutoCloseable {
         commitNextBatch(pending);
       }
     } catch (RuntimeException | Error e) { // For example, there is no memory left.
+      pending.addAll(currentBatch);
       failAll(pending, new JournalException.Failed(log.directory().toString(), e));
     }
     if (interrupted) {
@@ -217,18 +219,18 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  /** Fails all writes, so that none waits forever. */
+  /** Fails {@code pending} and the writes in the queue, so that none waits forever. */
   private void failAll(Deque<PendingWrite> pending, JournalException.Failed failed) {
-    JournalException.Failed before = failure();
+    JournalException.Failed before;
     lock.lock();
     try {
+      before = failure;
       failure = failed;
       pending.addAll(queue);
       queue.clear();
     } finally {
       lock.unlock();
     }
-    currentBatch.forEach(waiting -> waiting.done().completeExceptionally(failed));
     pending.forEach(waiting -> waiting.done().completeExceptionally(failed));
     if (before == null) {
       onFailure.accept(failed);

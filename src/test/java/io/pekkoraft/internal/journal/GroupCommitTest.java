@@ -146,6 +146,44 @@ class GroupCommitTest {
   }
 
   @Test
+  @DisplayName("if no thread can be started, the write fails and no longer counts as queued")
+  void noThread() {
+    try (var failing = withoutThreads(() -> {})) {
+      assertThat(commitEvent(failing, 10)).isCompletedExceptionally();
+      assertThat(failing.queued()).isEqualTo(GroupCommit.Queued.NOTHING);
+      assertThat(failures).hasSize(1);
+    }
+  }
+
+  @Test
+  @DisplayName("a failure to start a thread does not fail the batch that close is writing")
+  void noThreadDuringClose() {
+    var blocking = new BlockingWrite();
+    commits =
+        withoutThreads(
+            () -> {
+              new Thread(commits::close).start();
+              blocking.awaitReached();
+            });
+
+    var written = commits.commit(blocking, 1);
+    blocking.release();
+
+    await(written);
+  }
+
+  /** Its executors run {@code beforeFailure} and then fail to start a thread. */
+  private GroupCommit withoutThreads(Runnable beforeFailure) {
+    Executor failing =
+        task -> {
+          beforeFailure.run();
+          throw new OutOfMemoryError("unable to create native thread");
+        };
+    return new GroupCommit(
+        log, new JournalExecutors(failing, failing, failing), metrics, failures::add);
+  }
+
+  @Test
   @DisplayName("an exception from the metrics does not affect writes")
   void faultyMetrics() {
     var faulty =
