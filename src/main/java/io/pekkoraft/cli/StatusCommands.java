@@ -185,24 +185,25 @@ final class StatusCommands {
     }
 
     /**
-     * Prints the status or the failure. A failure does not end the command, because operators use
-     * {@code watch} to observe outages.
+     * Prints the status, or the failure to fetch it. That failure does not end the command, because
+     * operators use {@code watch} to observe outages.
      */
     private int printStatus(Endpoints endpoints) {
+      ObjectNode report;
       try {
-        var report = Status.fetch(endpoints);
-        if (ctl.isJson()) {
-          ctl.out().println(report);
-        } else {
-          ctl.out().print(Ansi.AUTO.enabled() ? CLEAR_SCREEN : "");
-          Status.print(ctl, report);
-        }
-        return ExitCode.OK;
+        report = Status.fetch(endpoints);
       } catch (CommandException failure) {
         ctl.out()
             .println(ctl.isJson() ? problem(failure) : PrintableText.lines(failure.getMessage()));
         return failure.exitCode();
       }
+      if (ctl.isJson()) {
+        ctl.out().println(report);
+      } else {
+        ctl.out().print(Ansi.AUTO.enabled() ? CLEAR_SCREEN : "");
+        Status.print(ctl, report);
+      }
+      return ExitCode.OK;
     }
 
     private static String problem(CommandException failure) {
