@@ -52,7 +52,10 @@ final class TicketOfficeNodes {
   /** The ports of all nodes, including those that are down. */
   private final Set<Integer> reservedPorts = new HashSet<>();
 
-  /** The nodes that are being removed. */
+  /**
+   * The nodes that are being removed. A node stays in this set while it is down, because the
+   * placement continues to drain it.
+   */
   private final Set<String> draining = ConcurrentHashMap.newKeySet();
 
   /**
@@ -184,7 +187,7 @@ final class TicketOfficeNodes {
 
   /**
    * Moves the replicas of a node to the other nodes. Then the node leaves the cluster, and its data
-   * is deleted. If the node is killed before it has left, restart it and call this method again.
+   * is deleted. If the node goes down before it has left, the removal continues when it restarts.
    *
    * @throws ProblemException 409 when the node is not running, or fewer than three nodes would keep
    *     running
@@ -223,7 +226,7 @@ final class TicketOfficeNodes {
             (status, failure) -> {
               if (failure == null && isDrained(status, id)) {
                 leave(id);
-              } else if (!node.isStopped()) {
+              } else if (running().anyMatch(node::equals)) {
                 CompletableFuture.delayedExecutor(
                         DRAIN_POLL_MILLIS, TimeUnit.MILLISECONDS, blockingExecutor)
                     .execute(() -> drain(id, node));
@@ -305,8 +308,11 @@ final class TicketOfficeNodes {
 
   private Done startNow(NodeSlot slot) {
     try {
-      slot.markUp(
-          new TicketOfficeNode(configOf(slot), slot.adminPort()), () -> restartDowned(slot));
+      var node = new TicketOfficeNode(configOf(slot), slot.adminPort());
+      slot.markUp(node, () -> restartDowned(slot));
+      if (draining.contains(slot.id())) {
+        drain(slot.id(), node);
+      }
       return Done.done();
     } catch (RuntimeException e) {
       slot.markStartFailed();

@@ -289,12 +289,35 @@ class TicketOfficeDemoTest {
 
   private TicketOfficeNodes startFirstNode() throws Exception {
     var config =
-        ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()))
+        ConfigFactory.parseMap(
+                Map.of(
+                    "pekko-raft.journal.dir",
+                    data.toString(),
+                    "pekko-raft.demo.port",
+                    0,
+                    "pekko-raft.sharding.groups",
+                    2))
             .withFallback(ConfigFactory.load());
     var nodes = new TicketOfficeNodes(config, "jdbc:h2:mem:", Runnable::run);
     stopActions.add(nodes::terminate);
     await(nodes.start("n1"));
     return nodes;
+  }
+
+  @Test
+  @DisplayName("the removal of a node that was killed continues when the node restarts")
+  void continuesRemovalAfterRestart() throws Exception {
+    var nodes = startFirstNode();
+    await(nodes.start("n2"));
+    await(nodes.start("n3"));
+    await(nodes.add());
+    nodes.remove("n4");
+    nodes.kill("n4");
+
+    await(nodes.start("n4"));
+
+    awaitUntil(() -> !Files.exists(data.resolve("n4")));
+    assertThat(nodes.ids()).containsExactly("n1", "n2", "n3");
   }
 
   @Test
