@@ -268,6 +268,24 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
+  @DisplayName("a refused second spawn or join does not change the nodes of the running group")
+  void refusedSpawnKeepsNodes() throws Exception {
+    startNodes("");
+    var group = spawn("p1");
+    awaitUntil(() -> await(group.admin().status(P1)).isPresent());
+    var system = nodes.system("p1");
+    var settings = RaftSettings.create(system);
+    var otherNodes = Map.of(P1, nodes.address("p1"));
+
+    assertThatThrownBy(() -> spawn(P1, otherNodes)).hasMessageContaining("already running");
+    assertThatThrownBy(
+            () -> RaftGroup.join(system, "sum", P1, otherNodes, SumMachine::new, settings))
+        .hasMessageContaining("already running");
+
+    assertThat(RaftNode.get(system).nodeOf("sum", PeerId.of("p2"))).contains(nodes.address("p2"));
+  }
+
+  @Test
   @DisplayName("invalid arguments are refused at once")
   void invalidArguments() {
     startNodes("");

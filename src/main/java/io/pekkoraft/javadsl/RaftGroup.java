@@ -115,6 +115,7 @@ public final class RaftGroup {
       RaftSettings settings) {
     requireArguments(system, name, machine, settings);
     var founders = Configuration.of(peers);
+    requireCanSpawn(system, name, founders.peers(), machine, settings);
     return spawn(groupPeers(system, name, peers), founders.peers(), founders, machine, settings);
   }
 
@@ -145,7 +146,7 @@ public final class RaftGroup {
     requireNonNull(self, "self must not be null");
     requireNonNull(nodes, "nodes must not be null");
     var founders = Configuration.of(nodes.keySet());
-    registerNodes(system, name, self, nodes, settings);
+    registerNodes(system, name, self, nodes, machine, settings);
     return spawn(
         groupPeers(system, name, nodes.keySet()),
         PeerId.sorted(Set.of(self)),
@@ -179,7 +180,7 @@ public final class RaftGroup {
     requireArguments(system, name, machine, settings);
     requireNonNull(self, "self must not be null");
     requireNonNull(nodes, "nodes must not be null");
-    registerNodes(system, name, self, nodes, settings);
+    registerNodes(system, name, self, nodes, machine, settings);
     var group =
         spawn(
             groupPeers(system, name, nodes.keySet()),
@@ -201,13 +202,15 @@ public final class RaftGroup {
 
   /**
    * Registers the nodes of the peers, after checking that this node and its data directory belong
-   * to {@code self}.
+   * to {@code self}, and that {@code self} can be spawned. The checks come first, so that a refused
+   * call does not replace the nodes of a running group.
    */
   private static void registerNodes(
       ActorSystem<?> system,
       String name,
       PeerId self,
       Map<PeerId, Address> nodes,
+      Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
     if (!nodes.containsKey(self)) {
       throw new IllegalArgumentException(
@@ -231,12 +234,23 @@ public final class RaftGroup {
               + " pekko.remote.artery.canonical.hostname and .port to the address there.");
     }
     PeerStorage.requireOwnDirectory(system, name, self, PeerId.sorted(nodes.keySet()), settings);
+    requireCanSpawn(system, name, Set.of(self), machine, settings);
     PeerRegistry.get(system).useLocator(name, PeerLocator.of(nodes));
+  }
+
+  private static void requireCanSpawn(
+      ActorSystem<?> system,
+      String name,
+      Set<PeerId> ownPeers,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    PeerFactory.requireReady(system, name, machine.get(), settings);
+    ownPeers.forEach(id -> PeerRegistry.get(system).requireNotRunning(name, id));
   }
 
   /**
    * @param peers the known peers of the group, on all nodes
-   * @param ownPeers the peers to spawn in this actor system
+   * @param ownPeers the peers to spawn in this actor system, checked by {@link #requireCanSpawn}
    * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
    *     ownPeers} join an existing group
    */
@@ -248,10 +262,6 @@ public final class RaftGroup {
       RaftSettings settings) {
     var system = peers.system();
     var name = peers.group();
-    PeerFactory.requireReady(system, name, machine.get(), settings);
-    for (var id : ownPeers) {
-      PeerRegistry.get(system).requireNotRunning(name, id);
-    }
     var guardian =
         system.systemActorOf(
             GroupGuardian.create(name, ownPeers, founders, machine, settings),
