@@ -444,7 +444,8 @@ public sealed interface RaftEvent {
   /**
    * The leader has refused commands. For each reason, the first refusal is published at once.
    * Further refusals within {@code pekko-raft.monitoring.refusals-interval} are only counted. Their
-   * number is published with the first refusal after that interval.
+   * number is published with the first refusal or heartbeat after that interval, or when the leader
+   * steps down.
    *
    * @param count the number of refused commands since the last such event
    */

@@ -99,6 +99,7 @@ final class Leader extends Role {
 
   @Override
   void leave() {
+    commands.refusalReporter().publishAll();
     quiescence.leave();
     peer.snapshots().keepOnly(List.of());
     replicator.stageNew();
@@ -283,6 +284,7 @@ final class Leader extends Role {
    * and the clients should find it.
    */
   Role onHeartbeatTick() {
+    commands.refusalReporter().publishDue();
     if (quiescence.isQuiescent()) {
       quiescence.checkAgreement();
       return this;

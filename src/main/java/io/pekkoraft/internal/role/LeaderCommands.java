@@ -24,6 +24,7 @@ import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -254,6 +255,10 @@ final class LeaderCommands {
     pending.applied(index, outcome);
   }
 
+  RefusalReporter refusalReporter() {
+    return refusalReporter;
+  }
+
   void abandon() {
     pending.abandon(
         new OutcomeUnknown(
@@ -262,7 +267,7 @@ final class LeaderCommands {
 
   /**
    * Publishes the number of refused commands, for each reason at most once per {@code
-   * pekko-raft.monitoring.refusals-interval}.
+   * pekko-raft.monitoring.refusals-interval}, and once more when the leader steps down.
    */
   static final class RefusalReporter {
     private final Peer peer;
@@ -283,15 +288,37 @@ final class LeaderCommands {
     void add(RaftException refusal) {
       var reason = reason(refusal);
       peer.metrics().refused(reason);
-      var now = peer.nanoTime();
       var before = unreported.get(reason);
-      var interval = peer.settings().monitoring().refusalsInterval().toNanos();
-      if (before != null && now - before.reportedAt() < interval) {
+      if (before == null) {
+        publish(reason, 1);
+      } else {
         unreported.put(reason, new Unreported(before.count() + 1, before.reportedAt()));
-        return;
+        publishDue();
       }
-      var count = before == null ? 1 : before.count() + 1;
-      unreported.put(reason, new Unreported(0, now));
+    }
+
+    /** Publishes the unreported refusals of each reason whose interval has passed. */
+    void publishDue() {
+      var interval = peer.settings().monitoring().refusalsInterval().toNanos();
+      publishIf(refusals -> peer.nanoTime() - refusals.reportedAt() >= interval);
+    }
+
+    /** Publishes all unreported refusals, without waiting for the interval. */
+    void publishAll() {
+      publishIf(refusals -> true);
+    }
+
+    private void publishIf(Predicate<Unreported> isDue) {
+      unreported.forEach(
+          (reason, refusals) -> {
+            if (refusals.count() > 0 && isDue.test(refusals)) {
+              publish(reason, refusals.count());
+            }
+          });
+    }
+
+    private void publish(Reason reason, int count) {
+      unreported.put(reason, new Unreported(0, peer.nanoTime()));
       peer.publish(new ProposalsRefused(state.group(), state.id(), reason, count));
     }
 

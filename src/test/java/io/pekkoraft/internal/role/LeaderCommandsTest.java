@@ -4,12 +4,17 @@ import static io.pekkoraft.internal.role.GivenPeer.given;
 import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.accepted;
+import static io.pekkoraft.internal.role.SampleGroup.append;
+import static io.pekkoraft.internal.role.SampleGroup.at;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage.Propose;
 import io.pekkoraft.Command;
+import io.pekkoraft.RaftEvent.ProposalsRefused;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
+import java.time.Duration;
+import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
@@ -109,5 +114,36 @@ class LeaderCommandsTest {
             refused ->
                 assertThat(refused.reason()).isEqualTo(CommandRefused.Reason.NOT_SERIALIZABLE));
     assertThat(leader.lastIndex()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("the last refusals of a burst are published once, when the interval has passed")
+  void publishesEndOfBurst() {
+    var leader = leaderAfterFourRefusals();
+    leader.heartbeatsFor(Duration.ofMillis(950), accepted(P2, 1), accepted(P3, 1));
+    assertThat(refusalCounts(leader)).containsExactly(1L);
+
+    leader.heartbeatsFor(Duration.ofSeconds(2), accepted(P2, 1), accepted(P3, 1));
+    assertThat(refusalCounts(leader)).containsExactly(1L, 3L);
+  }
+
+  @Test
+  @DisplayName("a leader that steps down publishes its remaining refusals")
+  void publishesRefusalsAtStepDown() {
+    var leader = leaderAfterFourRefusals();
+    leader.receives(append(2, P2, at(1, 1)));
+    assertThat(refusalCounts(leader)).containsExactly(1L, 3L);
+  }
+
+  private static PeerUnderTest leaderAfterFourRefusals() {
+    var leader = given().leader();
+    for (var i = 0; i < 4; i++) {
+      leader.receivesProposal("unreadable");
+    }
+    return leader;
+  }
+
+  private static List<Long> refusalCounts(PeerUnderTest leader) {
+    return leader.events(ProposalsRefused.class).stream().map(ProposalsRefused::count).toList();
   }
 }
