@@ -261,11 +261,19 @@ public sealed interface ClientMessage extends RaftMessage {
    */
   record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements ClientMessage {
     public Inspect {
+      requireValidEntries(entries);
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+
+    /**
+     * @throws IllegalArgumentException if {@code entries} is out of range
+     */
+    @InternalApi
+    public static void requireValidEntries(int entries) {
       if (entries < 0 || entries > PeerDetails.MAX_ENTRIES) {
         throw new IllegalArgumentException(
             "entries must be from 0 to " + PeerDetails.MAX_ENTRIES + ", but was " + entries + ".");
       }
-      Objects.requireNonNull(replyTo, "replyTo must not be null");
     }
   }
 

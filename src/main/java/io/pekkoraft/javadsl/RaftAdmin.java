@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.ClientMessage.ChangeMembership;
 import io.pekkoraft.ClientMessage.GetMembers;
+import io.pekkoraft.ClientMessage.Inspect;
 import io.pekkoraft.ClientMessage.SkipEntry;
 import io.pekkoraft.ClientMessage.TakeSnapshot;
 import io.pekkoraft.ClientMessage.TransferLeadership;
@@ -200,13 +201,13 @@ public final class RaftAdmin {
    * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
    * @param timeout how long to wait for the reply
    * @return empty if the peer does not run in this actor system or does not answer in time
-   * @throws IllegalArgumentException if the peer runs in this actor system and {@code entries} is
-   *     out of range
+   * @throws IllegalArgumentException if {@code entries} is out of range
    */
   public CompletionStage<Optional<PeerDetails>> inspect(
       PeerId peer, int entries, Duration timeout) {
     requireNonNull(peer, "peer must not be null");
     requireNonNull(timeout, "timeout must not be null");
+    Inspect.requireValidEntries(entries);
     return peers.inspect(peer, entries, timeout);
   }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.Explanation;
+import io.pekkoraft.PeerDetails;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftException;
@@ -506,5 +507,16 @@ class RaftGroupTest {
 
     assertThat(await(admin.inspect(PeerId.of("p9"), 1, timeout))).isEmpty();
     group.stop();
+  }
+
+  @Test
+  @DisplayName("inspect rejects a number of entries that is out of range, wherever the peer runs")
+  void inspectRejectsEntriesOutOfRange() {
+    var admin = RaftGroup.of(kit.system(), "absent", PeerId.setOf("p1")).admin();
+    for (var entries : new int[] {-1, PeerDetails.MAX_ENTRIES + 1}) {
+      assertThatThrownBy(() -> admin.inspect(PeerId.of("p1"), entries, Duration.ofSeconds(1)))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining("entries must be from 0 to");
+    }
   }
 }
