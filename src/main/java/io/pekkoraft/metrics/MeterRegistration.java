@@ -34,7 +34,9 @@ import org.apache.pekko.actor.typed.Extension;
 final class MeterRegistration implements Extension {
   private static final ExtensionKey<MeterRegistration> ID =
       new ExtensionKey<>(MeterRegistration::new);
-  private static final String OTHER_GROUPS_TAG = "other";
+
+  /** The parentheses are not allowed in the name of a group, so no group has this tag. */
+  private static final String OTHER_GROUPS_TAG = "(other)";
 
   private final MeterRegistry registry;
   private final Optional<Supplier<String>> exposition;
@@ -135,7 +137,7 @@ final class MeterRegistration implements Extension {
 
   /**
    * Gives only the first {@code maxGroups} groups meters of their own, which limits the cardinality
-   * of the tags. Later groups share the tag value {@code other}.
+   * of the tags. Later groups share the tag value {@code (other)}.
    */
   static final class GroupLimit {
     private final int maxGroups;

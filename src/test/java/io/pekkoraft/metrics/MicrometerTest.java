@@ -77,8 +77,19 @@ class MicrometerTest {
       }
       node.eventually(() -> assertThat(node.sum("pekko_raft_peers", "")).isEqualTo(9));
       assertThat(node.text()).doesNotContain("\"second\"").doesNotContain("\"third\"");
-      assertThat(node.sum("pekko_raft_election_seconds_count", "group=\"other\"")).isPositive();
-      assertThat(node.sum("pekko_raft_leader", "group=\"other\"")).isZero();
+      assertThat(node.sum("pekko_raft_election_seconds_count", "group=\"(other)\"")).isPositive();
+      assertThat(node.sum("pekko_raft_leader", "group=\"(other)\"")).isZero();
+    }
+  }
+
+  @Test
+  @DisplayName("a group named other does not share its tag with the groups beyond max-groups")
+  void groupNamedOther() {
+    try (var node = new ScrapedNode(directory, "pekko-raft.metrics.max-groups = 2")) {
+      var meters = MeterRegistration.get(node.kit().system());
+      meters.admit("kv");
+      assertThat(meters.tags("other", "p1")).isEqualTo(Tags.of("group", "other", "peer", "p1"));
+      assertThat(meters.tags("third", "p1")).doesNotContainAnyElementsOf(Tags.of("group", "other"));
     }
   }
 
