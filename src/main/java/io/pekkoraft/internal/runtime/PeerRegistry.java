@@ -64,6 +64,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
+    UnknownSettingsCheck.warn(system.settings().config());
     system.getWhenTerminated().thenRun(this::terminated);
     UndeliveredRequests.start(system);
     CoordinatedShutdown.get(system)
