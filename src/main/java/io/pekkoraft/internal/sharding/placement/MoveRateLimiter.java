@@ -7,18 +7,19 @@ import java.util.Map;
 
 /**
  * Limits the rate at which moves begin, so that they take only a small part of the nodes' processor
- * and disk time. Each store takes part in one new move per move interval, and a new store first
- * waits for its warm-up. The placement driver begins moves in planning rounds, and the limiter
- * spreads the moves of an interval evenly over these rounds.
+ * and disk time. Each store takes part in one new move per move interval. The placement driver
+ * begins moves in planning rounds, and the limiter spreads the moves of an interval evenly over
+ * these rounds.
+ *
+ * <p>A new store gets no move during its warm-up. A slow start of the same length follows, in which
+ * the store's interval shrinks to the move interval: the first moves cost the most, because the
+ * node has not yet loaded and compiled the code of a peer.
  *
  * <p>All times are in nanoseconds and must come from the same clock.
  */
 final class MoveRateLimiter {
-  /**
-   * The first move to a store costs the most, because its node loads the code of a peer then. So
-   * the first moves to new stores are spread over this number of move intervals.
-   */
-  private static final int FIRST_MOVE_SPREAD = 4;
+  /** The length of a store's interval when its slow start begins, in move intervals. */
+  private static final int SLOW_START_FACTOR = 5;
 
   private final Settings settings;
   private final long intervalNanos;
@@ -26,9 +27,12 @@ final class MoveRateLimiter {
   /** The earliest time of the next move of each store, by the store's number. */
   private final Map<Integer, Long> nextMoveAt = new HashMap<>();
 
+  /** The time at which the slow start of each new store ends, by the store's number. */
+  private final Map<Integer, Long> slowStartEndsAt = new HashMap<>();
+
   /**
    * @param moveInterval the average time between two moves of a store; zero for no limit
-   * @param warmUp the minimum time between the addition of a store and its first move
+   * @param warmUp the length of a new store's warm-up, and of its slow start
    * @param roundInterval the time between two planning rounds while replicas move
    */
   record Settings(Duration moveInterval, Duration warmUp, Duration roundInterval) {}
@@ -61,10 +65,20 @@ final class MoveRateLimiter {
     return now - nextMoveAt.getOrDefault(store, now) >= 0;
   }
 
-  /** Starts the warm-up of a store that was added to the table. */
+  /**
+   * Starts the warm-up of a store that was added to the table. An offset keeps stores that are
+   * added together from getting their first moves at the same time.
+   */
   void storeAdded(int store, long now) {
-    var offset = store % FIRST_MOVE_SPREAD * intervalNanos;
-    delayUntil(store, now + settings.warmUp().toNanos() + offset);
+    var warmUpNanos = settings.warmUp().toNanos();
+    var offsetNanos = store % SLOW_START_FACTOR * intervalNanos;
+    delayUntil(store, now + warmUpNanos + offsetNanos);
+    slowStartEndsAt.put(store, now + 2 * warmUpNanos);
+  }
+
+  /** Whether a store is in its warm-up or its slow start. */
+  boolean isNew(int store, long now) {
+    return slowStartEndsAt.getOrDefault(store, now) - now > 0;
   }
 
   /** Starts the next interval of the move's two stores. */
@@ -82,7 +96,16 @@ final class MoveRateLimiter {
     var dueAt = nextMoveAt.getOrDefault(store, now);
     var delay = now - dueAt;
     var start = delay >= 0 && delay < intervalNanos ? dueAt : now;
-    delayUntil(store, start + intervalNanos);
+    delayUntil(store, start + intervalNanosOf(store, now));
+  }
+
+  private long intervalNanosOf(int store, long now) {
+    if (!isNew(store, now)) {
+      return intervalNanos;
+    }
+    var remainingPart =
+        Math.min(1, (double) (slowStartEndsAt.get(store) - now) / settings.warmUp().toNanos());
+    return Math.round(intervalNanos * (1 + (SLOW_START_FACTOR - 1) * remainingPart));
   }
 
   private void delayUntil(int store, long time) {

@@ -412,7 +412,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   private void balanceLeaders(PlacementTable current, Map<String, Integer> leaders, long now) {
     if (setup.settings().balanceLeaders() && !current.paused()) {
-      new LeaderPlanner(current, observer.presentFor(setup.settings().warmUp(), now), leaders)
+      var ready = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
+      ready.removeIf(store -> rateLimiter.isNew(store, now));
+      new LeaderPlanner(current, ready, leaders)
           .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
           .forEach(this::transfer);
     }

@@ -65,14 +65,32 @@ class MoveRateLimiterTest {
   @Test
   @DisplayName("new stores get their first moves after the warm-up, one interval apart")
   void delaysNewStores() {
-    limiter.storeAdded(4, 0);
+    limiter.storeAdded(5, 0);
+    limiter.storeAdded(6, 0);
+
+    assertThat(allowedMoves(5, 10 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(5, 10 * SECOND)).isOne();
+    assertThat(allowedMoves(6, 12 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(6, 12 * SECOND)).isOne();
+    assertThat(allowedMoves(7, 12 * SECOND)).as("a store that is not in the table").isZero();
+  }
+
+  @Test
+  @DisplayName("in its slow start, a new store's interval shrinks to the move interval")
+  void startsSlowly() {
+    var toNewStore = new Move("Show-0", 1, 5);
     limiter.storeAdded(5, 0);
 
-    assertThat(allowedMoves(4, 10 * SECOND - 1)).isZero();
-    assertThat(allowedMoves(4, 10 * SECOND)).isOne();
-    assertThat(allowedMoves(5, 12 * SECOND - 1)).isZero();
-    assertThat(allowedMoves(5, 12 * SECOND)).isOne();
-    assertThat(allowedMoves(7, 12 * SECOND)).as("a store that is not in the table").isZero();
+    limiter.moveBegan(toNewStore, 15 * SECOND);
+    assertThat(allowedMoves(5, 21 * SECOND - 1))
+        .as("three intervals, in the middle of the slow start")
+        .isZero();
+    assertThat(allowedMoves(5, 21 * SECOND)).isOne();
+    assertThat(limiter.isNew(5, 20 * SECOND - 1)).isTrue();
+    assertThat(limiter.isNew(5, 20 * SECOND)).isFalse();
+
+    limiter.moveBegan(toNewStore, 21 * SECOND);
+    assertThat(allowedMoves(5, 23 * SECOND)).isOne();
   }
 
   @Test
@@ -81,7 +99,7 @@ class MoveRateLimiterTest {
     limiter.storeAdded(4, 0);
     limiter.moveBegan(FROM_1_TO_4, 0);
 
-    assertThat(allowedMoves(4, 10 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(4, 18 * SECOND - 1)).isZero();
   }
 
   @Test
