@@ -41,8 +41,9 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     /** Closes a client session (thesis §6.3). */
     CLOSE_SESSION(6),
     /**
-     * Makes every peer skip an earlier command. The payload is the index of that command; see
-     * {@link #skip}.
+     * Makes every peer skip a committed command. The leader appends this entry at an operator's
+     * request ({@code pekko-raft ctl skip-entry}) when the command cannot be applied and blocks all
+     * later entries. The payload is the index of the command. This kind is an extension of Raft.
      */
     SKIP(7);
 
@@ -107,6 +108,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
   }
 
   /** The size of this entry in a batch, in bytes. */
+  @InternalApi
   public int packedSize() {
     return HEADER_BYTES + payload.size();
   }

@@ -23,10 +23,10 @@ import org.apache.pekko.cluster.UniqueAddress;
  * configured time. A waiting node is one that waits to join the cluster, or that waits for the
  * shard coordinator, which may have run on an unreachable member.
  *
- * <p>Only nodes with a store (a data directory for peers) decide: of those that are up and
- * reachable, the node with the lowest address. A node that waits for the shard coordinator decides
- * as well, because the others do not know that it waits. A node downs members only if more than
- * half of the nodes with a store are reachable.
+ * <p>A node may decide only if it is up, is reachable and has a store (a data directory for peers).
+ * Among these nodes, the one with the lowest address decides. Any of them that waits for the shard
+ * coordinator also decides, because the other nodes do not know that it is waiting. A node downs
+ * members only if more than half of the nodes with a store are reachable.
  */
 final class DowningDecider {
   /** The order in which Pekko sorts members. */
@@ -116,7 +116,7 @@ final class DowningDecider {
    */
   private boolean countsTowardsMajority(MemberView member) {
     return member.mayHaveStore()
-        && !member.isExiting()
+        && !member.isExitingOrRemoved()
         && !(member.isDown() && downed.contains(member.node()));
   }
 
@@ -179,8 +179,7 @@ final class DowningDecider {
       return !isReachable && !NON_BLOCKING_STATUSES.contains(status);
     }
 
-    /** Whether the member's status is Exiting or Removed. */
-    boolean isExiting() {
+    boolean isExitingOrRemoved() {
       return !isDown() && NON_BLOCKING_STATUSES.contains(status);
     }
   }
