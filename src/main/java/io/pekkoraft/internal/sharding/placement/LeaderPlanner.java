@@ -5,6 +5,7 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,8 +24,10 @@ final class LeaderPlanner {
 
   private final Map<String, Integer> leaders;
 
-  /** The groups with a replica that is being moved. Their leadership is not transferred. */
-  private final Set<String> movingGroups;
+  /**
+   * The groups whose leadership is not transferred, such as those with a replica that is moving.
+   */
+  private final Set<String> excludedGroups;
 
   /** The number of groups that each store leads; contains only the stores that can lead. */
   private final Map<Integer, Integer> leaderCounts = new TreeMap<>();
@@ -39,13 +42,20 @@ final class LeaderPlanner {
     this.table = table;
     this.readyStores = readyStores;
     this.leaders = new TreeMap<>(leaders);
-    this.movingGroups = table.moves().stream().map(Move::group).collect(Collectors.toSet());
+    this.excludedGroups =
+        table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));
     table.stores().keySet().stream()
         .filter(this::canLead)
         .forEach(store -> leaderCounts.put(store, 0));
     leaders
         .values()
         .forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
+  }
+
+  /** Keeps the current leaders of the given groups. */
+  LeaderPlanner excluding(Set<String> groups) {
+    excludedGroups.addAll(groups);
+    return this;
   }
 
   private boolean canLead(int store) {
@@ -121,7 +131,7 @@ final class LeaderPlanner {
     var next = new TreeSet<Integer>();
     leaders.forEach(
         (group, leader) -> {
-          if (stores.contains(leader) && !movingGroups.contains(group)) {
+          if (stores.contains(leader) && !excludedGroups.contains(group)) {
             for (var other : table.groups().get(group)) {
               if (other != from
                   && leaderCounts.containsKey(other)

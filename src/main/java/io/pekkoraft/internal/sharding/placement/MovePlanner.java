@@ -31,6 +31,7 @@ final class MovePlanner {
   private static final Comparator<StoreLoad> BY_NUMBER =
       Comparator.comparingInt(store -> store.number);
 
+  private final int movesPerStore;
   private final List<Move> movesInProgress;
   private final SortedMap<Integer, StoreLoad> stores = new TreeMap<>();
 
@@ -66,7 +67,8 @@ final class MovePlanner {
     /** The number of moves from or to this store that are in progress or planned. */
     private int moves;
 
-    private int maxMoves;
+    /** The number of further moves from or to this store that the rate limit allows now. */
+    private int allowedMoves = Integer.MAX_VALUE;
 
     private StoreLoad(int number, Store store, boolean isAvailable) {
       this.number = number;
@@ -118,7 +120,7 @@ final class MovePlanner {
     table
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, stores.get(number))));
-    stores.values().forEach(store -> store.maxMoves = movesPerStore);
+    this.movesPerStore = movesPerStore;
     movesInProgress = table.moves();
     movesInProgress.forEach(this::apply);
   }
@@ -210,10 +212,9 @@ final class MovePlanner {
   /** The moves to begin in addition to those in the table. */
   List<Move> next(MoveLimits limits) {
     var next = applyUpTo(Integer.MAX_VALUE, () -> moveOffStores(StoreState::isLost));
-    for (var store : stores.values()) {
-      var allowed = limits.perStore().applyAsInt(store.number);
-      store.maxMoves = store.moves + Math.min(store.maxMoves - store.moves, allowed);
-    }
+    stores
+        .values()
+        .forEach(store -> store.allowedMoves = limits.perStore().applyAsInt(store.number));
     next.addAll(applyUpTo(limits.total(), this::nextLimitedMove));
     return next;
   }
@@ -231,13 +232,20 @@ final class MovePlanner {
         break;
       }
       apply(move.get());
+      stores.get(move.get().from()).allowedMoves--;
+      stores.get(move.get().to()).allowedMoves--;
       applied.add(move.get());
     }
     return applied;
   }
 
   private boolean hasRoomForMove(StoreLoad store) {
-    return store.moves < store.maxMoves;
+    return !isBusy(store) && store.allowedMoves > 0;
+  }
+
+  /** Whether a store has the maximum number of moves in progress. */
+  private boolean isBusy(StoreLoad store) {
+    return store.moves >= movesPerStore;
   }
 
   private boolean canMove(String group, StoreLoad from) {
@@ -335,6 +343,7 @@ final class MovePlanner {
 
   /**
    * The best store for one more replica of a group whose remaining replicas are on {@code others}.
+   * A store that has to wait for the rate limit is still preferred to a fuller one.
    */
   private Optional<StoreLoad> bestTarget(String group, Collection<StoreLoad> others) {
     var type = PlacementTable.typeOf(group);
@@ -342,8 +351,9 @@ final class MovePlanner {
         .filter(store -> store.canReceive() && !store.groups.contains(group))
         .min(
             Comparator.comparing((StoreLoad store) -> store.countInZone(others))
-                .thenComparing(store -> !hasRoomForMove(store))
+                .thenComparing(this::isBusy)
                 .thenComparing(StoreLoad::compareLoad)
+                .thenComparing(store -> store.allowedMoves <= 0)
                 .thenComparing(store -> store.replicasOf(type))
                 .thenComparing(store -> tieBreaker(group, store.number)));
   }

@@ -21,6 +21,9 @@ final class MoveRateLimiter {
   /** The length of a store's interval when its slow start begins, in move intervals. */
   private static final int SLOW_START_FACTOR = 5;
 
+  /** The warm-up of a store is extended by one of this many offsets: 0 %, 10 %, 20 % or 30 %. */
+  private static final int WARM_UP_OFFSETS = 4;
+
   private final Settings settings;
   private final long intervalNanos;
 
@@ -71,7 +74,7 @@ final class MoveRateLimiter {
    */
   void storeAdded(int store, long now) {
     var warmUpNanos = settings.warmUp().toNanos();
-    var offsetNanos = store % SLOW_START_FACTOR * intervalNanos;
+    var offsetNanos = store % WARM_UP_OFFSETS * warmUpNanos / 10;
     delayUntil(store, now + warmUpNanos + offsetNanos);
     slowStartEndsAt.put(store, now + 2 * warmUpNanos);
   }

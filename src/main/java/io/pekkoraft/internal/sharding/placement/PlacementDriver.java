@@ -224,6 +224,12 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       return this;
     }
     var next = stored.table().get();
+    if (table.isEmpty()) {
+      // The previous driver may have added these stores shortly before it stopped.
+      next.stores().keySet().stream()
+          .filter(store -> next.groupsOn(store).isEmpty())
+          .forEach(store -> rateLimiter.storeAdded(store, System.nanoTime()));
+    }
     if (!table.equals(stored.table())) {
       logStoreChanges(next);
       announce(next);
@@ -280,7 +286,12 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         .filter(store -> !current.stores().containsKey(store))
         .forEach(store -> rateLimiter.storeAdded(store, now));
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
-    newMoves.forEach(move -> rateLimiter.moveBegan(move, now));
+    for (var move : newMoves) {
+      endedMoves.remove(
+          move); // A cancelled move may be planned again before it has left the table.
+      rateLimiter.moveBegan(move, now);
+      announcements.recordMove(move, now);
+    }
     if (!next.equals(table.get())) {
       awaitTable(setup.placement().store(next.withVersion(current.version() + 1)));
     }
@@ -415,6 +426,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       var ready = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
       ready.removeIf(store -> rateLimiter.isNew(store, now));
       new LeaderPlanner(current, ready, leaders)
+          .excluding(announcements.groupsWithUnknownPeers(now))
           .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
           .forEach(this::transfer);
     }

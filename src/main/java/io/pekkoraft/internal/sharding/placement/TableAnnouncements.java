@@ -12,10 +12,17 @@ import java.util.stream.Collectors;
  * Decides when the placement driver sends a changed table to a node. While replicas move, the table
  * changes several times a second, and a node syncs each table that it receives to its disk. So only
  * the nodes that have to act on a change get it at once. The other nodes get the latest table about
- * once a second; until then, their outdated table costs a request at most one more hop.
+ * once a second. Until then they do not know the new peer of a move, so they could not find it if
+ * it led its group. Therefore the driver delays leadership transfers in such a group.
  */
 final class TableAnnouncements {
   private static final long MIN_INTERVAL_NANOS = Duration.ofMillis(1200).toNanos();
+
+  /** The time after which each node that answers the driver has received a changed table. */
+  private static final long DELIVERY_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** The time at which the latest move of each group began, in nanoseconds. */
+  private final Map<String, Long> moveBeganAt = new HashMap<>();
 
   /** The time at which each cluster member was last sent a table, in nanoseconds. */
   private final Map<String, Long> sentAt = new HashMap<>();
@@ -23,22 +30,32 @@ final class TableAnnouncements {
   /**
    * The stores that need the next table at once: the targets of its new moves.
    *
-   * @return empty if all nodes need the table at once, because more than moves has changed or
-   *     because the last move has ended
+   * @return empty if all nodes need the table at once: if more than the moves has changed, if the
+   *     last move has ended, or if a group moves its only replica, whose new peer will be the
+   *     leader
    */
   static Optional<Set<Integer>> urgentStores(PlacementTable previous, PlacementTable next) {
     var hasOnlyMoved =
         previous.stores().equals(next.stores())
             && previous.types().equals(next.types())
             && previous.paused() == next.paused();
-    if (!hasOnlyMoved || next.moves().isEmpty()) {
+    var newMoves = next.moves().stream().filter(move -> !previous.moves().contains(move)).toList();
+    var movesOnlyReplica =
+        newMoves.stream().anyMatch(move -> next.groups().get(move.group()).size() == 1);
+    if (!hasOnlyMoved || next.moves().isEmpty() || movesOnlyReplica) {
       return Optional.empty();
     }
-    return Optional.of(
-        next.moves().stream()
-            .filter(move -> !previous.moves().contains(move))
-            .map(Move::to)
-            .collect(Collectors.toSet()));
+    return Optional.of(newMoves.stream().map(Move::to).collect(Collectors.toSet()));
+  }
+
+  void recordMove(Move move, long nowNanos) {
+    moveBeganAt.put(move.group(), nowNanos);
+  }
+
+  /** The groups with a new peer that some nodes may not know yet. */
+  Set<String> groupsWithUnknownPeers(long nowNanos) {
+    moveBeganAt.values().removeIf(time -> nowNanos - time >= DELIVERY_NANOS);
+    return Set.copyOf(moveBeganAt.keySet());
   }
 
   /** Whether a member that has reported an outdated table is to get the latest table now. */

@@ -40,6 +40,12 @@ class LeaderPlannerTest {
     assertThat(new LeaderPlanner(table, Set.of(1), leaders).next(NO_LIMIT))
         .as("stores 2 and 3 have not been present for long enough")
         .isEmpty();
+    assertThat(
+            new LeaderPlanner(table, Set.of(1, 2, 3), leaders)
+                .excluding(groups.keySet())
+                .next(NO_LIMIT))
+        .as("all groups are excluded")
+        .isEmpty();
   }
 
   @Test

@@ -220,6 +220,18 @@ class MovePlannerTest {
   }
 
   @Test
+  @DisplayName("a drain waits for the rate limit of an empty store instead of filling other stores")
+  void drainWaitsForEmptyStore() {
+    var table =
+        table(12, 4, "", "", "", "", "")
+            .withStore(1, store -> store.withState(StoreState.DRAINING));
+    var withoutStore5 = new MoveLimits(HIGH_LIMIT, store -> store == 5 ? 0 : 1);
+
+    assertThat(new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(withoutStore5))
+        .isEmpty();
+  }
+
+  @Test
   @DisplayName("to balance the stores, followers are moved rather than leaders")
   void prefersFollowers() {
     var table = table(12, 3, "", "", "", "");

@@ -63,15 +63,15 @@ class MoveRateLimiterTest {
   }
 
   @Test
-  @DisplayName("new stores get their first moves after the warm-up, one interval apart")
+  @DisplayName("new stores get their first moves after the warm-up, at different times")
   void delaysNewStores() {
+    limiter.storeAdded(4, 0);
     limiter.storeAdded(5, 0);
-    limiter.storeAdded(6, 0);
 
-    assertThat(allowedMoves(5, 10 * SECOND - 1)).isZero();
-    assertThat(allowedMoves(5, 10 * SECOND)).isOne();
-    assertThat(allowedMoves(6, 12 * SECOND - 1)).isZero();
-    assertThat(allowedMoves(6, 12 * SECOND)).isOne();
+    assertThat(allowedMoves(4, 10 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(4, 10 * SECOND)).isOne();
+    assertThat(allowedMoves(5, 11 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(5, 11 * SECOND)).isOne();
     assertThat(allowedMoves(7, 12 * SECOND)).as("a store that is not in the table").isZero();
   }
 
@@ -96,10 +96,10 @@ class MoveRateLimiterTest {
   @Test
   @DisplayName("a move from a lost store to a new store does not end the new store's warm-up")
   void keepsWarmUp() {
-    limiter.storeAdded(4, 0);
-    limiter.moveBegan(FROM_1_TO_4, 0);
+    limiter.storeAdded(6, 0);
+    limiter.moveBegan(new Move("Show-0", 1, 6), 0);
 
-    assertThat(allowedMoves(4, 18 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(6, 12 * SECOND - 1)).isZero();
   }
 
   @Test

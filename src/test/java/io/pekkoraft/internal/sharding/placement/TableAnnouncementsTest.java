@@ -6,13 +6,17 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class TableAnnouncementsTest {
   private static final Move FIRST_MOVE = new Move("Show-0", 1, 4);
   private static final PlacementTable MOVING =
-      SamplePlacement.tableWithStores(5).withMoves(List.of(FIRST_MOVE));
+      SamplePlacement.tableWithStores(5)
+          .withGroup("Show-0", new TreeSet<>(Set.of(1, 2, 3)))
+          .withGroup("Show-1", new TreeSet<>(Set.of(1, 2, 3)))
+          .withMoves(List.of(FIRST_MOVE));
 
   @Test
   @DisplayName("when a move begins, only its target needs the table at once")
@@ -30,6 +34,26 @@ class TableAnnouncementsTest {
     assertThat(TableAnnouncements.urgentStores(MOVING, withNewStore)).isEmpty();
     assertThat(TableAnnouncements.urgentStores(MOVING, MOVING.withPaused(true))).isEmpty();
     assertThat(TableAnnouncements.urgentStores(MOVING, MOVING.withCancelled(FIRST_MOVE))).isEmpty();
+  }
+
+  @Test
+  @DisplayName("all nodes need the table at once when a group begins to move its only replica")
+  void onlyReplica() {
+    var previous = MOVING.withGroup("Show-1", new TreeSet<>(Set.of(2)));
+    var next = previous.withMoves(List.of(new Move("Show-1", 2, 5)));
+
+    assertThat(TableAnnouncements.urgentStores(previous, next)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the new peer of a move counts as unknown until all nodes have received the table")
+  void unknownPeers() {
+    var announcements = new TableAnnouncements();
+    announcements.recordMove(FIRST_MOVE, 0);
+
+    assertThat(announcements.groupsWithUnknownPeers(Duration.ofMillis(1999).toNanos()))
+        .containsExactly("Show-0");
+    assertThat(announcements.groupsWithUnknownPeers(Duration.ofSeconds(2).toNanos())).isEmpty();
   }
 
   @Test
