@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The members of a group: its voters and learners (§6). A configuration is joint while the group
@@ -149,6 +150,7 @@ public record Configuration(
   }
 
   /** All peers that receive the log, except {@code self}. */
+  @InternalApi
   public SortedSet<PeerId> peersExcept(PeerId self) {
     var others = new TreeSet<>(peers());
     others.remove(self);
@@ -166,6 +168,7 @@ public record Configuration(
    * Whether {@code incarnation} is the recorded incarnation of {@code peer}, or no incarnation of
    * that peer is known yet.
    */
+  @InternalApi
   public boolean allows(PeerId peer, Incarnation incarnation) {
     return incarnationOf(peer).map(incarnation::equals).orElse(true);
   }
@@ -174,6 +177,7 @@ public record Configuration(
    * This configuration with the incarnations in {@code additional} added. Incarnations that are
    * already recorded are kept, and those of peers outside the configuration are ignored.
    */
+  @InternalApi
   public Configuration withIncarnations(Map<PeerId, Incarnation> additional) {
     var all = new TreeMap<>(additional);
     all.keySet().retainAll(peers());
@@ -203,6 +207,7 @@ public record Configuration(
    *
    * @param matched returns the match index of a voter
    */
+  @InternalApi
   public LogIndex majorityMatch(Function<PeerId, LogIndex> matched) {
     var match = Majority.match(voters, matched);
     return isJoint() ? match.min(Majority.match(outgoing, matched)) : match;
@@ -219,6 +224,7 @@ public record Configuration(
    *     checked here
    * @throws IllegalStateException if this configuration is {@link #NONE}
    */
+  @InternalApi
   public Configuration changedBy(MembershipChange change) {
     if (equals(NONE)) {
       throw new IllegalStateException(
@@ -277,6 +283,7 @@ public record Configuration(
    *
    * @throws IllegalStateException if this configuration is not joint
    */
+  @InternalApi
   public Configuration leaveJoint() {
     if (!isJoint()) {
       throw new IllegalStateException(
@@ -293,6 +300,7 @@ public record Configuration(
    * each quorum of one configuration overlaps with each quorum of the other (§6), and that recorded
    * incarnations do not change.
    */
+  @InternalApi
   public boolean mayFollow(Configuration previous) {
     if (previous.equals(NONE)) {
       return !equals(NONE);

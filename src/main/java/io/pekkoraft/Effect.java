@@ -23,7 +23,7 @@ public record Effect<Result, State>(Optional<State> newState, Result result) {
       return new Effect<>(Optional.empty(), result);
     }
 
-    /** Replaces the state. Call {@link Change#thenReply} on the result to complete the effect. */
+    /** Replaces the state. To complete the effect, call {@link Change#thenReply} next. */
     public Change<State> persist(State state) {
       return new Change<>(state);
     }

@@ -3,6 +3,7 @@ package io.pekkoraft;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The range of the election timeout. Each election timeout is drawn at random from this range, so
@@ -41,6 +42,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * have a higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so
    * that a group soon has a leader when its preferred peers are down.
    */
+  @InternalApi
   public Duration priorityDelay(int rank) {
     if (rank == 0) {
       return Duration.ZERO;
@@ -60,6 +62,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * @param place the number of peers that become candidates before this one
    * @param current the timeout in use, which may be extended on a busy machine
    */
+  @InternalApi
   public Duration staggeredDelay(int place, ElectionTimeout current, RandomGenerator random) {
     var quarter = min.dividedBy(4);
     return quarter
@@ -73,6 +76,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * {@code min} is extended to twice the silence, but at most by the factor {@code
    * maxExtensionFactor}.
    */
+  @InternalApi
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);
     if (required.compareTo(min) <= 0) {
@@ -83,6 +87,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
+  @InternalApi
   public boolean canExtendFor(Duration silence) {
     return requiredMin(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
   }
@@ -99,6 +104,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
    * lowerBound}.
    */
+  @InternalApi
   public ElectionTimeout atLeast(Duration lowerBound) {
     if (lowerBound.compareTo(min) <= 0) {
       return this;
@@ -109,6 +115,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /** A random timeout between {@code min} and {@code max}. */
+  @InternalApi
   public Duration draw(RandomGenerator random) {
     return Duration.ofNanos(random.nextLong(min.toNanos(), max.toNanos()));
   }

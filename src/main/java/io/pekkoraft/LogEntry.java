@@ -79,14 +79,17 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     }
   }
 
+  @InternalApi
   public static LogEntry noOp(Term term) {
     return new LogEntry(term, Kind.NO_OP, Bytes.EMPTY);
   }
 
+  @InternalApi
   public static LogEntry command(Term term, Bytes payload) {
     return new LogEntry(term, Kind.COMMAND, payload);
   }
 
+  @InternalApi
   public static LogEntry configuration(Term term, Bytes payload) {
     return new LogEntry(term, Kind.CONFIGURATION, payload);
   }
@@ -95,6 +98,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
    * An entry that makes all peers skip the command at {@code index}, which is an earlier entry of
    * the log.
    */
+  @InternalApi
   public static LogEntry skip(Term term, LogIndex index) {
     return new LogEntry(
         term,

@@ -21,7 +21,7 @@ public sealed interface RaftEvent {
 
   /**
    * The event as text. It continues a sentence that begins with the peer's name: {@code is LEADER
-   * in term 3, leader p1}.
+   * in term 3}.
    */
   String description();
 
@@ -363,7 +363,8 @@ public sealed interface RaftEvent {
   /**
    * A follower and the leader have different states after the same entries ({@code
    * pekko-raft.monitoring.state-check}). Published by the leader. While the states differ, the
-   * leader's {@link Explanation} contains this diagnostic and what to do about it.
+   * leader's {@link Explanation} contains a {@link Diagnostic.StateDiverged}, whose description
+   * says what to do.
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0
    * @param differentAt the first index at which the states are known to differ

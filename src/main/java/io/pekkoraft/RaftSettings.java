@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Settings of a peer and its clients. {@code reference.conf} describes each of them under {@code
@@ -290,6 +291,7 @@ public record RaftSettings(
      * The lease duration: after each message from its leader, a follower promises to elect no other
      * leader for this long, measured by the follower's clock; zero if leases are off.
      */
+    @InternalApi
     public Duration leaseLength(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
     }
@@ -495,7 +497,8 @@ public record RaftSettings(
 
   /**
    * How long a {@link RaftGroup} waits before it restarts a failed peer: first {@code min}, then
-   * twice as long after each failure, up to {@code max}.
+   * twice as long after each failure, up to {@code max}. A peer waits in the same way before it
+   * retries a committed entry that it could not apply.
    */
   public record RestartBackoff(Duration min, Duration max) {
     public RestartBackoff {
@@ -511,6 +514,7 @@ public record RaftSettings(
      *
      * @param earlierFailures the number of consecutive failures before this one
      */
+    @InternalApi
     public Duration after(int earlierFailures) {
       var wait = min;
       for (var i = 0; i < earlierFailures && wait.compareTo(max) < 0; i++) {

@@ -1,6 +1,7 @@
 package io.pekkoraft;
 
 import java.util.Objects;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Identifies a command within a session (thesis §6.3). It is written to the log with the command.
@@ -30,6 +31,7 @@ public record SerialNumber(SessionId session, long sequence, long lowestUnanswer
    *
    * @throws IllegalArgumentException if it is not from 1 to 2^63 - 2
    */
+  @InternalApi
   public static void requireValidSequence(long sequence) {
     if (sequence < 1 || sequence == Long.MAX_VALUE) {
       throw new IllegalArgumentException(

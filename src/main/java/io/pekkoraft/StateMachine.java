@@ -35,7 +35,8 @@ public abstract class StateMachine<State> {
   public abstract CommandHandler<State> commandHandler();
 
   /**
-   * The handler of the queries. Called once. By default, every query is refused.
+   * The handler of the queries. Called once. By default, every query fails with {@link
+   * RaftException.CommandFailed}.
    *
    * <p>The handler must not modify the state: a query runs on one peer only, so a modification
    * would make the states of the peers diverge.

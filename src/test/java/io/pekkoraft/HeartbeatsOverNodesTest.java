@@ -52,7 +52,7 @@ class HeartbeatsOverNodesTest {
     public void applied(String group, PeerId leader, int entries, long nanos) {}
   }
 
-  private void spawnAll(ConnectedNodes nodes) throws Exception {
+  private void spawnGroupsAndCountHeartbeats(ConnectedNodes nodes) throws Exception {
     for (var i = 0; i < GROUPS; i++) {
       for (var id : IDS) {
         var system = nodes.system(id);
@@ -92,7 +92,7 @@ class HeartbeatsOverNodesTest {
   void coalesced() throws Exception {
     try (var nodes =
         new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = 100ms", "p1", "p2", "p3")) {
-      spawnAll(nodes);
+      spawnGroupsAndCountHeartbeats(nodes);
       var leaders = termsOfLeaders();
       heartbeatsAndReplies.reset();
       var coalescedBefore = sent(nodes, "CoalescedMessages");
@@ -113,7 +113,7 @@ class HeartbeatsOverNodesTest {
   void coalescingOff() throws Exception {
     try (var nodes =
         new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = off", "p1", "p2", "p3")) {
-      spawnAll(nodes);
+      spawnGroupsAndCountHeartbeats(nodes);
       heartbeatsAndReplies.reset();
       var before = sent(nodes, "PeerDelivery");
 
