@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadConsistencyTest {
   @Test
-  @DisplayName("the maximum age of a stale read is from 0 to 36500 days")
+  @DisplayName("the maximum staleness of a stale read is from 0 to 36500 days")
   void stale() {
     assertThatThrownBy(() -> ReadConsistency.stale(Duration.ofMillis(-1)))
         .isInstanceOf(IllegalArgumentException.class)

@@ -154,6 +154,7 @@ final class CtlCommand implements Runnable {
    * Prints a result, as JSON if the command line has {@code --json}.
    *
    * @param printText prints the result as text
+   * @return {@link ExitCode#OK}, which the subcommand can return as its exit code
    */
   int show(JsonNode result, Runnable printText) {
     if (json) {

@@ -92,7 +92,7 @@ final class DataVerifier {
     for (var id : journal.persistenceIds()) {
       var name = PeerName.of(id);
       if (name.isPresent()) {
-        peers.add(peer(journal, id, name.get()));
+        peers.add(verifyPeer(journal, id, name.get()));
       } else {
         otherActors++;
         var collector = new EventCollector();
@@ -102,7 +102,7 @@ final class DataVerifier {
     }
   }
 
-  private Peer peer(ReadOnlyJournal journal, String id, PeerName name) throws IOException {
+  private Peer verifyPeer(ReadOnlyJournal journal, String id, PeerName name) throws IOException {
     var collector = new EventCollector();
     journal.read(id, collector);
     var recovered = collector.recovered();

@@ -63,7 +63,8 @@ final class DumpCommand implements Callable<Integer> {
 
   @Option(
       names = "--commands",
-      description = "Also prints the content of CBOR commands as JSON. It may be confidential.")
+      description =
+          "Also prints the content of CBOR commands as JSON. Commands may hold confidential data.")
   private boolean commands;
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")

@@ -19,9 +19,9 @@ final class EntityCommands {
     return ctl.post(CtlCommand.DEFAULT_TIMEOUT, PATH + "/export", body, "entity");
   }
 
-  private static int change(CtlCommand ctl, String action, JsonNode entity) {
-    var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, PATH + "/" + action, entity, "done");
-    var line = "Entity " + entity.path("entity").asText() + ": " + response.path("done").asText();
+  private static int change(CtlCommand ctl, String action, JsonNode export) {
+    var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, PATH + "/" + action, export, "done");
+    var line = "Entity " + export.path("entity").asText() + ": " + response.path("done").asText();
     return ctl.show(response, () -> ctl.println(line));
   }
 
@@ -45,8 +45,8 @@ final class EntityCommands {
   @Command(
       name = "export-entity",
       description = {
-        "Prints the state of an entity and the events after it as JSON, with the serialized bytes"
-            + " in base64.",
+        "Prints the stored state of an entity and the events after that state as JSON, with the"
+            + " serialized bytes in base64.",
         "Save the output before you repair or delete the entity."
       })
   static final class Export extends CtlCommand.Subcommand {

@@ -31,13 +31,13 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
 /**
- * Makes a peer the only member of a new group, to recover when so many disks are permanently lost
+ * Makes a peer the only peer of a new group, to recover when so many disks are permanently lost
  * that the group has no quorum left.
  */
 @Command(
     name = "force-new-group",
     description = {
-      "Makes each peer in a data directory the only member of a new group. The peer keeps its"
+      "Makes each peer in a data directory the only peer of a new group. The peer keeps its"
           + " data.",
       "Use it when so many disks are permanently lost that no majority is left. Writes that this"
           + " node does not have are lost, including acknowledged ones. Without --yes it only"
@@ -57,7 +57,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     if (exitCode != ExitCode.OK || !yes) {
       return exitCode;
     }
-    force(peers);
+    forceNewGroups(peers);
     return ExitCode.OK;
   }
 
@@ -125,7 +125,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
                 + " acknowledged ones.");
   }
 
-  private void force(List<Peer> peers) {
+  private void forceNewGroups(List<Peer> peers) {
     var config =
         ConfigFactory.parseMap(
                 Map.of("pekko-raft.journal.dir", directory.toString(), "pekko.loglevel", "WARNING"))
@@ -136,7 +136,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
         journal
             .out()
             .println(
-                peer.name() + " is the only peer of the new group " + force(system, peer) + ".");
+                peer.name() + " is the only peer of the new group " + forceNewGroup(system, peer) + ".");
       }
     } catch (CompletionException e) {
       var reason =
@@ -161,7 +161,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
             "Start the node, and then add the other nodes, each with an empty data directory.");
   }
 
-  private static GroupId force(ActorSystem<?> system, Peer peer) {
+  private static GroupId forceNewGroup(ActorSystem<?> system, Peer peer) {
     var forced = new CompletableFuture<GroupId>();
     system.systemActorOf(
         groupForcedWriter(peer.name(), forced), "force-" + peer.name().group(), Props.empty());

@@ -21,7 +21,7 @@ import org.apache.pekko.pattern.StatusReply;
  * It assumes that replies arrive in the order of the requests, as a leader's replies do.
  */
 final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
-  private final Consumer<ActorRef<StatusReply<Long>>> sender;
+  private final Consumer<ActorRef<StatusReply<Long>>> requestSender;
   private final Control control;
   private final Deque<Long> sentAt = new ArrayDeque<>();
 
@@ -31,8 +31,8 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
     private final CompletableFuture<Done> ended = new CompletableFuture<>();
     private volatile boolean stopping;
 
-    /** All latencies since the last call, in nanoseconds. */
-    Histogram latencies() {
+    /** Returns the latencies since the last call, in nanoseconds, and resets the recorder. */
+    Histogram takeLatencies() {
       return latencyRecorder.getIntervalHistogram();
     }
 
@@ -48,11 +48,11 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
 
   private ClosedLoop(
       ActorContext<StatusReply<Long>> context,
-      Consumer<ActorRef<StatusReply<Long>>> sender,
+      Consumer<ActorRef<StatusReply<Long>>> requestSender,
       int inFlight,
       Control control) {
     super(context);
-    this.sender = sender;
+    this.requestSender = requestSender;
     this.control = control;
     for (var i = 0; i < inFlight; i++) {
       sendRequest();
@@ -65,8 +65,8 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
   }
 
   static Behavior<StatusReply<Long>> create(
-      Consumer<ActorRef<StatusReply<Long>>> sender, int inFlight, Control control) {
-    return Behaviors.setup(context -> new ClosedLoop(context, sender, inFlight, control));
+      Consumer<ActorRef<StatusReply<Long>>> requestSender, int inFlight, Control control) {
+    return Behaviors.setup(context -> new ClosedLoop(context, requestSender, inFlight, control));
   }
 
   @Override
@@ -85,7 +85,7 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
 
   private void sendRequest() {
     sentAt.addLast(System.nanoTime());
-    sender.accept(getContext().getSelf());
+    requestSender.accept(getContext().getSelf());
   }
 
   private Behavior<StatusReply<Long>> onReply(StatusReply<Long> reply) {

@@ -145,10 +145,10 @@ public final class OneJvmBenchmark {
         "load-" + inFlight + "-" + System.nanoTime(),
         Props.empty());
     TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-    control.latencies(); // Discards the latencies of the warm-up.
+    control.takeLatencies(); // Discards the latencies of the warm-up.
     var began = System.nanoTime();
     TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-    var latencies = control.latencies();
+    var latencies = control.takeLatencies();
     var seconds = (System.nanoTime() - began) / 1e9;
     control.stop().get(30, TimeUnit.SECONDS);
     return new Run(latencies.getTotalCount() / seconds, latencies);

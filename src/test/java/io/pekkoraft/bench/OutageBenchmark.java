@@ -60,7 +60,8 @@ public final class OutageBenchmark {
       print("%s is killed; outages in seconds: %s", killed, outages);
       outages.forEach(
           (variant, seconds) -> {
-            // Kills of n1 are reported separately, because n1 runs the shard coordinator.
+            // For plain entities, kills of n1 are reported separately, because n1 runs the shard
+            // coordinator.
             var suffix =
                 variant.equals("replicated") ? "" : killed.equals("n1") ? ", n1" : ", others";
             outagesByVariant

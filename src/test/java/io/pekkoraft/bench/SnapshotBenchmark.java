@@ -137,9 +137,9 @@ public final class SnapshotBenchmark {
 
   private static Measurement measureWritesDuring(ClosedLoop.Control control, Step step)
       throws Exception {
-    control.latencies(); // Discards the latencies of earlier writes.
+    control.takeLatencies(); // Discards the latencies of earlier writes.
     var began = System.nanoTime();
     step.run();
-    return new Measurement((System.nanoTime() - began) / 1e9, control.latencies());
+    return new Measurement((System.nanoTime() - began) / 1e9, control.takeLatencies());
   }
 }

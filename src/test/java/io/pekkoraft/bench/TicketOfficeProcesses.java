@@ -60,6 +60,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
       httpPorts.put(id, FreePorts.next());
       var command = new ArrayList<>(List.of("java", "-Xmx512m", "-XX:+UseSerialGC"));
       command.addAll(jvmOptions);
+      // Omits the test classes and resources, so that the node runs with its normal configuration.
       var classes =
           List.of(System.getProperty("java.class.path").split(File.pathSeparator)).stream()
               .filter(each -> !each.endsWith("test-classes"))
@@ -87,14 +88,15 @@ final class TicketOfficeProcesses implements AutoCloseable {
       throws Exception {
     try (var office = new TicketOfficeProcesses(data, jvmOptions)) {
       var all = Set.copyOf(office.httpPorts.values());
-      office.awaitSales(all); // Waits until the peers are placed.
+      office.sellInEachShow(all); // Waits until the peers are placed.
       TimeUnit.SECONDS.sleep(3); // Lets the nodes finish their start.
-      office.awaitSales(all);
-      System.out.print(
-          "(" + node + " leads " + office.ledGroups(data, node.replace('n', 's')) + " groups) ");
+      office.sellInEachShow(all);
+      // Peers are named after their store. The count assumes that node n1 has store s1, and so on.
+      var peer = node.replace('n', 's');
+      System.out.print("(" + node + " leads " + office.ledGroups(data, peer) + " groups) ");
       office.nodes.get(node).destroyForcibly();
       office.httpPorts.remove(node);
-      return office.awaitSales(Set.copyOf(office.httpPorts.values()));
+      return office.sellInEachShow(Set.copyOf(office.httpPorts.values()));
     }
   }
 
@@ -103,7 +105,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
    *
    * @return by variant, the time in seconds until the last show has sold a seat
    */
-  private Map<String, Double> awaitSales(Set<Integer> ports) throws Exception {
+  private Map<String, Double> sellInEachShow(Set<Integer> ports) throws Exception {
     var began = System.nanoTime();
     var all = new ArrayList<CompletableFuture<?>>();
     var longest = new ConcurrentHashMap<String, Double>();
