@@ -52,8 +52,8 @@ final class NodeCommand implements Runnable {
   @Option(
       names = "--join",
       description =
-          "Joins an existing group; then add this node with `ctl add`. This node announces its"
-              + " address, so the --cluster of the other nodes need not list it.")
+          "Joins an existing group. The node waits until you add it with `ctl add`. It announces"
+              + " its address, so the --cluster of the other nodes need not list it.")
   private boolean joins;
 
   @Option(

@@ -50,7 +50,7 @@ final class PlacementCommands {
         ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, done -> done.has(STORES)));
   }
 
-  private static JsonNode node(String name) {
+  private static JsonNode bodyWithNode(String name) {
     return JsonNodeFactory.instance.objectNode().put("node", name);
   }
 
@@ -97,17 +97,17 @@ final class PlacementCommands {
   /**
    * Waits until no replica is left to move, and shows the progress.
    *
-   * @param left counts the replicas that are left to move
+   * @param countLeft counts the replicas that are left to move
    */
-  private static JsonNode awaitMoves(CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> left)
+  private static JsonNode awaitMoves(CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> countLeft)
       throws InterruptedException {
     var bar = new ProgressBar(ctl);
     var placement = first;
     var idlePolls = 0;
-    for (var remaining = left.applyAsInt(placement);
-        remaining > 0;
-        remaining = left.applyAsInt(placement)) {
-      bar.show(remaining);
+    for (var left = countLeft.applyAsInt(placement);
+        left > 0;
+        left = countLeft.applyAsInt(placement)) {
+      bar.show(left);
       idlePolls = placement.path("moves").isEmpty() ? idlePolls + 1 : 0;
       if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
         bar.explain(
@@ -211,7 +211,7 @@ final class PlacementCommands {
       name = "drain",
       description = {
         "Moves all replicas of entities from a node to other nodes, and waits until the node can be"
-            + " stopped for good.",
+            + " stopped permanently.",
         "Ctrl-C only stops waiting; the node keeps draining."
       })
   static final class Drain extends CtlCommand.Subcommand {
@@ -223,14 +223,14 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      var placement = post(ctl, "drain", node(name));
+      var placement = post(ctl, "drain", bodyWithNode(name));
       if (noWait) {
         return ctl.show(
             placement,
             () -> ctl.println(name + " is draining. `ctl placement` shows the progress."));
       }
       var last = awaitMoves(ctl, placement, this::replicasLeft);
-      return ctl.show(last, () -> ctl.println(name + " can be stopped for good."));
+      return ctl.show(last, () -> ctl.println(name + " can be stopped permanently."));
     }
 
     /** The number of replicas left on the node; at least 1 until the node can be stopped. */
@@ -252,7 +252,7 @@ final class PlacementCommands {
 
     @Override
     public Integer call() {
-      var placement = post(ctl, "undrain", node(name));
+      var placement = post(ctl, "undrain", bodyWithNode(name));
       return ctl.show(placement, () -> print(ctl, placement));
     }
   }

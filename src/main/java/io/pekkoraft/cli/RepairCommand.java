@@ -72,12 +72,12 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
           .println("Nothing was changed. With --yes, these files are copied and then removed.");
       return ExitCode.OK;
     }
-    remove(report.unusedFiles(), DataVerifier.snapshotsIn(directory, snapshots));
+    backUpAndRemove(report.unusedFiles(), DataVerifier.snapshotsIn(directory, snapshots));
     return ExitCode.OK;
   }
 
   /** Removes the files after all of them were copied and the copies are on disk. */
-  private void remove(List<Path> files, Path snapshotsDirectory) {
+  private void backUpAndRemove(List<Path> files, Path snapshotsDirectory) {
     var copies = backup == null ? defaultBackup() : backup;
     if (Files.exists(copies)) {
       throw new CommandException(
@@ -88,7 +88,7 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
     }
     try {
       for (var file : files) {
-        copy(file, copies.resolve(snapshotsDirectory.relativize(file)));
+        copyAndSync(file, copies.resolve(snapshotsDirectory.relativize(file)));
       }
     } catch (IOException e) {
       throw new CommandException(
@@ -121,7 +121,7 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
     return absolute.resolveSibling(absolute.getFileName() + ".removed");
   }
 
-  private static void copy(Path from, Path to) throws IOException {
+  private static void copyAndSync(Path from, Path to) throws IOException {
     DataDirectory.create(to.getParent());
     Files.copy(from, to);
     try (var channel = FileChannel.open(to, StandardOpenOption.WRITE)) {

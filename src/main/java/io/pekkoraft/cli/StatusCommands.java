@@ -39,15 +39,15 @@ final class StatusCommands {
               .put("term", leader.path("term").asLong());
       report.set("configuration", leader.path("configuration"));
       var peers = report.putObject("peers");
-      for (var role : new String[] {"voters", "outgoing", "learners"}) {
-        for (var id : leader.path("configuration").path(role)) {
-          peers.set(id.asText(), peer(endpoints, leader, id.asText()));
+      for (var memberType : new String[] {"voters", "outgoing", "learners"}) {
+        for (var id : leader.path("configuration").path(memberType)) {
+          peers.set(id.asText(), fetchPeerStatus(endpoints, leader, id.asText()));
         }
       }
       return report;
     }
 
-    private static JsonNode peer(Endpoints endpoints, JsonNode leader, String id) {
+    private static JsonNode fetchPeerStatus(Endpoints endpoints, JsonNode leader, String id) {
       if (leader.path("id").asText().equals(id)) {
         return leader;
       }

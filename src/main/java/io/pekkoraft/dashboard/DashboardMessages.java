@@ -41,7 +41,10 @@ final class DashboardMessages {
     return message("hello", json);
   }
 
-  /** Tells the page how many messages it has missed. */
+  /**
+   * Tells the page how many updates it has missed, because its buffer was full or because the
+   * {@link EventHistory} no longer had the events when the page reconnected.
+   */
   static ServerSentEvent lost(long count) {
     return message("lost", JSON.objectNode().put("count", count));
   }

@@ -132,7 +132,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   private void startObserving() {
     peerViews.clear();
     // Discards the samples and latencies from the last time that a page was connected.
-    messageSampler.take();
+    messageSampler.takeSamples();
     messageSampler.takeLatencies();
     MessageListeners.get(getContext().getSystem()).add(messageSampler);
     timers.startTimerAtFixedRate(new Poll(), Duration.ZERO, settings.frameInterval());
@@ -144,6 +144,10 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
     timers.cancelAll();
   }
 
+  /**
+   * Sends an event to all pages and removes the pages that have disconnected. Stops observing when
+   * it removes the last page.
+   */
   private void tellAll(ServerSentEvent event) {
     var before = pages.size();
     pages.removeIf(page -> !page.tell(event));
@@ -161,7 +165,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private Behavior<Message> onPublishSamples() {
-    var samples = messageSampler.take();
+    var samples = messageSampler.takeSamples();
     if (samples.total() > 0) {
       tellAll(DashboardMessages.messageSamples(samples, isolated()));
     }
@@ -186,7 +190,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
       if (pendingPolls.add(peer)) {
         getContext()
             .pipeToSelf(
-                view(peer),
+                poll(peer),
                 (peerView, failure) ->
                     new Polled(failure == null ? peerView : PeerView.of(peer, Optional.empty())));
       }
@@ -194,7 +198,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
     return this;
   }
 
-  private CompletionStage<PeerView> view(PeerId peer) {
+  private CompletionStage<PeerView> poll(PeerId peer) {
     return admin
         .inspect(peer, settings.logEntries(), INSPECT_TIMEOUT)
         .thenCompose(

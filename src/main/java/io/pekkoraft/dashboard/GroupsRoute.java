@@ -67,7 +67,7 @@ final class GroupsRoute extends AllDirectives {
    * itself, because {@code RaftHttp} turns off the parsing of headers.
    */
   private Route answer(Optional<String> acceptEncoding) {
-    Supplier<Route> plain = () -> completeWithFuture(groups().thenApply(GroupsRoute::ok));
+    Supplier<Route> plain = () -> completeWithFuture(groupsJson().thenApply(GroupsRoute::ok));
     return acceptEncoding.filter(GZIP.asPredicate()).isPresent()
         ? encodeResponseWith(List.of(Coder.Gzip), plain)
         : plain.get();
@@ -79,13 +79,14 @@ final class GroupsRoute extends AllDirectives {
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, json));
   }
 
-  private CompletionStage<String> groups() {
+  /** Asks the peers, unless the cached response is younger than {@link #MAX_CACHE_AGE}. */
+  private CompletionStage<String> groupsJson() {
     var cached = latest.get();
     var now = System.nanoTime();
     if (cached == null || now - cached.askedAtNanos() > MAX_CACHE_AGE.toNanos()) {
       var fresh = LocalPeerStatus.ask(system, PEER_TIMEOUT).thenApply(GroupsRoute::json);
-      var answer = new CachedResponse(now, fresh);
-      return latest.compareAndSet(cached, answer) ? fresh : latest.get().json();
+      var refreshed = new CachedResponse(now, fresh);
+      return latest.compareAndSet(cached, refreshed) ? fresh : latest.get().json();
     }
     return cached.json();
   }

@@ -24,10 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Samples the messages that the peers of a group send, and counts all of them. A sample has the
- * first few messages of each kind. The sampler also records the latency of each batch of entries,
- * from the start of its replication until the leader has applied it. Thread-safe; its memory usage
- * is bounded.
+ * Samples the messages that the peers of a group send, and counts all of them. Between two calls
+ * of {@link #takeSamples}, it keeps the first few messages of each kind. The sampler also records
+ * the latency of each batch of entries, from the start of its replication until the leader has
+ * applied it. Thread-safe; its memory usage is bounded.
  */
 final class MessageSampler implements MessageListeners.Listener {
   private static final int MAX_LATENCIES = 1024;
@@ -42,7 +42,7 @@ final class MessageSampler implements MessageListeners.Listener {
 
   /**
    * @param maxSamples the maximum number of messages of each kind that are sampled between two
-   *     calls of {@link #take}
+   *     calls of {@link #takeSamples}
    */
   MessageSampler(String group, int maxSamples) {
     this.group = group;
@@ -73,7 +73,7 @@ final class MessageSampler implements MessageListeners.Listener {
   record Samples(List<MessageSample> messageSamples, int total) {}
 
   /** Returns and removes the samples since the last call. */
-  Samples take() {
+  Samples takeSamples() {
     var messageSamples = new ArrayList<MessageSample>();
     for (var messageSample = sampled.poll();
         messageSample != null;

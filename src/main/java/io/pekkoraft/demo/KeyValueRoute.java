@@ -223,7 +223,7 @@ public final class KeyValueRoute extends AllDirectives {
         return Problem.of(
                 StatusCodes.UNPROCESSABLE_CONTENT,
                 "This Idempotency-Key was used for another request. Nothing was changed. Use a new"
-                    + " key.")
+                    + " Idempotency-Key.")
             .response();
       }
       throw new IllegalStateException(

@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
  *
  * @param id the id of the peer on this node
  * @param cluster the address of each node for messages between nodes, by peer id. It must contain
- *     {@code id}, and have the same order on all nodes
+ *     {@code id}. With {@code sharding}, the addresses are the seed nodes of the Pekko Cluster, so
+ *     they must have the same order on all nodes
  * @param http the address for clients
  * @param data the data directory
  * @param config an optional configuration file

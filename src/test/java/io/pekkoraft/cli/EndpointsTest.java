@@ -60,7 +60,9 @@ class EndpointsTest {
   }
 
   @Test
-  @DisplayName("a POST request that may have taken effect is not sent to the next endpoint")
+  @DisplayName(
+      "after an unknown outcome, a PUT request is sent to the next endpoint, but a POST request is"
+          + " not")
   void unknownOutcome() throws IOException {
     var proxy = serve(200, PROXY_PAGE);
     var node = serve(201, "{\"done\": true}");

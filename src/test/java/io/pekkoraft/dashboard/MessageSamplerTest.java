@@ -42,7 +42,7 @@ class MessageSamplerTest {
     messageSampler.sent("kv", P1, P2, vote());
     messageSampler.sent("kv", P1, P2, append(LogEntry.noOp(TERM)));
     messageSampler.sent("other", P1, P2, vote());
-    var taken = messageSampler.take();
+    var taken = messageSampler.takeSamples();
     assertThat(taken.total()).isEqualTo(1002);
     assertThat(taken.messageSamples())
         .extracting(messageSample -> MessageSample.Kind.of(messageSample.message()))
@@ -53,9 +53,9 @@ class MessageSamplerTest {
             MessageSample.Kind.HEARTBEAT,
             MessageSample.Kind.VOTE,
             MessageSample.Kind.APPEND);
-    assertThat(messageSampler.take()).isEqualTo(new MessageSampler.Samples(List.of(), 0));
+    assertThat(messageSampler.takeSamples()).isEqualTo(new MessageSampler.Samples(List.of(), 0));
     messageSampler.sent("kv", P1, P2, append());
-    assertThat(messageSampler.take().messageSamples()).hasSize(1);
+    assertThat(messageSampler.takeSamples().messageSamples()).hasSize(1);
   }
 
   @Test
@@ -81,7 +81,7 @@ class MessageSamplerTest {
   void marksLostMessages() {
     messageSampler.sent("kv", P1, P2, append());
     var isolated = new TreeSet<>(Set.of(P2));
-    var message = DashboardMessages.messageSamples(messageSampler.take(), isolated);
+    var message = DashboardMessages.messageSamples(messageSampler.takeSamples(), isolated);
     assertThat(message.getData()).contains("\"lost\":true", "\"kind\":\"HEARTBEAT\"");
   }
 }
