@@ -97,14 +97,14 @@ public final class NodeProcess {
                 .withFallback(ConfigFactory.parseResources("pekko-raft-node.conf"));
     var config =
         ConfigFactory.parseMap(fromArguments, "the command line")
-            .withFallback(configFile(arguments))
+            .withFallback(systemPropertiesAndConfigFile(arguments))
             .withFallback(defaults)
             .withFallback(ConfigFactory.load())
             .resolve();
     return ArteryTls.configure(config);
   }
 
-  private static Config configFile(NodeArguments arguments) throws StartupException {
+  private static Config systemPropertiesAndConfigFile(NodeArguments arguments) throws StartupException {
     if (arguments.config().isEmpty()) {
       return ConfigFactory.defaultOverrides();
     }

@@ -157,11 +157,11 @@ final class NodesRoute extends AdminDirectives {
                     .orElse("unknown"));
     slot.node().flatMap(TicketOfficeNode::adminUrl).ifPresent(url -> json.put("console", url));
     return slot.node()
-        .map(node -> addPeers(json, slot.id(), node))
+        .map(node -> putRunningNodeFields(json, slot.id(), node))
         .orElseGet(() -> CompletableFuture.completedStage(json));
   }
 
-  private CompletionStage<ObjectNode> addPeers(ObjectNode json, String id, TicketOfficeNode node) {
+  private CompletionStage<ObjectNode> putRunningNodeFields(ObjectNode json, String id, TicketOfficeNode node) {
     return node.peers(STATUS_TIMEOUT)
         .thenApply(
             peers -> {

@@ -36,7 +36,7 @@ public final class TicketDatabase implements AutoCloseable {
     var url = "jdbc:h2:file:" + directory.toAbsolutePath().normalize().resolve(NAME);
     try {
       DataDirectory.create(directory);
-      return new TicketDatabase(connect(url), Optional.empty(), url);
+      return new TicketDatabase(connectAndEnsureSchema(url), Optional.empty(), url);
     } catch (IOException | SQLException e) {
       throw new StartupException(
           "the database in "
@@ -81,7 +81,7 @@ public final class TicketDatabase implements AutoCloseable {
     }
   }
 
-  private static Connection connect(String url) throws SQLException {
+  private static Connection connectAndEnsureSchema(String url) throws SQLException {
     // DB_CLOSE_DELAY keeps the database open while no node is connected.
     var connection = DriverManager.getConnection(url + ";DB_CLOSE_DELAY=-1", USER, "");
     try (var tables = connection.getMetaData().getTables(null, null, "event_journal", null);

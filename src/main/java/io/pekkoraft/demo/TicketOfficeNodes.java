@@ -54,7 +54,7 @@ final class TicketOfficeNodes {
 
   /**
    * The nodes that are being removed. A node stays in this set while it is down, because the
-   * placement continues to drain it.
+   * placement driver continues to drain it.
    */
   private final Set<String> draining = ConcurrentHashMap.newKeySet();
 
@@ -130,7 +130,8 @@ final class TicketOfficeNodes {
     nodeSettings.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
     nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
     nodeSettings.put("pekko-raft.journal.dir", slot.data().toString());
-    nodeSettings.put("pekko-raft.http.probes-port", 0); // Only the demo's server binds this port.
+    // The nodes open no port for health probes, because the demo's HTTP server uses that port.
+    nodeSettings.put("pekko-raft.http.probes-port", 0);
     return ConfigFactory.parseMap(nodeSettings, "the node")
         .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))
         .withFallback(config)

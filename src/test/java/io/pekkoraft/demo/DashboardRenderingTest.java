@@ -119,7 +119,7 @@ class DashboardRenderingTest {
    * An event stream with the hello event and one frame (a status update of the group). The hello
    * event turns off the demo's controls.
    */
-  private static String frame(String leader, List<String> voters, String... peers) {
+  private static String helloAndFrame(String leader, List<String> voters, String... peers) {
     return """
     event:hello
     data:{"group":"orders","keyValue":false,"peerControls":false,"logEntries":40}
@@ -171,7 +171,7 @@ class DashboardRenderingTest {
       "for a peer in another process the page shows its status, and that its log is not available")
   void otherProcesses() {
     events.set(
-        frame(
+        helloAndFrame(
             "n2",
             List.of("n1", "n2", "n3"),
             localPeer("n1", "FOLLOWER", "n2"),
@@ -194,7 +194,7 @@ class DashboardRenderingTest {
   void longNames(int width) {
     var names = List.of("pekko-raft-0", "pekko-raft-1", "pekko-raft-2");
     events.set(
-        frame(
+        helloAndFrame(
             names.get(0),
             names,
             localPeer(names.get(0), "LEADER", names.get(0)),

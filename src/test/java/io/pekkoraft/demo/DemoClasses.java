@@ -26,7 +26,7 @@ final class DemoClasses {
   private static final Path DIRECTORY = Path.of("target", "demo-classes");
   private static final Path JAR = DIRECTORY.resolve("demo.jar");
   private static final Path ARCHIVE = DIRECTORY.resolve("demo.jsa");
-  private static final List<String> ARGUMENTS = createArchive();
+  private static final List<String> ARGUMENTS = ensureArchiveAndBuildArguments();
 
   private DemoClasses() {}
 
@@ -35,7 +35,7 @@ final class DemoClasses {
     return ARGUMENTS;
   }
 
-  private static List<String> createArchive() {
+  private static List<String> ensureArchiveAndBuildArguments() {
     try {
       Files.createDirectories(DIRECTORY);
       try (var channel = FileChannel.open(DIRECTORY.resolve("lock"), CREATE, WRITE)) {

@@ -79,7 +79,7 @@ class GrowingClusterTest {
         .toList();
   }
 
-  private static boolean isEven(JsonNode placement, int nodes) {
+  private static boolean isBalanced(JsonNode placement, int nodes) {
     var stores = storesThatAre(placement, "up");
     var replicas = stores.stream().mapToInt(store -> store.path("replicas").asInt());
     var leaders = stores.stream().mapToInt(store -> store.path("leaders").asInt());
@@ -92,7 +92,7 @@ class GrowingClusterTest {
         && allLeaders.getSum() == GROUPS;
   }
 
-  private static boolean hasMovedToNewStore(JsonNode placement) {
+  private static boolean hasMoveBegun(JsonNode placement) {
     return !placement.path("moves").isEmpty()
         || storesThatAre(placement, "up").stream()
                 .filter(store -> store.path("replicas").asInt() > 0)
@@ -114,7 +114,7 @@ class GrowingClusterTest {
   void replacesAllFounders() throws Exception {
     try (var cluster = new NodeCluster(data, SETTINGS)) {
       cluster.startAll("--sharding");
-      await(cluster, "n1", "three nodes are balanced", now -> isEven(now, 3));
+      await(cluster, "n1", "three nodes are balanced", now -> isBalanced(now, 3));
       var load = new SeatLoad(cluster, SEED, Duration.ofSeconds(30));
 
       TimeUnit.SECONDS.sleep(BASELINE_SECONDS); // The JIT compilers are busy at first.
@@ -134,7 +134,7 @@ class GrowingClusterTest {
       for (var id : List.of("n1", "n2", "n3")) {
         cluster.retire(id);
       }
-      await(cluster, "n4", "the other three are balanced", now -> isEven(now, 3));
+      await(cluster, "n4", "the other three are balanced", now -> isBalanced(now, 3));
 
       System.out.println("acknowledged: " + load.acknowledged() + ", seed " + SEED);
       load.requireLinearizable();
@@ -146,7 +146,8 @@ class GrowingClusterTest {
   }
 
   /**
-   * Starts nodes and waits until they have their share. They get requests as soon as they listen.
+   * Starts nodes and waits until they have their share of the replicas and leaders. The new nodes
+   * get requests as soon as they listen.
    */
   private static void addNodes(NodeCluster cluster, SeatLoad load, List<String> added)
       throws InterruptedException {
@@ -156,11 +157,11 @@ class GrowingClusterTest {
       cluster.start(id, "--sharding");
     }
     added.forEach(cluster::awaitStarted);
-    await(cluster, "n1", "a move has begun", GrowingClusterTest::hasMovedToNewStore);
+    await(cluster, "n1", "a move has begun", GrowingClusterTest::hasMoveBegun);
     // The first move began up to a poll interval ago, and n1 may have learned of it 2 s late.
     var beforeFirstMove = System.nanoTime() - POLL_INTERVAL.plusSeconds(2).toNanos();
     printP99("while the new processes start", load.takeP99Until(beforeFirstMove));
-    await(cluster, "n5", "six nodes are balanced", placement -> isEven(placement, 6));
+    await(cluster, "n5", "six nodes are balanced", placement -> isBalanced(placement, 6));
     printP99("while groups move", load.takeP99());
     System.out.println(
         "balanced "
@@ -195,6 +196,6 @@ class GrowingClusterTest {
       }
       TimeUnit.SECONDS.sleep(5);
     }
-    await(cluster, "n4", "six nodes are balanced after the faults", now -> isEven(now, 6));
+    await(cluster, "n4", "six nodes are balanced after the faults", now -> isBalanced(now, 6));
   }
 }

@@ -60,7 +60,7 @@ class GuideCommandsTest {
   }
 
   /** Runs all commands in one shell, so that later ones see the variables of earlier ones. */
-  private void run(int port, List<String> commands) throws Exception {
+  private void runAndCheck(int port, List<String> commands) throws Exception {
     var script = new StringBuilder();
     for (var command : commands) {
       script.append("echo 'next command' >&2\n").append(command).append("\necho exit $? >&2\n");
@@ -110,30 +110,30 @@ class GuideCommandsTest {
         .formatted(java);
   }
 
-  private static void requireCurl() {
+  private static void skipWithoutCurl() {
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/curl")), "This test needs /usr/bin/curl.");
   }
 
   @Test
   @DisplayName("the commands for the key-value demo succeed with the documented HTTP statuses")
   void keyValue() throws Exception {
-    requireCurl();
+    skipWithoutCurl();
     var commands = new ArrayList<>(commands("demos.md", "Key-value store"));
     try (var demo = start(commands.remove(0))) {
       // The first election may take long on a busy machine.
       demo.http().putWithRetries("/kv/warm-up", "x");
       commands.addAll(commands("membership.md", "Change the members"));
-      run(portOf(demo), commands);
+      runAndCheck(portOf(demo), commands);
     }
   }
 
   @Test
   @DisplayName("the commands for the ticket office succeed with the documented HTTP statuses")
   void ticketOffice() throws Exception {
-    requireCurl();
+    skipWithoutCurl();
     var commands = new ArrayList<>(commands("demos.md", "Ticket office"));
     try (var demo = start(commands.remove(0))) {
-      run(portOf(demo), commands);
+      runAndCheck(portOf(demo), commands);
     }
   }
 }
