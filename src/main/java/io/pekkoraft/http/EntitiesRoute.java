@@ -56,17 +56,17 @@ public final class EntitiesRoute extends AdminDirectives {
         () ->
             concat(
                 pathEnd(() -> get(() -> completeWithFuture(listSetAside()))),
-                action(
+                actionRoute(
                     "export",
                     body ->
                         sharding.serializedEntity(type, body.text("entity")).thenApply(this::json)),
-                action(
+                actionRoute(
                     "replace",
                     body ->
                         sharding
                             .replaceEntity(type, entity(body))
                             .thenApply(done -> confirmation("replaced"))),
-                action(
+                actionRoute(
                     "delete",
                     body ->
                         sharding
@@ -74,7 +74,7 @@ public final class EntitiesRoute extends AdminDirectives {
                             .thenApply(done -> confirmation("deleted")))));
   }
 
-  private Route action(String name, Function<JsonBody, CompletionStage<ObjectNode>> action) {
+  private Route actionRoute(String name, Function<JsonBody, CompletionStage<ObjectNode>> action) {
     return path(
         name,
         () ->
@@ -83,10 +83,15 @@ public final class EntitiesRoute extends AdminDirectives {
                     extractRequest(
                         request ->
                             completeWithFuture(
-                                answer(() -> action.apply(JsonBody.ofAnySize(request, FIELDS)))))));
+                                runAndRespond(() -> action.apply(JsonBody.ofAnySize(request, FIELDS)))))));
   }
 
-  private static CompletionStage<HttpResponse> answer(
+  /**
+   * Runs an action and converts its outcome to a response. The status is 422 if the action rejects
+   * its arguments at once, for example content that can't be loaded; 404 if the entity does not
+   * exist; and 409 if the entity has changed since the export.
+   */
+  private static CompletionStage<HttpResponse> runAndRespond(
       Supplier<CompletionStage<ObjectNode>> action) {
     CompletionStage<ObjectNode> json;
     try {

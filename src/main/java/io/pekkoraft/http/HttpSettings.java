@@ -40,7 +40,7 @@ record HttpSettings(
         token(config.getConfig(SECTION)),
         Set.copyOf(config.getStringList(SECTION + ".allowed-hosts")),
         TlsSettings.of(config).filter(TlsSettings::http).map(TlsContexts::of),
-        port(config.getInt(SECTION + ".probes-port")));
+        requireValidProbesPort(config.getInt(SECTION + ".probes-port")));
   }
 
   /**
@@ -95,15 +95,15 @@ record HttpSettings(
           SECTION + " has both admin-token and admin-token-file. Set only one of them.");
     }
     if (!file.isEmpty()) {
-      return Optional.of(AdminToken.of(read(Path.of(file))));
+      return Optional.of(AdminToken.of(readTokenFile(Path.of(file))));
     }
     return given.isEmpty() ? Optional.empty() : Optional.of(AdminToken.of(given));
   }
 
-  private static String read(Path file) {
+  private static String readTokenFile(Path file) {
     try {
-      // Unlike readString, accepts bytes that are not UTF-8. AdminToken.of rejects them with a
-      // clear message.
+      // Files.readString would throw on bytes that are not UTF-8. This constructor accepts them, so
+      // that AdminToken.of can reject the token with a clear message.
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
       throw new IllegalArgumentException(
@@ -116,7 +116,7 @@ record HttpSettings(
     }
   }
 
-  private static int port(int given) {
+  private static int requireValidProbesPort(int given) {
     if (given < 0 || given > 65_535) {
       throw new IllegalArgumentException(
           SECTION

@@ -83,7 +83,8 @@ final class JsonBody {
       return JSON.readTree(bytes);
     } catch (JsonProcessingException e) {
       throw badRequest("The body is not JSON: " + e.getOriginalMessage());
-    } catch (IOException e) { // For example an unsupported encoding.
+    } catch (IOException e) {
+      // Jackson throws a plain IOException if, for example, the body has an unsupported encoding.
       throw badRequest("The body is not JSON: " + e.getMessage());
     }
   }

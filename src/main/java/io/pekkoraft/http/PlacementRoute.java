@@ -53,7 +53,7 @@ public final class PlacementRoute extends AdminDirectives {
                         get(
                             () ->
                                 completeWithFuture(
-                                    answer(
+                                    runAndReturnPlacement(
                                         admin -> CompletableFuture.completedStage(Done.done()))))),
                 nodeRoute("drain", PlacementAdmin::drain),
                 nodeRoute("undrain", PlacementAdmin::undrain),
@@ -74,15 +74,15 @@ public final class PlacementRoute extends AdminDirectives {
                     extractRequest(
                         request -> {
                           var node = JsonBody.of(request, "node").text("node");
-                          return completeWithFuture(answer(admin -> action.run(admin, node)));
+                          return completeWithFuture(runAndReturnPlacement(admin -> action.run(admin, node)));
                         })));
   }
 
   private Route clusterRoute(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
-    return path(name, () -> adminPost(() -> completeWithFuture(answer(action))));
+    return path(name, () -> adminPost(() -> completeWithFuture(runAndReturnPlacement(action))));
   }
 
-  private CompletionStage<HttpResponse> answer(
+  private CompletionStage<HttpResponse> runAndReturnPlacement(
       Function<PlacementAdmin, CompletionStage<Done>> action) {
     try {
       var admin = sharding.placement();

@@ -69,7 +69,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
           of(
               StatusCodes.GATEWAY_TIMEOUT,
               "The outcome of the request is unknown. A write may or may not take effect. Read the"
-                  + " state before you repeat it."));
+                  + " state before you repeat the write."));
     }
     if (failure instanceof ResultLost) {
       return Optional.of(

@@ -129,7 +129,7 @@ final class NodeCluster implements AutoCloseable {
     running.get(id).signal(signal);
   }
 
-  /** The port at which the other nodes reach this node. */
+  /** The port at which the other nodes reach the given node. */
   int port(String id) {
     return raftPorts.get(id);
   }
@@ -145,9 +145,8 @@ final class NodeCluster implements AutoCloseable {
    */
   void retire(String id) {
     serving.remove(id);
-    for (var idlePolls = 0;
-        idlePolls < 20;
-        idlePolls++) { // A client may just have chosen the node.
+    // One idle poll is not enough: a client may have chosen the node, but not sent its request yet.
+    for (var idlePolls = 0; idlePolls < 20; idlePolls++) {
       if (inFlight.getOrDefault(id, 0) > 0) {
         idlePolls = 0;
       }
@@ -251,7 +250,7 @@ final class NodeCluster implements AutoCloseable {
         return true;
       }
     } catch (IOException e) {
-      // Counts as not written.
+      // A write without a response counts as failed.
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }

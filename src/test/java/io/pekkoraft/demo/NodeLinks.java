@@ -109,11 +109,11 @@ final class NodeLinks implements AutoCloseable {
         var to =
             new Socket(InetAddress.getLoopbackAddress(), listenPorts.get(link.to()) + offset)) {
       closeAtEnd(to);
-      startThread(() -> awaitClosed(to, from), link + " back");
+      startThread(() -> propagateClose(to, from), link + " back");
       var chunk = new byte[CHUNK_BYTES];
       var in = from.getInputStream();
       for (var size = in.read(chunk); size >= 0; size = in.read(chunk)) {
-        awaitRestored(link);
+        awaitHealed(link);
         to.getOutputStream().write(chunk, 0, size);
       }
     } catch (IOException | InterruptedException broken) {
@@ -122,7 +122,7 @@ final class NodeLinks implements AutoCloseable {
   }
 
   /** Waits until {@code to}, which sends no data, is closed. Then closes both sockets. */
-  private static void awaitClosed(Socket to, Socket from) {
+  private static void propagateClose(Socket to, Socket from) {
     try (to;
         from) {
       to.getInputStream().transferTo(from.getOutputStream());
@@ -131,7 +131,7 @@ final class NodeLinks implements AutoCloseable {
     }
   }
 
-  private void awaitRestored(Link link) throws InterruptedException {
+  private void awaitHealed(Link link) throws InterruptedException {
     synchronized (cut) {
       while (cut.contains(link)) {
         cut.wait();

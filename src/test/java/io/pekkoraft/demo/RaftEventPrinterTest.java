@@ -27,6 +27,7 @@ class RaftEventPrinterTest {
     var console = kit.createTestProbe(String.class);
     var printer =
         kit.spawn(RaftEventPrinter.create(console.getRef()::tell, event -> Optional.empty()));
+    // Events without a line must not fill the stash.
     for (var i = 0; i < 1001; i++) {
       printer.tell(new Received(Optional.empty()));
     }

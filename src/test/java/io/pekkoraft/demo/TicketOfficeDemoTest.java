@@ -325,7 +325,8 @@ class TicketOfficeDemoTest {
   void restartsDownedNode() throws Exception {
     var nodes = startFirstNode();
     var removed = nodes.requireRunning("n1");
-    removed.cluster().join(nodes.slot("n1").address()); // Without waiting for the other nodes.
+    // The node joins itself, so that it forms a cluster without waiting for the other nodes.
+    removed.cluster().join(nodes.slot("n1").address());
     await(removed.joined());
     removed.cluster().down(nodes.slot("n1").address());
     awaitUntil(() -> nodes.slot("n1").node().filter(node -> node != removed).isPresent());

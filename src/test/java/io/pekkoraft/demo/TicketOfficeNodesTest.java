@@ -29,7 +29,7 @@ class TicketOfficeNodesTest {
               Stream.of(DemoProcess.LONG_TIMEOUTS),
               Stream.of(
                   "-Dpekko-raft.sharding.groups=2",
-                  // Shorter than the default of 20 s.
+                  // The cluster downs an unreachable node after 5 s instead of the default 20 s.
                   "-Dpekko.cluster.split-brain-resolver.stable-after=5s"))
           .toArray(String[]::new);
 

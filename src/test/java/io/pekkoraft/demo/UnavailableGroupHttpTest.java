@@ -119,6 +119,7 @@ class UnavailableGroupHttpTest {
       }
       outcome = CompletableFuture.completedStage(new Missing());
       http.get("/kv/k").isProblem(404);
+      // Only a write can return Removed, so this result of a read is the fourth internal error.
       outcome = CompletableFuture.completedStage(new Removed());
       http.get("/kv/k").isProblem(500);
     } finally {
