@@ -73,6 +73,7 @@ final class ProblemHandler extends AllDirectives {
               var allowed = new TreeSet<String>();
               rejections.forEach(rejection -> allowed.add(rejection.supported().name()));
               if (allowed.contains("GET")) {
+                // RaftHttp turns on transparent-head-requests, so each GET route also serves HEAD.
                 allowed.add("HEAD");
               }
               return complete(notAllowed(String.join(", ", allowed)).response());

@@ -1,6 +1,7 @@
 package io.pekkoraft.http;
 
 import io.pekkoraft.internal.util.PrintableText;
+import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.event.LoggingAdapter;
 import org.apache.pekko.http.ParsingErrorHandler;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -10,8 +11,9 @@ import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
 /**
  * Answers with a {@link Problem} when Pekko HTTP can't parse a request, which therefore reaches no
- * route.
+ * route. The class is public only because Pekko HTTP loads it by name.
  */
+@InternalApi
 public final class ProblemParsingErrorHandler extends ParsingErrorHandler {
   /** Pekko HTTP loads the handler as a Scala object, whose instance is in a field of this name. */
   public static final ProblemParsingErrorHandler MODULE$ = new ProblemParsingErrorHandler();

@@ -138,7 +138,7 @@ class HttpsTest {
   void serverIsVerified() throws Exception {
     var ours = certificates.of("alice");
     var theirs = Certificates.in(directory.resolve("fake"), "--client", "alice").of("alice");
-    // The server accepts this certificate, so only the client can refuse the connection.
+    // The server accepts the client's certificate, so only the client can refuse the connection.
     var distrusting = new TlsFiles(ours.certificate(), ours.privateKey(), theirs.authority());
     assertThatThrownBy(() -> send(client(distrusting.context()), "GET", "/kv/a"))
         .isInstanceOf(IOException.class);

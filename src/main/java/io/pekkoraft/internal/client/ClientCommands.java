@@ -57,7 +57,7 @@ final class ClientCommands {
       return;
     }
     if (session.current().isEmpty()) {
-      session.open(this::sendWaiting, this::failAll);
+      session.open(this::sendWaiting, this::failWaiting);
       return;
     }
     var current = session.current().get();
@@ -93,7 +93,7 @@ final class ClientCommands {
     reply(command, StatusReply.error(requests.noEffectError(session.openingRefusal())));
   }
 
-  private void failAll(Throwable failure) {
+  private void failWaiting(Throwable failure) {
     for (var next : List.copyOf(waiting.values())) {
       waiting.remove(next.arrival());
       reply(next, StatusReply.error(failure));

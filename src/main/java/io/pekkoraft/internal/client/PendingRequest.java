@@ -217,7 +217,7 @@ public final class PendingRequest<A> {
     }
   }
 
-  /** Records that an attempt had no effect because the session has expired. */
+  /** Ends the request after a peer has refused an attempt because the session has expired. */
   void expired() {
     unresolvedAttempts--;
     callback.expired(unresolvedAttempts == 0);

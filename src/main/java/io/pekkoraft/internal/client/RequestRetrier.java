@@ -138,6 +138,9 @@ public final class RequestRetrier {
    * Searches for the leader with {@code GetMembers}, which changes nothing and which only a leader
    * can serve. A request that must not be retried is not used as the probe: if the asked peer did
    * not answer, the request's outcome would be unknown, even if that peer does not lead.
+   *
+   * <p>If a search is already running and its last refusal was {@link Overloaded}, {@code request}
+   * fails with that error.
    */
   private void findLeader(long number, PendingRequest<?> request, long now) {
     if (search.isEmpty()) {
@@ -202,7 +205,7 @@ public final class RequestRetrier {
 
   // Replies.
 
-  /** Records that this peer is probably the leader. */
+  /** Records that {@code peer} is probably the leader, and sends the requests that wait for it. */
   public void markLeader(PeerId peer) {
     if (leaderCache.markLeader(peer)) {
       advanceAll();
@@ -352,6 +355,7 @@ public final class RequestRetrier {
             + ", but the client received no result. It may have taken effect or may"
             + " still do so, at most once. The timeout is "
             + SettingsReader.text(settings.timeout())
-            + " (pekko-raft.client.timeout). Repeat the command only if it may take effect twice.");
+            + " (pekko-raft.client.timeout). Repeat the command only if it does no harm when it"
+            + " takes effect twice.");
   }
 }

@@ -114,7 +114,7 @@ public final class Diagnosis {
           new Diagnostic.ChangingMembership(configuration().outgoing(), configuration().voters()));
     }
     if (!facts.status().quiescent()) {
-      addSilentFollowers(silentFollowers(leaderFacts));
+      addFollowerSilentOrNoQuorum(silentFollowers(leaderFacts));
     }
     facts.status().followers().forEach(this::addFollowerDiagnostics);
   }
@@ -129,7 +129,7 @@ public final class Diagnosis {
     return silent;
   }
 
-  private void addSilentFollowers(SortedMap<PeerId, Duration> silent) {
+  private void addFollowerSilentOrNoQuorum(SortedMap<PeerId, Duration> silent) {
     var reachable = new TreeSet<>(configuration().allVoters());
     reachable.removeAll(silent.keySet());
     if (configuration().isMajority(reachable)) {

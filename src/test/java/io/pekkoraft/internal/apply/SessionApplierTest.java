@@ -159,8 +159,9 @@ class SessionApplierTest {
     peer.apply(open(0));
     var first = peer.apply(command(1, 1, 0, "throw")).failure();
     assertThat(first).isInstanceOf(CommandFailed.class).hasMessageContaining("on purpose");
+    // Changes the state, which is part of the exception's message, so that a second run of the
+    // handler would produce another message.
     peer.apply(command(2, 1, 0, "a"));
-    // If the handler ran again, its exception would have another message.
 
     var copy = peer.apply(command(1, 1, 0, "throw")).failure();
     assertThat(copy).isInstanceOf(CommandFailed.class).hasMessage(first.getMessage());

@@ -32,7 +32,10 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.pattern.StatusReply;
 
-/** A client under test. The test controls its clock and replies as the peers p1, p2 and p3. */
+/**
+ * A client under test. The test advances the client's clock, and answers the client's requests in
+ * place of the peers p1, p2 and p3.
+ */
 final class ClientUnderTest {
   static final PeerId P1 = PeerId.of("p1");
   static final PeerId P2 = PeerId.of("p2");

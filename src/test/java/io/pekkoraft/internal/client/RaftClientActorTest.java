@@ -184,10 +184,10 @@ class RaftClientActorTest {
     @DisplayName(
         "a command is sent again after its leader has stepped down, and fails with OutcomeUnknown"
             + " if no result arrives")
-    void deposed() {
+    void leaderSteppedDown() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.getsError(client.sends(ProposeOnce.class), new OutcomeUnknown("deposed"));
+      client.getsError(client.sends(ProposeOnce.class), new OutcomeUnknown("stepped down"));
       client.getsError(client.sends(ProposeOnce.class), notLeader());
       client.advanceMillis(5_000);
       assertFailed(caller, OutcomeUnknown.class);

@@ -170,9 +170,9 @@ class DiagnosisTest {
 
   @Test
   @DisplayName(
-      "a leader that accepts no commands reports why: too many pending commands, a leadership"
+      "a leader that makes no progress reports why: too many pending commands, a leadership"
           + " transfer, or no committed entry in its term")
-  void noCommands() {
+  void blockedLeader() {
     pending = 5;
     assertBlocked(explainLeader(), new Diagnostic.TooManyPending(5));
 
