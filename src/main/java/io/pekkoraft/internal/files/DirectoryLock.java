@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
  * when the process ends, also after a crash.
  *
  * <p>A POSIX lock belongs to the process: closing any descriptor of the file releases it, even a
- * descriptor that never had the lock.
+ * descriptor that never had the lock. Other code in the process must therefore not open the lock
+ * file.
  */
 public final class DirectoryLock implements AutoCloseable {
   /** The name of the lock file in the directory. */

@@ -47,7 +47,9 @@ final class EventIndex {
       if (count == 0) {
         first = sequenceNr;
       } else if (sequenceNr < first) {
-        prepend(Math.toIntExact(first - sequenceNr));
+        // Happens while the log is opened: an event that was copied from an old segment can follow
+        // newer events in the log.
+        prependEmptySlots(Math.toIntExact(first - sequenceNr));
       }
       int at = Math.toIntExact(sequenceNr - first);
       if (at >= positions.length) {
@@ -60,7 +62,7 @@ final class EventIndex {
       count = Math.max(count, at + 1);
     }
 
-    private void prepend(int events) {
+    private void prependEmptySlots(int events) {
       long[] laterPositions = positions;
       int[] laterSizes = sizes;
       positions = new long[events + count];

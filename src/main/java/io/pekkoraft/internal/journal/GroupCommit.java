@@ -108,7 +108,10 @@ final class GroupCommit implements AutoCloseable {
     return enqueue(new PendingWrite(BARRIER, 0, new CompletableFuture<>()));
   }
 
-  /** Nothing is queued after a failure, because a failure ends all writes. */
+  /**
+   * The number and size of the writes that are waiting or in progress. Both are 0 after the journal
+   * has failed.
+   */
   Queued queued() {
     lock.lock();
     try {

@@ -68,7 +68,8 @@ public final class JournalExtension implements Extension {
       system.registerOnTermination(opened::close);
     } catch (RuntimeException e) {
       if (opened != null) {
-        // A system that has already terminated would not close the store.
+        // The store is open, but a later step has failed. For example, registerOnTermination throws
+        // if the actor system has already terminated.
         opened.close();
       }
       reason = e;
@@ -112,6 +113,7 @@ public final class JournalExtension implements Extension {
         .join();
   }
 
+  /** Returns the extension, and logs an error if its store could not be opened. */
   static JournalExtension get(ActorSystem system) {
     var extension = ID.get(system);
     if (extension.openFailure != null) {

@@ -28,8 +28,8 @@ final class Segment {
   private final Header header;
 
   /**
-   * The total size of this segment's records that are neither deleted nor superseded. Guarded by
-   * the monitor of the {@link EventIndex}.
+   * The total size of this segment's records that are still needed, as {@link SegmentedLog} defines
+   * it. Guarded by the monitor of the {@link EventIndex}.
    */
   private long neededBytes;
 

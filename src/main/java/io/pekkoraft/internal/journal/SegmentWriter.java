@@ -87,8 +87,8 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * Writes bytes that the file already contains again and syncs them, in case an earlier sync has
-   * failed.
+   * Overwrites a part of the file with the same bytes, and syncs the file. After a failed sync,
+   * those bytes may be only in the page cache.
    */
   void rewrite(int offset, ByteBuffer content) throws IOException {
     bufferStart = offset;

@@ -19,11 +19,13 @@ import java.util.stream.Stream;
  * segments. Only one thread at a time may append; other threads may read the index and the segments
  * meanwhile.
  *
- * <p>Segments are deleted in the order of their numbers, once none of their records is needed. A
- * record is needed until it is deleted or superseded. If the log has at least {@link
- * #MIN_SEGMENTS_TO_COPY} segments and at least half of its bytes are no longer needed, the needed
- * records of the oldest segment are copied to the end of the log, so that this segment can be
- * deleted.
+ * <p>Segments are deleted in the order of their numbers, once none of their records is needed. The
+ * record of an event is needed until the event is deleted. A deletion record is needed until the
+ * next deletion for the same persistence id.
+ *
+ * <p>If the log has at least {@link #MIN_SEGMENTS_TO_COPY} segments and at least half of its bytes
+ * are no longer needed, the needed records of the oldest segment are copied to the end of the log.
+ * The originals are then no longer needed, so the oldest segment can be deleted.
  */
 final class SegmentedLog implements AutoCloseable {
   /**
@@ -138,7 +140,7 @@ final class SegmentedLog implements AutoCloseable {
     long bytes = BatchFormat.size(BatchFormat.recordBytes(records));
     if (!fits(bytes)) {
       startSegment();
-      copyNeededRecordsOfOldest();
+      maybeCopyNeededRecordsOfOldest();
       if (!fits(bytes)) {
         startSegment();
       }
@@ -229,7 +231,7 @@ final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  private void copyNeededRecordsOfOldest() throws IOException {
+  private void maybeCopyNeededRecordsOfOldest() throws IOException {
     Segment oldest = segments.all().iterator().next();
     long neededBytes = segments.all().stream().mapToLong(Segment::neededBytes).sum();
     long bytes = newest.segment().start() - oldest.start();

@@ -54,15 +54,15 @@ class ElectionTest {
   @Test
   @DisplayName("the order of a staggered election depends on the group")
   void staggeredOrder() {
-    var successors = PeerId.setOf("p1", "p2");
+    var eligibleVoters = PeerId.setOf("p1", "p2");
     var firstCandidates = new TreeSet<PeerId>();
     for (var group = 0; group < 10; group++) {
-      var placeOfP1 = StaggeredElection.place("g-" + group, successors, P1);
-      var placeOfP2 = StaggeredElection.place("g-" + group, successors, P2);
+      var placeOfP1 = StaggeredElection.place("g-" + group, eligibleVoters, P1);
+      var placeOfP2 = StaggeredElection.place("g-" + group, eligibleVoters, P2);
       assertThat(placeOfP1 + placeOfP2).isEqualTo(1);
       firstCandidates.add(placeOfP1 == 0 ? P1 : P2);
     }
     assertThat(firstCandidates).as("the first candidates of ten groups").containsExactly(P1, P2);
-    assertThat(StaggeredElection.place("g", successors, PeerId.of("learner"))).isEqualTo(2);
+    assertThat(StaggeredElection.place("g", eligibleVoters, PeerId.of("learner"))).isEqualTo(2);
   }
 }

@@ -172,7 +172,10 @@ class GroupCommitTest {
     await(written);
   }
 
-  /** Its executors run {@code beforeFailure} and then fail to start a thread. */
+  /**
+   * Creates a {@link GroupCommit} whose executors run {@code beforeFailure} and then fail to start
+   * a thread.
+   */
   private GroupCommit withoutThreads(Runnable beforeFailure) {
     Executor failing =
         task -> {
