@@ -40,7 +40,7 @@ public interface PeerFailureDetector {
   /**
    * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid. If
    * that is already the case, the message is sent immediately. Previous watches remain active. The
-   * message may be sent more than once or although the peer still runs.
+   * message may be sent more than once, and may be sent even though the peer is still running.
    */
   void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self);
 

@@ -120,8 +120,7 @@ public final class Progress {
       return false;
     }
     // The follower's hint and the leader's search each skip whole terms that cannot match, so
-    // probing
-    // takes one round trip for each conflicting term instead of each entry.
+    // probing takes one round trip for each conflicting term, not for each entry.
     next = leaderLog.lastThatCouldMatch(hint).index().min(previous.previous()).max(match).next();
     state = State.PROBE;
     isProbeSent = false;

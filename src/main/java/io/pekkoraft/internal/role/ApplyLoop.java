@@ -51,6 +51,9 @@ final class ApplyLoop {
   }
 
   /**
+   * Advances the commit index, and checks that the newly committed {@code SKIP} entries skip no
+   * command that this peer has already applied.
+   *
    * @return whether the commit index has changed
    */
   boolean commitThrough(LogIndex index) {
@@ -130,8 +133,8 @@ final class ApplyLoop {
 
   private void reportUnavailableParts() {
     var current = applier.unavailableParts();
-    if (current
-        != unavailableParts) { // The state machine returns the same map until the parts change.
+    // The state machine returns the same map until the parts change.
+    if (current != unavailableParts) {
       current.forEach(
           (part, reason) -> {
             if (!reason.equals(unavailableParts.get(part))) {

@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /**
  * Detects that the peer's own disk is stalled: a write has taken longer than {@code
- * disk-timeoutNanos}. The timer is not restarted for each write, because most writes end long
+ * disk-timeout}. The timer is not restarted for each write, because most writes end long
  * before it expires.
  */
 final class DiskStallDetector {

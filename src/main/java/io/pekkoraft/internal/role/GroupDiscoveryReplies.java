@@ -24,7 +24,7 @@ final class GroupDiscoveryReplies {
   void answer(Role role, DiscoverGroup request) {
     var from = request.from();
     var configuration = state.configuration();
-    if (isFounder(request)) {
+    if (isFromFounderThatIsStillMember(request)) {
       replyDiscovered(request, state.identity().initialConfiguration());
     } else if (role.admit(request)) {
       replyDiscovered(request, Configuration.NONE);
@@ -42,8 +42,8 @@ final class GroupDiscoveryReplies {
     }
   }
 
-  /** Whether the sender is a founder that is still a member. */
-  private boolean isFounder(DiscoverGroup request) {
+  /** Whether both the initial and the current configuration name the sender's incarnation. */
+  private boolean isFromFounderThatIsStillMember(DiscoverGroup request) {
     var reported = Optional.of(request.incarnation());
     return state.identity().initialConfiguration().incarnationOf(request.from()).equals(reported)
         && state.configuration().incarnationOf(request.from()).equals(reported);

@@ -193,12 +193,12 @@ final class GroupFormation {
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());
-    var present = new TreeSet<>(others);
+    var remaining = new TreeSet<>(others);
     if (discoveryRounds > ROUNDS_BEFORE_REPORT) {
-      present.removeIf(other -> network().isMoving(other) && !groupsOfOthers.containsKey(other));
+      remaining.removeIf(other -> network().isMoving(other) && !groupsOfOthers.containsKey(other));
     }
-    var isMajority = 2 * (present.size() + 1) > others.size() + 1;
-    return isMajority ? present : others;
+    var isMajority = 2 * (remaining.size() + 1) > others.size() + 1;
+    return isMajority ? remaining : others;
   }
 
   /**
@@ -253,7 +253,7 @@ final class GroupFormation {
       onDiscoveryRequest(request);
     } else if (message instanceof GroupDiscovered groupDiscovered) {
       if (groupDiscovered.incarnation().equals(incarnation)
-          && isFromKnownFounder(groupDiscovered)) {
+          && !hasSenderLostItsDisk(groupDiscovered)) {
         joining =
             Optional.of(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration()));
         write(List.of(joining.get()));
@@ -278,13 +278,13 @@ final class GroupFormation {
   }
 
   /**
-   * Whether the founder that sent the message still has the disk with which it founded the group. A
-   * founder that has lost that disk may found another group.
+   * Whether a discovery request has shown that the sender no longer has the disk with which it
+   * founded the group. The message is then ignored, because the sender may found another group.
    */
-  private boolean isFromKnownFounder(GroupDiscovered groupDiscovered) {
+  private boolean hasSenderLostItsDisk(GroupDiscovered groupDiscovered) {
     var founder = discoveryRequests.get(groupDiscovered.from());
-    return founder == null
-        || groupDiscovered
+    return founder != null
+        && !groupDiscovered
             .initialConfiguration()
             .allows(groupDiscovered.from(), founder.incarnation());
   }

@@ -435,16 +435,15 @@ final class Leader extends Role {
           .log(
               Level.WARN,
               "ignored {}'s acknowledgement of index {}, because this leader's log ends at index"
-                  + " {}. If"
-                  + " this leader was started from an old copy of its data directory, replace its"
-                  + " node.",
+                  + " {}. If this leader was started from an old copy of its data directory,"
+                  + " replace its node.",
               reply.from(),
               reply.matchIndex(),
               state.log().lastIndex());
       return this;
     }
     if (replicator.isStaleRound(reply.from(), reply.round())) {
-      return this; // The reply answers a request from before replication was restarted.
+      return this; // The reply may come from an earlier incarnation of the follower.
     }
     replicator.accepted(reply);
     membership.accepted(reply);
@@ -454,7 +453,7 @@ final class Leader extends Role {
 
   Role onAppendRejected(AppendRejected reply) {
     if (replicator.isStaleRound(reply.from(), reply.round())) {
-      return this; // The reply answers a request from before replication was restarted.
+      return this; // The reply may come from an earlier incarnation of the follower.
     }
     replicator.rejected(reply);
     reads.answer(this::answer);
@@ -466,7 +465,7 @@ final class Leader extends Role {
     return this;
   }
 
-  /** Handles the result of reading a chunk of a snapshot for a follower. */
+  /** Handles the result of reading a slice of a snapshot for a follower. */
   Role onReading(SnapshotProgress.Reading result) {
     replicator.snapshots().done(result);
     return this;

@@ -33,8 +33,8 @@ class MembershipTest {
     return LogIndex.of(value);
   }
 
-  private static MembershipChange removeA(long from) {
-    return new MembershipChange(setOf(), setOf("a"), setOf(), index(from));
+  private static MembershipChange removeA(long baseVersion) {
+    return new MembershipChange(setOf(), setOf("a"), setOf(), index(baseVersion));
   }
 
   private void assertRefused(
