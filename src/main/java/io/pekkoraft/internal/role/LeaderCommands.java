@@ -94,13 +94,13 @@ final class LeaderCommands {
 
   /** The error for requests while this leader cannot apply a committed entry. */
   Overloaded cannotApply() {
-    var stopped = peer.applyRetry().failure().orElseThrow();
+    var failed = peer.applyRetry().failure().orElseThrow();
     return new Overloaded(
         state.id()
             + " leads, but can't apply the entry at index "
-            + stopped.index()
+            + failed.index()
             + ". Try again when it can, or when an operator has skipped the entry. The cause is: "
-            + stopped.reason());
+            + failed.reason());
   }
 
   /**
@@ -108,22 +108,22 @@ final class LeaderCommands {
    * apply a committed entry.
    */
   void applyFailed() {
-    var stopped = peer.applyRetry().failure().orElseThrow();
+    var failed = peer.applyRetry().failure().orElseThrow();
     pending.abandon(
         new OutcomeUnknown(
             state.id()
                 + " can't apply the entry at index "
-                + stopped.index()
+                + failed.index()
                 + ", so the result of the command is unknown. The command may take effect, unless"
                 + " it is that entry and an operator skips it. The cause is: "
-                + stopped.reason()));
+                + failed.reason()));
   }
 
   /** Appends an entry that makes all peers skip the command that cannot be applied. */
   void skip(SkipEntry request) {
     var index = request.index();
     try {
-      requireStoppedAt(index);
+      requireSkippable(index);
       var at = replicator.append(LogEntry.skip(term, index));
       pending.add(
           at,
@@ -136,10 +136,11 @@ final class LeaderCommands {
   }
 
   /**
-   * Checks that this leader cannot apply the entry at {@code index}. An entry that the leader has
-   * applied must not be skipped, because a client may already have received its result.
+   * Checks that the entry at {@code index} is a command that this leader cannot apply and that is
+   * not being skipped yet. An entry that the leader has applied must not be skipped, because a
+   * client may already have received its result.
    */
-  private void requireStoppedAt(LogIndex index) {
+  private void requireSkippable(LogIndex index) {
     var failure = peer.applyRetry().failure();
     if (!failure.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
@@ -147,7 +148,7 @@ final class LeaderCommands {
           state.id()
               + " leads and "
               + failure
-                  .map(stopped -> "can't apply the entry at index " + stopped.index())
+                  .map(failed -> "can't apply the entry at index " + failed.index())
                   .orElse("is not blocked by an entry")
               + ". Only an entry that the leader can't apply can be skipped, not the one at index "
               + index

@@ -38,8 +38,8 @@ final class LeaderSnapshots {
   private final Map<SnapshotTransfer, Integer> pendingReads = new LinkedHashMap<>();
 
   /**
-   * The followers whose snapshot could not be read. Their transfer starts again with the next
-   * heartbeat.
+   * The followers whose transfer has failed because the leader could not read its snapshot. These
+   * transfers start again with the next heartbeat.
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
@@ -185,7 +185,8 @@ final class LeaderSnapshots {
 
   /**
    * The last index of each snapshot that a follower is receiving. The follower needs the entries
-   * after it. Followers that have been silent for long do not count, because they may never return.
+   * after that index. A follower that has been silent for {@code resend-after-heartbeats} heartbeats
+   * does not count, because it may never return.
    */
   Collection<LogIndex> beingReceived() {
     return senders.values().stream()

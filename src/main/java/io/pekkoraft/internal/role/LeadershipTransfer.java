@@ -88,7 +88,8 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Sends an error at once. Otherwise the reply waits for the result of the successor's election.
+   * Replies at once if the transfer has ended with an error. Otherwise the reply waits for the
+   * result of the successor's election.
    */
   private void reply(TransferLeadership request, StatusReply<PeerId> ended) {
     if (ended.isSuccess()) {
@@ -170,7 +171,7 @@ final class LeadershipTransfer {
 
   /**
    * Asks the best successor to take over, if it has the whole log, so that the group does not wait
-   * for an election timeout.
+   * for an election timeout. Called when this leader steps down because it is no longer a voter.
    */
   void sendTimeoutNowToBestSuccessor() {
     replicator

@@ -93,6 +93,7 @@ final class MessageTable {
         .onMessage(
             SnapshotProgress.Reading.class,
             result -> role instanceof Leader leader ? leader.onReading(result) : role)
+        // Only group formation, which ends before the first role begins, needs this timer message.
         .onMessage(RetryDiscovery.class, ignored -> role)
         .onMessage(CheckDisk.class, check -> role.onCheckDisk())
         .onMessage(Recovered.class, role::onRecovered)
@@ -136,6 +137,7 @@ final class MessageTable {
         .onMessage(
             StateDigestReply.class, m -> handle(m, only(Leader.class, Leader::onStateDigestReply)))
         .onMessage(DiscoverGroup.class, role::onDiscoverGroup)
+        // This peer already belongs to a group, so it ignores the other messages of formation.
         .onMessage(PeerMessage.Formation.class, ignored -> role)
         .build();
   }

@@ -299,9 +299,9 @@ final class Peer {
     state.updateMemoryAccount();
   }
 
-  /** Records that the store has confirmed a write. */
-  void stored(long staged) {
-    store.stored(staged);
+  /** Records that the store has confirmed the store events up to {@code eventNumber}. */
+  void stored(long eventNumber) {
+    store.stored(eventNumber);
     state.updateMemoryAccount();
   }
 

@@ -260,8 +260,8 @@ final class PeerSnapshots {
 
   /**
    * Frees memory if the log has reached its limit or other peers of the node need the memory. The
-   * peer cannot wait until it applies the next entry, because no entry may follow while commands
-   * are refused.
+   * peer cannot wait until it applies the next entry, because the leader refuses commands while
+   * memory is short, so that entry might never come.
    */
   void makeRoom() {
     if (mustFreeMemory()) {

@@ -247,9 +247,9 @@ final class Replicator {
   Duration quorumSilentFor(long since) {
     var answered = new TreeSet<>(Set.of(state.id()));
     var silence = Duration.ZERO;
-    var latestFirst =
+    var shortestSilenceFirst =
         silentFor(since).entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
-    for (var follower : latestFirst) {
+    for (var follower : shortestSilenceFirst) {
       if (state.configuration().isMajority(answered)) {
         break;
       }
@@ -407,8 +407,8 @@ final class Replicator {
   /**
    * The indexes after which followers still need the log, because they are installing a snapshot or
    * have just done so. If those entries were discarded meanwhile, the followers would need another
-   * snapshot, and might never catch up. Followers that have been silent for long do not count,
-   * because they may never return.
+   * snapshot, and might never catch up. A follower that has been silent for {@code
+   * resend-after-heartbeats} heartbeats does not count, because it may never return.
    */
   Collection<LogIndex> logNeededAfter() {
     var needed = new ArrayList<>(snapshots.beingReceived());

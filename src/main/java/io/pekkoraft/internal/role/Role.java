@@ -245,7 +245,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
    * Whether a leader may still be active, so that this peer must not help to elect another one.
    * This is so if the peer has heard from the leader recently (thesis §4.2.3) or has promised it a
    * lease. The promise also holds after a crash, and in a newer term in which the peer knows no
-   * leader (thesis §6.4.1).
+   * leader (thesis §6.4.1). This default checks only the promise; {@link Follower} also checks the
+   * contact with its leader.
    */
   boolean mayHaveActiveLeader() {
     return peer.leasePromise().isValid();
@@ -394,6 +395,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
+  /** Fails the peer, because recovery ends before the first role begins and happens only once. */
   Role onRecovered(SelfMessage recovered) {
     throw new IllegalStateException(
         state.id() + " has recovered already, but received another recovery result.");
