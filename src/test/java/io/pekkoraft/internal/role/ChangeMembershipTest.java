@@ -364,7 +364,7 @@ class ChangeMembershipTest {
 
       follower.receives(append(1, P2, at(1, 2), 2));
       follower.clearOutput();
-      // Longer than the election timeout, which has adapted to earlier silence.
+      // The earlier silence has extended the election timeout, so the test waits longer here.
       follower.receivesNothingFor(Duration.ofSeconds(2));
       assertThat(follower.role()).isEqualTo(Role.FOLLOWER);
       assertThat(follower.status().leader()).isEmpty();
@@ -416,7 +416,7 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName("stops if its group was founded with another configuration than its leader's")
+    @DisplayName("stops if its initial configuration differs from that of its leader")
     void stopsWithOtherFounders() {
       var other = given().in(Configuration.of(List.of(P1, P4))).follower();
       assertThatThrownBy(

@@ -138,7 +138,10 @@ class EveryMessageTest {
         new SelfMessage.RetryDiscovery());
   }
 
-  /** Messages of child actors that stop the peer, or are valid only in certain states of it. */
+  /**
+   * Messages that the peer receives from its child actors. They are not sent to each role, because
+   * they stop the peer or are valid only in certain states of the peer.
+   */
   private static final List<Class<?>> STATE_DEPENDENT =
       List.of(
           SelfMessage.Stored.class,

@@ -107,8 +107,8 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("5. the commit index follows the leader's, up to the last entry of the message")
-    void commitsThroughTheMessage() {
+    @DisplayName("5. the commit index follows the leader's, up to the last entry of the request")
+    void commitsThroughTheRequest() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 2, 2, 2).follower();
       follower.receives(append(4, P2, at(1, 1), 9));
       assertThat(follower.commitIndex()).isEqualTo(1);
@@ -117,8 +117,8 @@ class FollowerTest {
 
     @Test
     @DisplayName(
-        "an acknowledgement covers the entries of the message, not later ones of an earlier leader")
-    void acknowledgesThroughTheMessage() {
+        "an acknowledgement covers the entries of the request, not later ones of an earlier leader")
+    void acknowledgesThroughTheRequest() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1).follower();
       follower.receives(append(2, P2, at(1, 2)));
       follower.sends(P2, accepted(P1, Term.of(2), 2));

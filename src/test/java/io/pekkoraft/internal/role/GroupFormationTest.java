@@ -59,18 +59,21 @@ class GroupFormationTest {
    * The message with which the founder {@code from} reports that its disk is empty. The sender
    * knows the incarnations of all founders.
    *
-   * @param heard the incarnation of p1 that the sender knows
+   * @param p1Incarnation the incarnation of p1 that the sender knows
    */
-  private static Envelope emptyDiskReport(PeerId from, Configuration founders, Incarnation heard) {
+  private static Envelope emptyDiskReport(
+      PeerId from, Configuration founders, Incarnation p1Incarnation) {
     var incarnations = new TreeMap<PeerId, Incarnation>();
-    founders.peers().forEach(id -> incarnations.put(id, id.equals(P1) ? heard : incarnationOf(id)));
+    founders
+        .peers()
+        .forEach(id -> incarnations.put(id, id.equals(P1) ? p1Incarnation : incarnationOf(id)));
     return new Envelope(
         GroupId.NONE,
         new DiscoverGroup(
             from,
             incarnationOf(from),
             founders.withIncarnations(incarnations),
-            Optional.of(heard)));
+            Optional.of(p1Incarnation)));
   }
 
   private static Envelope envelope(GroupId group, PeerMessage message) {
@@ -125,11 +128,12 @@ class GroupFormationTest {
   void foundsWithoutAReplacedFounder() {
     var p0 = PeerId.of("p0");
     var founders = Configuration.of(List.of(p0, P1, P2));
-    var without = founders.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2)));
+    var knownFounders =
+        founders.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2)));
     var report =
         new Envelope(
             GroupId.NONE,
-            new DiscoverGroup(P2, incarnationOf(P2), without, Optional.of(P1_INCARNATION)));
+            new DiscoverGroup(P2, incarnationOf(P2), knownFounders, Optional.of(P1_INCARNATION)));
     var peer = newPeer(founders);
     peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), report);
     retriesFor(Duration.ofSeconds(10), peer);
@@ -148,7 +152,7 @@ class GroupFormationTest {
     retriesFor(Duration.ofSeconds(10), secondPeer);
     secondPeer.receives(report);
     assertThat(secondPeer.role()).isEqualTo(Role.FOLLOWER);
-    assertThat(secondPeer.status().configuration().configuration()).isEqualTo(without);
+    assertThat(secondPeer.status().configuration().configuration()).isEqualTo(knownFounders);
     assertThat(secondPeer.sentTo(P2, GroupDiscovered.class)).hasSize(1);
   }
 
@@ -403,7 +407,7 @@ class GroupFormationTest {
 
   private static PeerUnderTest peerAfterRemovalOfP3() {
     var initialConfiguration = withIncarnations(THREE_FOUNDERS);
-    var without =
+    var joint =
         new Configuration(
             PeerId.setOf("p1", "p2"),
             initialConfiguration.voters(),
@@ -411,7 +415,7 @@ class GroupFormationTest {
             initialConfiguration.incarnations());
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
-    peer.receives(append(1, P2, at(0, 0), entry(1, without), entry(1, without.leaveJoint())));
+    peer.receives(append(1, P2, at(0, 0), entry(1, joint), entry(1, joint.leaveJoint())));
     peer.clearOutput();
     return peer;
   }
@@ -457,7 +461,7 @@ class GroupFormationTest {
 
   @Test
   @DisplayName("a peer reports and answers at most MAX_PEERS peers of other groups")
-  void manyForeignPeers() {
+  void manyPeersOfOtherGroups() {
     var peer = given().follower();
     for (var round = 0; round < 3; round++) {
       for (var i = 0; i < 2 * Configuration.MAX_PEERS; i++) {

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 class IncarnationTest {
   private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);
 
-  /** A report by p2 that the configuration of this version has another incarnation of p1. */
+  /** p2's report that the configuration with the given version has another incarnation of p1. */
   private static IncarnationMismatch mismatch(long version) {
     return new IncarnationMismatch(P2, Term.of(1), LogIndex.of(version), incarnationOf(P1));
   }

@@ -117,7 +117,7 @@ class LeaderCommandsTest {
   }
 
   @Test
-  @DisplayName("the last refusals of a burst are published once, when the interval has passed")
+  @DisplayName("the last refusals of a burst are published once, when refusals-interval has passed")
   void publishesEndOfBurst() {
     var leader = leaderAfterFourRefusals();
     leader.heartbeatsFor(Duration.ofMillis(950), accepted(P2, 1), accepted(P3, 1));

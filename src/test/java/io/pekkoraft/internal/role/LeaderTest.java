@@ -88,8 +88,8 @@ class LeaderTest {
   @DisplayName("Committing (§5.3, §5.4.2)")
   class Committing {
     @Test
-    @DisplayName("an entry that a majority has stored is committed, and the client gets the result")
-    void commitsWithAMajority() {
+    @DisplayName("an entry that a quorum has stored is committed, and the client gets the result")
+    void commitsWithAQuorum() {
       var leader = given().leader();
       var reply = leader.receivesProposal("x");
       assertThat(reply.hasMessages()).isFalse();
@@ -221,7 +221,7 @@ class LeaderTest {
   @DisplayName("Check-quorum (thesis §6.2)")
   class CheckQuorum {
     @Test
-    @DisplayName("a leader steps down when no majority has answered for an election timeout")
+    @DisplayName("a leader steps down when no quorum has answered for an election timeout")
     void noQuorum() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));
@@ -339,7 +339,7 @@ class LeaderTest {
   @DisplayName("Stopping")
   class Stopping {
     @Test
-    @DisplayName("a peer that stops answers all waiting clients")
+    @DisplayName("when a peer stops, it answers all waiting clients")
     void answersWaitingClients() {
       var leader = given().leader();
       var reply = leader.receivesProposal("x");

@@ -300,7 +300,10 @@ final class PeerUnderTest {
 
   // Messages that the peer sends, and the peer's state.
 
-  /** Forgets the messages that the peer has sent, and the events that it has written. */
+  /**
+   * Forgets the messages that the peer has sent and the store events that it has written. The
+   * published events, which {@link #events()} returns, are kept.
+   */
   void clearOutput() {
     sent.clear();
     coalesced.clear();

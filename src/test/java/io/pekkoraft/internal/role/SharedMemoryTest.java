@@ -37,7 +37,8 @@ class SharedMemoryTest {
   }
 
   /**
-   * Sends large entries until the peer rejects one. The peer's snapshot never finishes meanwhile.
+   * Lets the other peers use 1200 KiB, and sends large entries until the peer rejects one. The peer
+   * can't free memory meanwhile, because the test does not finish the peer's snapshot.
    */
   private void fillsMemory(PeerUnderTest peer) {
     otherPeers.setUsedBytes(1200 * KIB);
@@ -98,6 +99,7 @@ class SharedMemoryTest {
     receivesLargeEntry(peer, last + 1);
     assertThat(peer.lastIndex()).isEqualTo(last);
     assertThat(peer.sentTo(P2, AppendAccepted.class)).isEmpty();
+    // A rejection for lack of memory names index 0, so that the leader sees no conflict.
     assertThat(peer.sentTo(P2, AppendRejected.class))
         .extracting(AppendRejected::previous)
         .containsExactly(LogIndex.ZERO);
