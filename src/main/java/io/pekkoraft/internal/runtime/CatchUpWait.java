@@ -68,7 +68,7 @@ public final class CatchUpWait {
               if (target.isPresent() && hasReached(target.get(), all.get(peer))) {
                 caughtUp.complete(Done.done());
               } else {
-                pollAgain(target);
+                pollAgainOrTimeOut(target);
               }
             })
         .exceptionally(
@@ -89,7 +89,7 @@ public final class CatchUpWait {
     return status != null && status.leader().isPresent() && status.lastApplied().isAtLeast(target);
   }
 
-  private void pollAgain(Optional<LogIndex> target) {
+  private void pollAgainOrTimeOut(Optional<LogIndex> target) {
     if (System.nanoTime() - deadlineNanos > 0) {
       fail(
           "Peer "

@@ -210,17 +210,17 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     failures.put(peer, reason);
     if (failed.cause() instanceof SafetyViolation) {
       expectedPeers.recordFailure(new PeerKey(group, peer), reason, Duration.ZERO);
-      publish(new PeerFailed(group, peer, reason, Optional.empty()));
+      logAndPublish(new PeerFailed(group, peer, reason, Optional.empty()));
       return this;
     }
-    var wait = nextBackoff(peer);
+    var wait = countFailureAndComputeBackoff(peer);
     // After repeated failures, keep reporting the error beyond the restart, so that the peer does
     // not appear healthy between two failures.
     var consecutiveFailures = restarts.get(peer).failures();
     var retention =
         consecutiveFailures > 1 ? wait.plus(settings.restartBackoff().max()) : Duration.ZERO;
     expectedPeers.recordFailure(new PeerKey(group, peer), reason, retention);
-    publish(new PeerFailed(group, peer, reason, Optional.of(wait)));
+    logAndPublish(new PeerFailed(group, peer, reason, Optional.of(wait)));
     timers.startSingleTimer(peer, new RestartPeer(peer), wait);
     return this;
   }
@@ -236,7 +236,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
   }
 
-  private void publish(PeerFailed event) {
+  private void logAndPublish(PeerFailed event) {
     MDC.put("group", group);
     MDC.put("peer", event.peer().value());
     try {
@@ -257,7 +257,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
    * each failure, up to the maximum. It is reset once the peer has run without a failure for as
    * long as the maximum backoff.
    */
-  private Duration nextBackoff(PeerId peer) {
+  private Duration countFailureAndComputeBackoff(PeerId peer) {
     var bounds = settings.restartBackoff();
     var before = restarts.get(peer);
     var isStable = System.nanoTime() - before.startedNanos() > bounds.max().toNanos();

@@ -132,9 +132,8 @@ public final class LeaderRouter {
       registry.atTermination().remove(terminationTask);
       return;
     }
-    registry
-        .atTermination()
-        .add(terminationTask); // Before the check, so that no termination is missed.
+    // Add the task before the check below, so that a concurrent termination is not missed.
+    registry.atTermination().add(terminationTask);
     if (registry.hasTerminated()) {
       retrier.stop();
     }
@@ -144,7 +143,7 @@ public final class LeaderRouter {
     update(() -> retrier.answered(reply));
   }
 
-  /** Sends the next requests to this peer, because it is probably the leader. */
+  /** Records that {@code peer} is probably the leader, so that the next requests go to it. */
   public void hint(PeerId peer) {
     update(() -> retrier.markLeader(peer));
   }
@@ -253,7 +252,7 @@ public final class LeaderRouter {
       BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> onReply) {
     try {
       return registry.ask(peers.group(), to, request, timeout, executor, onReply);
-    } catch (RuntimeException e) { // For example from an actor system that is terminating.
+    } catch (RuntimeException e) { // Sending can throw while the actor system is terminating.
       onReply.accept(StatusReply.error(e), null);
       return true;
     }
@@ -282,7 +281,7 @@ public final class LeaderRouter {
       this.callback = callback;
     }
 
-    /** Converts this call for {@link RequestRetrier}. Not needed if the direct attempt succeeds. */
+    /** Converts this call into a request that {@link RequestRetrier} can take over. */
     private PendingRequest<R> pending() {
       return new PendingRequest<>(request, target, retry, deadline, this);
     }

@@ -51,12 +51,12 @@ final class PeerDeathWatch {
   }
 
   /** Checks all watches after a change that may concern any peer. */
-  void changed() {
-    watches.keySet().forEach(this::changed);
+  void checkAll() {
+    watches.keySet().forEach(this::checkWatchesOf);
   }
 
-  /** Checks the watches of one peer. */
-  void changed(PeerKey peer) {
+  /** Checks the watches of one peer after it has started or stopped. */
+  void checkWatchesOf(PeerKey peer) {
     watches.getOrDefault(peer, Set.of()).forEach(this::check);
   }
 

@@ -127,7 +127,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return Optional.ofNullable(connectedNode);
   }
 
-  /** Uses {@code locator} to find the peers of this group. */
+  /** Uses {@code locator} to find the peers of {@code group}. */
   public void useLocator(String group, PeerLocator locator) {
     var node = RaftNode.get(system);
     node.useLocator(group, locator);
@@ -137,7 +137,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private synchronized void connect(RaftNode node) {
     if (connectedNode == null) {
       node.serve(this);
-      node.subscribe(event -> peerDeathWatch.changed());
+      node.subscribe(event -> peerDeathWatch.checkAll());
       connectedNode = node;
     }
   }
@@ -343,10 +343,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
     var uid = watch.uid();
     return uidOf(peerKey).equals(OptionalLong.of(uid))
         ? Optional.empty()
-        : Optional.of(new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasEnded(peerKey, uid)));
+        : Optional.of(new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
   }
 
-  private boolean hasEnded(PeerKey peerKey, long uid) {
+  /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */
+  private boolean hasNodeEnded(PeerKey peerKey, long uid) {
     return remoteNodeOf(peerKey.group(), peerKey.peer())
         .filter(address -> node().orElseThrow().hasEnded(address, uid))
         .isPresent();
@@ -402,7 +403,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
         throw alreadyRunning(peerKey, other);
       }
       registered = self;
-      peerDeathWatch.changed(peerKey);
+      peerDeathWatch.checkWatchesOf(peerKey);
     }
 
     @Override
@@ -410,7 +411,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
       if (registered != null) {
         peers.remove(peerKey, registered);
         leaving.remove(registered);
-        peerDeathWatch.changed(peerKey);
+        peerDeathWatch.checkWatchesOf(peerKey);
       }
     }
 

@@ -22,7 +22,7 @@ final class CachedReplies {
 
   private static final int INITIAL_CAPACITY = 4;
 
-  /** The length is a power of two. */
+  /** The length is a power of two, so that {@link #slot} can use a bit mask. */
   private Bytes[] ring = new Bytes[INITIAL_CAPACITY];
 
   private long lowest;

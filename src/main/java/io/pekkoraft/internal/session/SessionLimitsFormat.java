@@ -23,7 +23,7 @@ final class SessionLimitsFormat {
     try {
       return new SessionLimits(expireAfterMillis, maxSessions, maxTotalReplyBytes, maxInFlight);
     } catch (IllegalArgumentException ignored) {
-      // This exception is not kept as the cause, because its message reports a wrong setting,
+      // The caught exception is not kept as the cause, because its message reports a wrong setting,
       // whereas the real problem is damaged data.
       throw malformed.apply(
           String.format(

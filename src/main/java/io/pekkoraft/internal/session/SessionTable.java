@@ -27,7 +27,7 @@ public final class SessionTable {
   private static final SessionLimits INITIAL_LIMITS = new SessionLimits(1, 1, 1, 1);
 
   /** The sessions, least recently used first: each lookup moves a session to the end. */
-  private final Map<SessionId, Session> byLastHeard = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<SessionId, Session> byLastUsed = new LinkedHashMap<>(16, 0.75f, true);
 
   private SessionLimits limits;
   private long clock;
@@ -57,7 +57,7 @@ public final class SessionTable {
   }
 
   public int size() {
-    return byLastHeard.size();
+    return byLastUsed.size();
   }
 
   /** The size of all cached replies in bytes, overhead included. */
@@ -153,7 +153,7 @@ public final class SessionTable {
   /** Closes a session. Closing it again has no effect. */
   public void close(SessionId id, long timestampMillis) {
     advance(timestampMillis);
-    var session = byLastHeard.get(id);
+    var session = byLastUsed.get(id);
     if (session != null) {
       remove(session);
     }
@@ -166,9 +166,9 @@ public final class SessionTable {
   public void advance(long timestampMillis) {
     requireNotApplying();
     clock = Math.max(clock, timestampMillis);
-    while (!byLastHeard.isEmpty()
-        && clock - leastRecentlyHeard().lastHeard() >= limits.expireAfterMillis()) {
-      remove(leastRecentlyHeard());
+    while (!byLastUsed.isEmpty()
+        && clock - leastRecentlyUsed().lastUsed() >= limits.expireAfterMillis()) {
+      remove(leastRecentlyUsed());
     }
   }
 
@@ -192,11 +192,11 @@ public final class SessionTable {
 
   /** The sessions, least recently used first. */
   Collection<Session> all() {
-    return Collections.unmodifiableCollection(byLastHeard.values());
+    return Collections.unmodifiableCollection(byLastUsed.values());
   }
 
   boolean has(SessionId id) {
-    return byLastHeard.containsKey(id);
+    return byLastUsed.containsKey(id);
   }
 
   void add(Session session) {
@@ -204,7 +204,7 @@ public final class SessionTable {
       throw new IllegalStateException(
           "Session " + session.id() + " is already open. Each session needs a new id.");
     }
-    byLastHeard.put(session.id(), session);
+    byLastUsed.put(session.id(), session);
     replyBytes += session.replies().bytes();
   }
 
@@ -214,9 +214,9 @@ public final class SessionTable {
    */
   private Session touch(SessionId id, long lowestUnanswered, long timestampMillis) {
     advance(timestampMillis);
-    var session = byLastHeard.get(id);
+    var session = byLastUsed.get(id);
     if (session != null) {
-      session.setLastHeard(clock);
+      session.setLastUsed(clock);
       replyBytes -= session.replies().bytes();
       session.replies().discardBelow(lowestUnanswered);
       replyBytes += session.replies().bytes();
@@ -226,16 +226,16 @@ public final class SessionTable {
 
   private void expireExcess() {
     while (size() > limits.maxSessions() || replyBytes > limits.maxTotalReplyBytes()) {
-      remove(leastRecentlyHeard());
+      remove(leastRecentlyUsed());
     }
   }
 
-  private Session leastRecentlyHeard() {
-    return byLastHeard.values().iterator().next();
+  private Session leastRecentlyUsed() {
+    return byLastUsed.values().iterator().next();
   }
 
   private void remove(Session session) {
-    byLastHeard.remove(session.id());
+    byLastUsed.remove(session.id());
     replyBytes -= session.replies().bytes();
   }
 
@@ -271,8 +271,8 @@ public final class SessionTable {
       /** A late copy of a command whose reply the client no longer needs. */
       STALE,
       /**
-       * Not applied: the session has too many commands in flight. The client may send the command
-       * again when earlier commands have been answered.
+       * The command is not applied, because the session has too many commands in flight. The client
+       * may send the command again when earlier commands have been answered.
        */
       TOO_FAR_AHEAD,
       /**
@@ -286,11 +286,11 @@ public final class SessionTable {
   static final class Session {
     private final SessionId id;
     private final CachedReplies replies;
-    private long lastHeard;
+    private long lastUsed;
 
-    Session(SessionId id, long lastHeard, CachedReplies replies) {
+    Session(SessionId id, long lastUsed, CachedReplies replies) {
       this.id = id;
-      this.lastHeard = lastHeard;
+      this.lastUsed = lastUsed;
       this.replies = replies;
     }
 
@@ -299,16 +299,16 @@ public final class SessionTable {
     }
 
     /** The table's clock at the client's last request, in milliseconds. */
-    long lastHeard() {
-      return lastHeard;
+    long lastUsed() {
+      return lastUsed;
     }
 
     CachedReplies replies() {
       return replies;
     }
 
-    void setLastHeard(long now) {
-      lastHeard = now;
+    void setLastUsed(long now) {
+      lastUsed = now;
     }
   }
 }

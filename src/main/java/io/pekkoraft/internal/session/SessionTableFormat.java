@@ -18,7 +18,7 @@ import java.util.Locale;
  * <pre>
  *   table    version:1 clock:8 limits session-count:4 session*
  *   limits   expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
- *   session  id:8 last-heard:8 lowest-unanswered:8 reply-count:4 reply*
+ *   session  id:8 last-used:8 lowest-unanswered:8 reply-count:4 reply*
  *   reply    offset:4 size:4 byte*
  * </pre>
  */
@@ -52,7 +52,7 @@ final class SessionTableFormat {
 
   private static void write(Session session, ByteBuffer out) {
     var replies = session.replies();
-    out.putLong(session.id().value()).putLong(session.lastHeard());
+    out.putLong(session.id().value()).putLong(session.lastUsed());
     out.putLong(replies.lowest()).putInt(replies.count());
     for (var sequence = replies.lowest(); sequence <= replies.highest(); sequence++) {
       var reply = replies.reply(sequence);
@@ -90,19 +90,19 @@ final class SessionTableFormat {
         "has an invalid number of sessions: %s (the limit is %s)",
         count,
         limits.maxSessions());
-    var lastHeard = 0L;
+    var lastUsed = 0L;
     for (var i = 0; i < count; i++) {
       var session = readSession(in);
       check(!sessions.has(session.id()), "contains session %s twice", session.id());
       check(
-          session.lastHeard() >= lastHeard && session.lastHeard() <= clock,
+          session.lastUsed() >= lastUsed && session.lastUsed() <= clock,
           "has session %s out of order: it was last used at %s ms, the previous session at %s ms,"
               + " and the table's clock is at %s ms",
           session.id(),
-          session.lastHeard(),
-          lastHeard,
+          session.lastUsed(),
+          lastUsed,
           clock);
-      lastHeard = session.lastHeard();
+      lastUsed = session.lastUsed();
       sessions.add(session);
     }
     check(
@@ -116,7 +116,7 @@ final class SessionTableFormat {
 
   private static Session readSession(ByteBuffer in) {
     var id = SessionId.of(in.getLong());
-    var lastHeard = in.getLong();
+    var lastUsed = in.getLong();
     var lowest = in.getLong();
     check(
         lowest >= 1 && lowest < Long.MAX_VALUE,
@@ -139,7 +139,7 @@ final class SessionTableFormat {
       replies.put(lowest + offset, readReply(in));
       minOffset = offset + 1;
     }
-    return new Session(id, lastHeard, replies);
+    return new Session(id, lastUsed, replies);
   }
 
   private static Bytes readReply(ByteBuffer in) {

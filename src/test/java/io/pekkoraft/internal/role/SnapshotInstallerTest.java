@@ -61,7 +61,7 @@ class SnapshotInstallerTest {
     return new InstallSnapshotReply(P1, Term.of(2), ack, incarnationOf(P1));
   }
 
-  private static InstallSnapshotReply chunkTakenReply(long written) {
+  private static InstallSnapshotReply acceptedReply(long written) {
     return reply(ack(transfer(1), written, Decision.ACCEPTED));
   }
 
@@ -116,7 +116,7 @@ class SnapshotInstallerTest {
       var open = follower.snapshotWrites(Open.class).get(0);
       assertThat(open.meta()).isEqualTo(META);
       follower.receives(new Opened(open.attempt(), 3));
-      follower.sends(P2, chunkTakenReply(3));
+      follower.sends(P2, acceptedReply(3));
     }
 
     @Test

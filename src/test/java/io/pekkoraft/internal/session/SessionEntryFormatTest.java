@@ -73,6 +73,8 @@ class SessionEntryFormatTest {
     var entry = golden.entry().toLogEntry(TERM);
     var bytes = entry.payload().array();
     var isCommand = entry.kind() == LogEntry.Kind.SESSION_COMMAND;
+    // The command (2 bytes here) has no length field, so the format can't detect that the command
+    // is too short or too long.
     for (var length = 0; length < bytes.length - (isCommand ? 2 : 0); length++) {
       assertRejected(entry.kind(), Arrays.copyOf(bytes, length), "truncated");
     }

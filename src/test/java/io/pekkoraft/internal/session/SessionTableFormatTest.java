@@ -26,7 +26,7 @@ class SessionTableFormatTest {
   private static final int FIRST_SESSION = 37;
 
   // Offsets in a session, which begins with its id.
-  private static final int LAST_HEARD = 8;
+  private static final int LAST_USED = 8;
   private static final int LOWEST_UNANSWERED = 16;
   private static final int REPLY_COUNT = 24;
   private static final int REPLIES = 28;
@@ -50,7 +50,7 @@ class SessionTableFormatTest {
             .putInt(16)
             .putInt(2) // sessions
             .putLong(4) // id
-            .putLong(20) // last heard
+            .putLong(20) // last used
             .putLong(1) // lowest unanswered
             .putInt(0) // replies
             .putLong(3)
@@ -112,8 +112,8 @@ class SessionTableFormatTest {
         "has 130 bytes of replies, more than its limit of 129.");
     assertRejected(withLong(FIRST_SESSION, 0), "must be at least 1");
     assertRejected(withLong(FIRST_SESSION, 3), "contains session 3 twice.");
-    assertRejected(withLong(FIRST_SESSION + LAST_HEARD, 41), "out of order");
-    assertRejected(withLong(SECOND_SESSION + LAST_HEARD, 19), "out of order");
+    assertRejected(withLong(FIRST_SESSION + LAST_USED, 41), "out of order");
+    assertRejected(withLong(SECOND_SESSION + LAST_USED, 19), "out of order");
     assertRejected(
         withLong(FIRST_SESSION + LOWEST_UNANSWERED, 0), "lowest unanswered sequence number: 0");
     assertRejected(withLong(SECOND_SESSION + LOWEST_UNANSWERED, Long.MAX_VALUE - 2), "overflows");

@@ -81,7 +81,7 @@ class SessionTableTest {
 
   @Test
   @DisplayName(
-      "a late copy for an expired session is refused, even if its client has opened another one")
+      "a command of an expired session is refused, even if its client has opened a new session")
   void staysExpired() {
     var a = open(1, 0);
     send(a, 1, 1, 500);

@@ -50,7 +50,7 @@ final class UnreliableClients {
   private static final class SessionModel {
     final TreeMap<Long, Bytes> replies = new TreeMap<>();
     long lowest = 1;
-    long lastHeard;
+    long lastUsed;
     long lastRequest;
 
     long bytes() {
@@ -153,7 +153,7 @@ final class UnreliableClients {
     secondTable.open(id, limits, timestampMillis);
     expireInModel(timestampMillis);
     model.put(id, new SessionModel());
-    heardFromInModel(id);
+    touchInModel(id);
     expireExcessInModel();
     return id;
   }
@@ -198,7 +198,7 @@ final class UnreliableClients {
     if (session == null) {
       return SessionDecision.Kind.EXPIRED;
     }
-    heardFromInModel(number.session());
+    touchInModel(number.session());
     session.lowest = Math.max(session.lowest, number.lowestUnanswered());
     if (number.sequence() < session.lowest) {
       return SessionDecision.Kind.STALE;
@@ -215,11 +215,11 @@ final class UnreliableClients {
     modelClock = Math.max(modelClock, timestampMillis);
     model
         .values()
-        .removeIf(session -> modelClock - session.lastHeard >= limits.expireAfterMillis());
+        .removeIf(session -> modelClock - session.lastUsed >= limits.expireAfterMillis());
   }
 
-  private void heardFromInModel(SessionId id) {
-    model.get(id).lastHeard = modelClock;
+  private void touchInModel(SessionId id) {
+    model.get(id).lastUsed = modelClock;
     model.get(id).lastRequest = ++requestCount;
   }
 
@@ -227,11 +227,11 @@ final class UnreliableClients {
     while (model.size() > limits.maxSessions()
         || model.values().stream().mapToLong(SessionModel::bytes).sum()
             > limits.maxTotalReplyBytes()) {
-      var leastRecentlyHeard =
+      var leastRecentlyUsed =
           model.values().stream()
               .min(Comparator.comparingLong(session -> session.lastRequest))
               .orElseThrow();
-      model.values().remove(leastRecentlyHeard);
+      model.values().remove(leastRecentlyUsed);
     }
   }
 
