@@ -21,7 +21,8 @@ class SnapshotPolicyTest {
           .withMinEntries(10)
           .withKeepEntries(50);
 
-  @ParameterizedTest(name = "{0} entries, {1} bytes, last snapshot {2} bytes, must free memory {3}: {4}")
+  @ParameterizedTest(
+      name = "{0} entries, {1} bytes, last snapshot {2} bytes, must free memory {3}: {4}")
   @DisplayName(
       "§7 applied entries, the last snapshot's size and the need to free memory decide when the"
           + " next snapshot is due")

@@ -136,7 +136,10 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
         journal
             .out()
             .println(
-                peer.name() + " is the only peer of the new group " + forceNewGroup(system, peer) + ".");
+                peer.name()
+                    + " is the only peer of the new group "
+                    + forceNewGroup(system, peer)
+                    + ".");
       }
     } catch (CompletionException e) {
       var reason =

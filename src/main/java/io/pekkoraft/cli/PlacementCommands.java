@@ -99,7 +99,8 @@ final class PlacementCommands {
    *
    * @param countLeft counts the replicas that are left to move
    */
-  private static JsonNode awaitMoves(CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> countLeft)
+  private static JsonNode awaitMoves(
+      CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> countLeft)
       throws InterruptedException {
     var bar = new ProgressBar(ctl);
     var placement = first;

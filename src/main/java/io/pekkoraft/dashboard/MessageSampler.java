@@ -24,10 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Samples the messages that the peers of a group send, and counts all of them. Between two calls
- * of {@link #takeSamples}, it keeps the first few messages of each kind. The sampler also records
- * the latency of each batch of entries, from the start of its replication until the leader has
- * applied it. Thread-safe; its memory usage is bounded.
+ * Samples the messages that the peers of a group send, and counts all of them. Between two calls of
+ * {@link #takeSamples}, it keeps the first few messages of each kind. The sampler also records the
+ * latency of each batch of entries, from the start of its replication until the leader has applied
+ * it. Thread-safe; its memory usage is bounded.
  */
 final class MessageSampler implements MessageListeners.Listener {
   private static final int MAX_LATENCIES = 1024;

@@ -104,7 +104,8 @@ public final class NodeProcess {
     return ArteryTls.configure(config);
   }
 
-  private static Config systemPropertiesAndConfigFile(NodeArguments arguments) throws StartupException {
+  private static Config systemPropertiesAndConfigFile(NodeArguments arguments)
+      throws StartupException {
     if (arguments.config().isEmpty()) {
       return ConfigFactory.defaultOverrides();
     }

@@ -161,7 +161,8 @@ final class NodesRoute extends AdminDirectives {
         .orElseGet(() -> CompletableFuture.completedStage(json));
   }
 
-  private CompletionStage<ObjectNode> putRunningNodeFields(ObjectNode json, String id, TicketOfficeNode node) {
+  private CompletionStage<ObjectNode> putRunningNodeFields(
+      ObjectNode json, String id, TicketOfficeNode node) {
     return node.peers(STATUS_TIMEOUT)
         .thenApply(
             peers -> {

@@ -83,7 +83,8 @@ public final class EntitiesRoute extends AdminDirectives {
                     extractRequest(
                         request ->
                             completeWithFuture(
-                                runAndRespond(() -> action.apply(JsonBody.ofAnySize(request, FIELDS)))))));
+                                runAndRespond(
+                                    () -> action.apply(JsonBody.ofAnySize(request, FIELDS)))))));
   }
 
   /**

@@ -74,7 +74,8 @@ public final class PlacementRoute extends AdminDirectives {
                     extractRequest(
                         request -> {
                           var node = JsonBody.of(request, "node").text("node");
-                          return completeWithFuture(runAndReturnPlacement(admin -> action.run(admin, node)));
+                          return completeWithFuture(
+                              runAndReturnPlacement(admin -> action.run(admin, node)));
                         })));
   }
 

@@ -21,9 +21,9 @@ import org.apache.pekko.util.ByteString;
 /**
  * Reads the whole body of a request into memory for the inner route, and rejects bodies that are
  * too large. An oversized body is usually read and discarded before the response is sent, because
- * some clients report a broken connection if the response arrives while they are still sending.
- * The response is sent earlier if the body exceeds {@link #MAX_READ_FACTOR} times the limit, or if
- * the client has announced an oversized body and waits for {@code 100 Continue}.
+ * some clients report a broken connection if the response arrives while they are still sending. The
+ * response is sent earlier if the body exceeds {@link #MAX_READ_FACTOR} times the limit, or if the
+ * client has announced an oversized body and waits for {@code 100 Continue}.
  */
 final class RequestBodyLimit extends AllDirectives {
   /** An oversized body is read and discarded only up to this multiple of {@code maxBytes}. */

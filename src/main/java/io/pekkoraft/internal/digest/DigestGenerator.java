@@ -14,9 +14,9 @@ import java.util.Map;
 
 /**
  * A Jackson generator that computes a digest of the written values instead of producing output. The
- * digest does not depend on the order of an array's elements or an object's fields, because
- * Jackson writes sets as arrays and maps as objects. Two lists that differ only in their order
- * therefore also have equal digests.
+ * digest does not depend on the order of an array's elements or an object's fields, because Jackson
+ * writes sets as arrays and maps as objects. Two lists that differ only in their order therefore
+ * also have equal digests.
  *
  * <p>A field of a bean or a record that is null, false, zero or empty counts as absent: during a
  * rolling upgrade, peers with the old version lack the fields that the new version has added, and

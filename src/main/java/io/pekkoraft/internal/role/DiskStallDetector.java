@@ -6,9 +6,8 @@ import io.pekkoraft.internal.protocol.SelfMessage;
 import java.time.Duration;
 
 /**
- * Detects that the peer's own disk is stalled: a write has taken longer than {@code
- * disk-timeout}. The timer is not restarted for each write, because most writes end long
- * before it expires.
+ * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeout}.
+ * The timer is not restarted for each write, because most writes end long before it expires.
  */
 final class DiskStallDetector {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();

@@ -185,8 +185,8 @@ final class LeaderSnapshots {
 
   /**
    * The last index of each snapshot that a follower is receiving. The follower needs the entries
-   * after that index. A follower that has been silent for {@code resend-after-heartbeats} heartbeats
-   * does not count, because it may never return.
+   * after that index. A follower that has been silent for {@code resend-after-heartbeats}
+   * heartbeats does not count, because it may never return.
    */
   Collection<LogIndex> beingReceived() {
     return senders.values().stream()

@@ -343,7 +343,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     var uid = watch.uid();
     return uidOf(peerKey).equals(OptionalLong.of(uid))
         ? Optional.empty()
-        : Optional.of(new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
+        : Optional.of(
+            new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
   }
 
   /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */

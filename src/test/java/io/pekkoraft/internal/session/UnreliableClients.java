@@ -213,9 +213,7 @@ final class UnreliableClients {
 
   private void expireInModel(long timestampMillis) {
     modelClock = Math.max(modelClock, timestampMillis);
-    model
-        .values()
-        .removeIf(session -> modelClock - session.lastUsed >= limits.expireAfterMillis());
+    model.values().removeIf(session -> modelClock - session.lastUsed >= limits.expireAfterMillis());
   }
 
   private void touchInModel(SessionId id) {
