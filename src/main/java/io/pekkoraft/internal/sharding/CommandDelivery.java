@@ -35,12 +35,12 @@ public record CommandDelivery(
     WAITS_FOR_LEADER,
     /** The command has had no effect, and waits for earlier commands. */
     WAITS_FOR_EARLIER,
-    /** The command was sent to another node or handled, and may take effect. */
+    /** The command was sent to another node or decided, and may take effect. */
     STARTED,
-    /** The command timed out while no leader was known, and must not be handled any more. */
+    /** The command timed out while no leader was known, and must not be started any more. */
     CANCELLED_WAITING_FOR_LEADER,
     /**
-     * The command timed out while it waited for earlier commands, and must not be handled any more.
+     * The command timed out while it waited for earlier commands, and must not be started any more.
      */
     CANCELLED_WAITING_FOR_EARLIER;
 
@@ -99,7 +99,7 @@ public record CommandDelivery(
   }
 
   /**
-   * Marks the command as started. Must be called before the command is handled or sent.
+   * Marks the command as started. Must be called before the command is decided or sent.
    *
    * @return false when the command was cancelled and must be dropped
    */

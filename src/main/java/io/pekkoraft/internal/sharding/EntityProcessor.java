@@ -57,7 +57,10 @@ final class EntityProcessor<Command, Event, State> {
   /** Commands that are not decided yet. */
   private final Deque<CommandDelivery> waiting = new ArrayDeque<>();
 
-  /** Present from {@link #stopDeciding} until the next {@link #deliver}. */
+  /**
+   * Returns a command to its sender after this node has lost the leadership. It is present from
+   * {@link #stopDeciding} until the next {@link #deliver}.
+   */
   private Optional<Consumer<CommandDelivery>> returnToSender = Optional.empty();
 
   /**
@@ -150,7 +153,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /** Returns whether the processor is idle and has had no command since the last call. */
-  boolean isUnusedSinceLastCheck() {
+  boolean checkUnusedAndReset() {
     var unused = isIdle() && !usedSinceCheck;
     usedSinceCheck = false;
     return unused;

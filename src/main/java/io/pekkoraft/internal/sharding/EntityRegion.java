@@ -92,14 +92,14 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * This node has lost the leadership of a group, and the group's processor has returned its
    * waiting commands to the regions that sent them.
    *
-   * @param busy entities whose commands were handled here and are not answered yet; later commands
+   * @param busy entities whose commands were decided here and are not answered yet; later commands
    *     must not overtake them
    */
   record CommandsReturned(int group, Set<String> busy) implements Message {}
 
   /**
-   * The entity is no longer busy: all commands that it handled on this node before the leader
-   * change are answered or returned.
+   * The entity is no longer busy: all its commands that were decided on this node before the leader
+   * change are answered or returned to their senders.
    */
   record Released(int group, String entityId) implements Message {}
 
@@ -211,6 +211,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   private Behavior<Message> onRoute(Route route) {
     var delivery = route.delivery();
+    // A command that the group's processor has returned keeps its number, and so its place in the
+    // order of arrival.
     if (delivery.arrivalNumber() == 0) {
       delivery = delivery.withArrivalNumber(++lastArrivalNumber);
     }

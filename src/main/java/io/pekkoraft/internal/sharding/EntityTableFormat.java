@@ -14,12 +14,12 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Writes and reads snapshots of all entities of a group. Below, {@code version:8} is a field of 8
+ * Writes and reads snapshots of all entities of a group. Below, {@code size:4} is a field of 4
  * bytes, and {@code event*} is any number of events. An id and a reason are UTF-8 text.
  *
  * <pre>
  *   snapshot  := group-count:4 entity-count:4 entity* set-aside-count:4 set-aside*
- *   entity    := version:8 writer-epoch:8 id state event-count:4 event*
+ *   entity    := write-count:8 writer-epoch:8 id state event-count:4 event*
  *   set-aside := id reason
  *   id, reason, state, event := size:4 byte*
  * </pre>

@@ -37,7 +37,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands of a group's entities on the node that leads the group. It keeps an {@link
+ * Decides the commands of a group's entities on the node that leads the group. It keeps an {@link
  * EntityProcessor} for each active entity, and proposes their writes in batches.
  *
  * <p>For a short time, two nodes may both believe that they lead the group. This is safe, because
@@ -74,7 +74,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   /**
    * The peer of this node no longer leads the group.
    *
-   * @param region receives the commands of this node that were not handled
+   * @param region receives the commands from this node that have had no effect, to send them again
    */
   record LeadershipLost(int group, ActorRef<EntityRegion.Message> region) implements Message {}
 
@@ -213,7 +213,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   /** Removes processors that had no command since the last call. */
   private Behavior<Message> onPassivateIdle() {
-    processors.values().removeIf(EntityProcessor::isUnusedSinceLastCheck);
+    processors.values().removeIf(EntityProcessor::checkUnusedAndReset);
     if (processors.isEmpty()) {
       timers.cancel(PASSIVATE_IDLE);
     }

@@ -149,7 +149,7 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName("a processor that gets commands after a leader change accepts them again")
+  @DisplayName("after a loss of leadership, a newly delivered command is decided, not returned")
   void decidesAgainAfterLeaderChange() {
     var returned = new ArrayList<CommandDelivery>();
     processor.stopDeciding(returned::add);
@@ -200,9 +200,9 @@ class EntityProcessorTest {
     group.answerNext();
     group.answerNext(); // Both processors have seen the empty state.
     deposit(processor, 2);
-    group.answerNext(); // The first event of this processor.
+    group.answerNext(); // Commits the first write of this processor.
     assertThat(group.answerNext())
-        .isInstanceOf(Mismatch.class); // The event of the other processor.
+        .isInstanceOf(Mismatch.class); // The other processor's write is now outdated.
     group.answerAll();
     assertThat(repliedBalances())
         .containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
@@ -376,7 +376,7 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName("a command that was cancelled at its timeout is never handled")
+  @DisplayName("a command that was cancelled at its timeout is never decided")
   void cancelled() {
     deposit(processor, 1);
     var late = delivery(new Deposit(2, replies.getRef()), Duration.ofSeconds(5));
@@ -388,7 +388,7 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName("a handled command can't be cancelled: its outcome is unknown")
+  @DisplayName("a decided command can't be cancelled: its outcome is unknown")
   void cancelledTooLate() {
     var late = delivery(new Deposit(2, replies.getRef()), Duration.ofSeconds(5));
     processor.deliver(late);

@@ -328,8 +328,9 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "a command that can't be sent to a node that was just lost is not overtaken by later ones")
-  void nodeLostWhileSending() throws Exception {
+      "a command that can't be sent because the leader has just become unreachable is not"
+          + " overtaken by later ones")
+  void nodeUnreachableWhileSending() throws Exception {
     learnLeader(1, R2);
     route("c0", Duration.ofSeconds(20));
     router.next().handled();

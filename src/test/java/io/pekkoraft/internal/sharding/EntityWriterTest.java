@@ -89,8 +89,7 @@ class EntityWriterTest {
 
   @Test
   @DisplayName(
-      "events that were loaded with the entity count when the writer compares events with the"
-          + " state")
+      "a large state is written at once if the events that were loaded already exceed its size")
   void loadedEvents() {
     var events = List.of(new byte[3_000]);
     writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));

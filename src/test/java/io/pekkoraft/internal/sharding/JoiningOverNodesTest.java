@@ -41,7 +41,7 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName(
-      "a stopped node can rejoin while another one is lost, and the lost one can rejoin later")
+      "of two crashed nodes, one can rejoin while the other is away, and the other one later")
   void rejoins() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
@@ -62,7 +62,7 @@ class JoiningOverNodesTest {
   }
 
   @Test
-  @DisplayName("a restarted node starts its peers even if the oldest node was lost meanwhile")
+  @DisplayName("a restarted node starts its peers even if the oldest node has crashed meanwhile")
   void coordinatorLost() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
@@ -76,7 +76,7 @@ class JoiningOverNodesTest {
   }
 
   @Test
-  @DisplayName("a node with the disk of a lost node can join under another address")
+  @DisplayName("a node with the disk of a crashed node can join under another address")
   void otherAddress() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
