@@ -173,7 +173,7 @@ public final class SimulatedEntities {
      * Whether this command must take effect before {@code other}: it was answered before {@code
      * other} was sent, or the same node sent it first and neither command is large. A read is
      * exempt from the second rule if the outcome of {@code other} is unknown, because the read may
-     * be decided again and then see that command.
+     * be decided again and then see the change that {@code other} made.
      */
     private boolean mustPrecede(Request other) {
       var isInOrder =
@@ -351,8 +351,7 @@ public final class SimulatedEntities {
   private void chaos() {
     sendRequests(cluster.time().plus(CHAOS_DURATION));
     // Chaos.run proposes commands of its own. InitGroupCount is used for them, because it affects
-    // no
-    // entity.
+    // no entity.
     Chaos.run(cluster, CHAOS_DURATION, number -> new InitGroupCount(number + 1));
     if (!cluster.isLost()) {
       cluster.recover();

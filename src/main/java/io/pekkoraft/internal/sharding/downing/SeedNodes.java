@@ -56,6 +56,7 @@ public final class SeedNodes {
         .scheduleOnce(
             pause,
             () -> {
+              // Pekko reports the status Removed for a node that has not joined yet.
               if (cluster.selfMember().status() == MemberStatus.removed()) {
                 cluster.manager().tell(new JoinSeedNodes(seeds));
                 if (pause.compareTo(MAX_PAUSE) < 0) {
@@ -77,7 +78,7 @@ public final class SeedNodes {
               + replicas
               + " nodes are expected (pekko-raft.sharding.replicas). After a restart, this node"
               + " would form a cluster of its own and never find the others. List the first nodes"
-              + " of the cluster there, in the same order on each node.");
+              + " of the cluster in pekko.cluster.seed-nodes, in the same order on each node.");
     }
   }
 }

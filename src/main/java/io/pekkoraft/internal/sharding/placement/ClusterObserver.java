@@ -38,8 +38,9 @@ final class ClusterObserver {
   private final Map<Integer, Long> awaySince = new HashMap<>();
 
   /**
-   * The name of the cluster member that has each store, by the store's number. A drained store
-   * keeps its last name, so that a restart of its node can be detected.
+   * The name of the cluster member that has each store, by the store's number. The entry of a
+   * drained store is no longer updated: a different member name then shows that the store's node
+   * has restarted.
    */
   private final Map<Integer, String> memberByStore = new HashMap<>();
 

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 
 /**
  * Decides on which stores replicas are created, and which ones are moved. Unless its store is lost,
- * a replica is moved only while all stores of its group are available.
+ * a replica is moved only while all stores of its group are present.
  */
 final class MovePlanner {
   /** The order of the stores in a group, so that the same table always leads to the same moves. */
@@ -54,7 +54,7 @@ final class MovePlanner {
   private static final class StoreLoad {
     private final int number;
     private final Store store;
-    private final boolean isAvailable;
+    private final boolean isPresent;
     private final SortedSet<String> groups = new TreeSet<>();
     private final Map<String, Integer> replicasByType = new HashMap<>();
 
@@ -70,14 +70,14 @@ final class MovePlanner {
     /** The number of further moves from or to this store that the rate limit allows now. */
     private int allowedMoves = Integer.MAX_VALUE;
 
-    private StoreLoad(int number, Store store, boolean isAvailable) {
+    private StoreLoad(int number, Store store, boolean isPresent) {
       this.number = number;
       this.store = store;
-      this.isAvailable = isAvailable;
+      this.isPresent = isPresent;
     }
 
     private boolean canReceive() {
-      return isAvailable && store.state() == StoreState.UP;
+      return isPresent && store.state() == StoreState.UP;
     }
 
     private int replicasOf(String type) {
@@ -108,15 +108,15 @@ final class MovePlanner {
   }
 
   /**
-   * @param available the stores whose nodes are running and reachable
+   * @param present the numbers of the stores that are present
    * @param movesPerStore the maximum number of concurrent moves from or to one store
    */
-  MovePlanner(PlacementTable table, Set<Integer> available, int movesPerStore) {
+  MovePlanner(PlacementTable table, Set<Integer> present, int movesPerStore) {
     table
         .stores()
         .forEach(
             (number, store) ->
-                stores.put(number, new StoreLoad(number, store, available.contains(number))));
+                stores.put(number, new StoreLoad(number, store, present.contains(number))));
     table
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, stores.get(number))));
@@ -252,7 +252,7 @@ final class MovePlanner {
     return !excludedGroups.contains(group)
         && (from.store.state().isLost()
             || !leaderless.contains(group)
-                && members.get(group).stream().allMatch(store -> store.isAvailable));
+                && members.get(group).stream().allMatch(store -> store.isPresent));
   }
 
   private static Move move(String group, StoreLoad from, StoreLoad to) {

@@ -93,7 +93,7 @@ final class MoveRateLimiter {
   /**
    * Starts the next interval of a store. Moves begin only in planning rounds, so most of them begin
    * a little late. If a move is less than one interval late, the next interval starts when the move
-   * was due. Otherwise these delays would add up and lower the rate.
+   * was due. Without this rule, the delays would add up and lower the rate.
    */
   private void startInterval(int store, long now) {
     var dueAt = nextMoveAt.getOrDefault(store, now);

@@ -202,7 +202,7 @@ final class OwnStore {
    *
    * @param ended called on any thread when an attempt to delete a peer has ended
    */
-  void deleteRemovedPeers(Consumer<Removal> ended) {
+  void deleteRemovedPeers(Consumer<DeletionResult> ended) {
     var removed = new ArrayList<RemovedPeer>();
     saved.ifPresent(last -> last.removed().forEach(name -> removed.add(RemovedPeer.parse(name))));
     removed.removeIf(peer -> !isTypeStarted(peer.group()));
@@ -214,7 +214,7 @@ final class OwnStore {
         deleted.whenComplete(
             (isDeleted, failure) ->
                 ended.accept(
-                    new Removal(
+                    new DeletionResult(
                         peer,
                         failure == null && isDeleted,
                         Optional.ofNullable(failure).map(Causes::unwrapped))));
@@ -228,13 +228,13 @@ final class OwnStore {
    * @param isDeleted false after a failure, and while the group has not confirmed that it has
    *     removed the peer
    */
-  record Removal(RemovedPeer peer, boolean isDeleted, Optional<Throwable> failure) {}
+  record DeletionResult(RemovedPeer peer, boolean isDeleted, Optional<Throwable> failure) {}
 
-  void removalEnded(Removal removal) {
-    deletions.remove(removal.peer());
-    if (removal.isDeleted()) {
+  void deletionEnded(DeletionResult result) {
+    deletions.remove(result.peer());
+    if (result.isDeleted()) {
       var remaining = new TreeSet<>(saved.orElseThrow().removed());
-      remaining.remove(removal.peer().toString());
+      remaining.remove(result.peer().toString());
       save(new Saved(saved.get().table(), remaining));
     }
   }

@@ -61,7 +61,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
    * The number of ticks for which a node waits for members that are reachable but have not told
    * which store they have.
    */
-  private static final int MAX_TICKS_WITHOUT_GREETING = 3;
+  private static final int MAX_TICKS_WITHOUT_HELLO = 3;
 
   private final Setup setup;
   private final PlacementView placementView;
@@ -71,7 +71,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private final ThrottledLog throttledLog;
 
   /** For each peer that was moved away, why the last attempt to delete it failed. */
-  private final Map<RemovedPeer, Throwable> removalFailures = new LinkedHashMap<>();
+  private final Map<RemovedPeer, Throwable> deletionFailures = new LinkedHashMap<>();
 
   /** The groups whose leaders are on this node. */
   private final SortedSet<String> ledGroups = new TreeSet<>();
@@ -117,7 +117,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   private record PeerHasFailed(PeerFailed event) implements Message {}
 
-  private record RemovalEnded(OwnStore.Removal removal) implements Message {}
+  private record DeletionEnded(OwnStore.DeletionResult result) implements Message {}
 
   private PlacementActor(
       ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
@@ -169,7 +169,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
         .onMessage(GetReport.class, this::onGetReport)
         .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
         .onMessage(PeerHasFailed.class, failed -> setLeadership(failed.event().group(), false))
-        .onMessage(RemovalEnded.class, this::onRemovalEnded)
+        .onMessage(DeletionEnded.class, this::onDeletionEnded)
         .build();
   }
 
@@ -182,7 +182,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
         Topic.NOT_UP, ticksUp == 0 ? Optional.of(describeNotUp()) : Optional.empty());
     throttledLog.warnIfLasting(
         Topic.REMOVED_PEERS,
-        removalFailures.entrySet().stream()
+        deletionFailures.entrySet().stream()
             .findFirst()
             .map(
                 failed ->
@@ -200,7 +200,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
         .forEach(this::sendHello);
     var me = getContext().getSelf();
     if (ownInfo.open()) {
-      setup.ownStore().get().deleteRemovedPeers(removal -> me.tell(new RemovalEnded(removal)));
+      setup.ownStore().get().deleteRemovedPeers(result -> me.tell(new DeletionEnded(result)));
     }
     return reconcile();
   }
@@ -255,8 +255,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private Behavior<Message> onHello(Hello hello) {
     directory = directory.with(hello.sender());
     // Only a node that may use its store sends its table. A node without a usable store may have
-    // the table
-    // of another cluster, or a table from before the stores were emptied or restored.
+    // the table of another cluster, or a table from before the stores were emptied or restored.
     var newer =
         table
             .filter(known -> ownInfo.store().isPresent())
@@ -304,7 +303,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   // The store.
 
   private void checkStore() {
-    var waitsForSilentMembers = ticksUp <= MAX_TICKS_WITHOUT_GREETING;
+    var waitsForSilentMembers = ticksUp <= MAX_TICKS_WITHOUT_HELLO;
     var decision = new StoreCheck(ownInfo).decide(directory, waitsForSilentMembers);
     if (decision instanceof Decision.Refuse refuse) {
       refuseStore(refuse.reason());
@@ -452,15 +451,15 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     return CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent();
   }
 
-  private Behavior<Message> onRemovalEnded(RemovalEnded ended) {
-    var removal = ended.removal();
-    removal
+  private Behavior<Message> onDeletionEnded(DeletionEnded ended) {
+    var result = ended.result();
+    result
         .failure()
         .ifPresentOrElse(
-            reason -> removalFailures.put(removal.peer(), reason),
-            () -> removalFailures.remove(removal.peer()));
+            reason -> deletionFailures.put(result.peer(), reason),
+            () -> deletionFailures.remove(result.peer()));
     try {
-      setup.ownStore().get().removalEnded(removal);
+      setup.ownStore().get().deletionEnded(result);
     } catch (UncheckedIOException e) { // The deletion is repeated at the next tick.
       throttledLog.log(
           Topic.STORE_STATE,

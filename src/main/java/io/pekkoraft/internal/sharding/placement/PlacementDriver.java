@@ -38,8 +38,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * The time between two planning rounds while replicas move. Frequent rounds with few moves each
-   * delay requests less than many moves that begin together. Otherwise there is one round per tick.
+   * The time between two planning rounds while replicas move; at other times there is one round per
+   * tick. With frequent rounds, fewer moves begin together, so requests are delayed less.
    */
   private static final Duration ROUND_INTERVAL = TICK_INTERVAL.dividedBy(2);
 
@@ -115,11 +115,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       implements Message {}
 
   /**
-   * @param next the result of the step; null if it failed
+   * @param result the result of the step; null if it failed
    * @param failure why the step failed; null if it succeeded. A failed step is retried
    */
   private record MoveStepEnded(
-      Move move, ReplicaMove.@Nullable StepResult next, @Nullable Throwable failure)
+      Move move, ReplicaMove.@Nullable StepResult result, @Nullable Throwable failure)
       implements Message {}
 
   private record TransferEnded(Transfer transfer, boolean hasSucceeded) implements Message {}
@@ -287,8 +287,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         .forEach(store -> rateLimiter.storeAdded(store, now));
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
-      endedMoves.remove(
-          move); // A cancelled move may be planned again before it has left the table.
+      // A cancelled move may be planned again before it has left the table.
+      endedMoves.remove(move);
       rateLimiter.moveBegan(move, now);
       announcements.recordMove(move, now);
     }
@@ -359,7 +359,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
    * Whether to refuse a node that has the data of another cluster. The driver refuses a node by
    * sending it this cluster's table, which makes the node stop its peers.
    *
-   * <p>If both nodes run a driver, only the node that joined the cluster later may be refused.
+   * <p>If the other node also runs a driver, only the node that joined later may be refused.
    * Otherwise a single node with another cluster's data could stop all nodes. So an older node is
    * refused only after {@link #REFUSE_OLDER_NODE_AFTER}: if the older node ran a driver, that
    * driver would have refused this node by then.
@@ -392,7 +392,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       getContext()
           .pipeToSelf(
               new ReplicaMove(setup.groups(), move, isLost).step(),
-              (next, failure) -> new MoveStepEnded(move, next, failure));
+              (result, failure) -> new MoveStepEnded(move, result, failure));
     }
   }
 
@@ -410,10 +410,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
               move.to(),
               Causes.unwrapped(ended.failure()).toString());
     } else if (table.orElseThrow().moves().contains(move)) {
-      if (ended.next() == ReplicaMove.StepResult.CONTINUE) {
+      if (ended.result() == ReplicaMove.StepResult.CONTINUE) {
         continueMove(move);
-      } else if (ended.next() != ReplicaMove.StepResult.WAIT) {
-        endedMoves.put(move, ended.next());
+      } else if (ended.result() != ReplicaMove.StepResult.WAIT) {
+        endedMoves.put(move, ended.result());
       }
     }
     return this;

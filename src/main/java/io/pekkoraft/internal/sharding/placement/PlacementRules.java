@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /**
  * Computes the next placement table from the observed state of the cluster: which stores the table
  * contains, and which replicas are to be moved. A store is <em>present</em> while its node is
- * running and reachable, and <em>away</em> otherwise.
+ * up, has opened the store and has reported recently. Otherwise the store is <em>away</em>.
  *
  * @param lostAfter how long a store may be away before its replicas are recreated on other stores
  * @param movesPerStore the maximum number of concurrent moves from or to one store
@@ -25,7 +25,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
    * The state of the cluster, as the placement driver observes it.
    *
-   * @param stores the stores of the nodes that are running and reachable
+   * @param stores the stores that are present
    * @param types the entity types that the nodes have started
    * @param away for how long each other store of the table has been away, by its number
    * @param departed the stores whose nodes have left the cluster, and the drained stores whose
@@ -65,12 +65,12 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     var next = withPresentStores(table, observation.stores());
     next = withLostStores(next, observation.away());
     next = withoutDeparted(next, observation.departed());
-    var available = storeNumbers(next, observation.stores());
-    next = withTypes(next, observation.types(), available);
+    var present = storeNumbers(next, observation.stores());
+    next = withTypes(next, observation.types(), present);
     return next.paused()
         ? next
         : next.withMoves(
-            new MovePlanner(next, available, movesPerStore)
+            new MovePlanner(next, present, movesPerStore)
                 .withLeaders(observation.leaders(), observation.types().keySet())
                 .next(limits));
   }
@@ -85,23 +85,23 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
    * Whether nothing has to be moved.
    *
-   * @param present the ids of the stores that are present, even if they are not in the table yet
+   * @param presentIds the ids of the stores that are present, even if they are not in the table yet
    * @param leaders the number of the store that leads each group, if the group has a leader
    */
   static boolean isBalanced(
-      PlacementTable table, Set<String> present, Map<String, Integer> leaders) {
-    var available =
-        present.stream()
+      PlacementTable table, Set<String> presentIds, Map<String, Integer> leaders) {
+    var present =
+        presentIds.stream()
             .flatMap(store -> table.storeWith(store).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
-        && available.size() == present.size()
+        && present.size() == presentIds.size()
         && table.stores().entrySet().stream()
             .filter(store -> !table.groupsOn(store.getKey()).isEmpty())
             .allMatch(
                 store ->
-                    store.getValue().state() == StoreState.UP && available.contains(store.getKey()))
-        && new MovePlanner(table, available, 1)
+                    store.getValue().state() == StoreState.UP && present.contains(store.getKey()))
+        && new MovePlanner(table, present, 1)
             .withLeaders(leaders, Set.of())
             .next(MoveLimits.UNLIMITED)
             .isEmpty();
@@ -161,7 +161,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
 
   /** Adds the types for which there are enough stores. */
   private static PlacementTable withTypes(
-      PlacementTable table, SortedMap<String, EntityType> types, Set<Integer> available) {
+      PlacementTable table, SortedMap<String, EntityType> types, Set<Integer> present) {
     var next = table;
     var missing = new TreeMap<>(types);
     missing.keySet().removeAll(table.types().keySet());
@@ -169,7 +169,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
       var name = added.getKey();
       var type = added.getValue();
       var members =
-          new MovePlanner(next, available, 1)
+          new MovePlanner(next, present, 1)
               .membersOfNewGroups(name, type.groups(), type.replicas());
       if (members.isPresent()) {
         next = next.withType(name, type, members.get());
