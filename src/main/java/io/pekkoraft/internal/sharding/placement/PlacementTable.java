@@ -115,7 +115,7 @@ record PlacementTable(
   /** A replica that is being moved from one store to another. */
   record Move(String group, int from, int to) {}
 
-  /** The first table, which no group has stored yet. */
+  /** An empty table with version 0. */
   static PlacementTable create(String id) {
     return new PlacementTable(
         id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), List.of());
@@ -244,11 +244,12 @@ record PlacementTable(
     return with(stores, next, moves);
   }
 
+  /** Adds moves to the moves in progress. */
   PlacementTable withMoves(List<Move> added) {
     return with(stores, groups, Stream.concat(moves.stream(), added.stream()).toList());
   }
 
-  /** Ends a move: the group has the new peer and no longer the old one. */
+  /** Ends a move: the new peer replaces the old peer in the group. */
   PlacementTable withCompleted(Move move) {
     if (!moves.contains(move)) {
       return this;

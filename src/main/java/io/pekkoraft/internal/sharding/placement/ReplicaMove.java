@@ -61,11 +61,11 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     return admin()
         .status(to())
         .thenCompose(
-            status -> isReady(status) ? transferOrChange(members) : resultOf(StepResult.WAIT));
+            status -> isReady(status) ? transferLeadershipOrChangeMembership(members) : resultOf(StepResult.WAIT));
   }
 
-  private static CompletionStage<StepResult> resultOf(StepResult next) {
-    return CompletableFuture.completedStage(next);
+  private static CompletionStage<StepResult> resultOf(StepResult result) {
+    return CompletableFuture.completedStage(result);
   }
 
   private static boolean isReady(Optional<RaftStatus> status) {
@@ -73,11 +73,11 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   }
 
   /**
-   * Changes the members. If the old peer is the leader and there are other voters, this step only
+   * Changes the membership. If the old peer is the leader and there are other voters, this step only
    * transfers leadership: a leader that removes itself would leave the group without a leader until
    * an election.
    */
-  private CompletionStage<StepResult> transferOrChange(VersionedConfiguration members) {
+  private CompletionStage<StepResult> transferLeadershipOrChangeMembership(VersionedConfiguration members) {
     return admin()
         .status(from())
         .thenCompose(
@@ -85,10 +85,10 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
                 status.filter(RaftStatus::isLeader).isPresent()
                         && members.configuration().voters().size() > 1
                     ? admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE)
-                    : change(members));
+                    : changeMembership(members));
   }
 
-  private CompletionStage<StepResult> change(VersionedConfiguration members) {
+  private CompletionStage<StepResult> changeMembership(VersionedConfiguration members) {
     var change = members.change();
     if (!members.configuration().voters().contains(to())) {
       change = change.add(to());

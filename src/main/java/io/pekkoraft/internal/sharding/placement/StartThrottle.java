@@ -37,6 +37,8 @@ final class StartThrottle {
   }
 
   /**
+   * Selects the peers to start now, and records them as started.
+   *
    * @param wanted the groups whose peers should run on this node
    * @return the groups whose peers to start now
    */

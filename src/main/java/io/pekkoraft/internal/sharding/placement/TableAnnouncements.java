@@ -30,19 +30,19 @@ final class TableAnnouncements {
   /**
    * The stores that need the next table at once: the targets of its new moves.
    *
-   * @return empty if all nodes need the table at once: if more than the moves has changed, if the
-   *     last move has ended, or if a group moves its only replica, whose new peer will be the
-   *     leader
+   * @return empty if all nodes need the table at once: if the stores, the entity types or {@code
+   *     paused} have changed, if no move is in progress, or if a group begins to move its only
+   *     replica, whose new peer will be the leader
    */
   static Optional<Set<Integer>> urgentStores(PlacementTable previous, PlacementTable next) {
-    var hasOnlyMoved =
+    var onlyMovesChanged =
         previous.stores().equals(next.stores())
             && previous.types().equals(next.types())
             && previous.paused() == next.paused();
     var newMoves = next.moves().stream().filter(move -> !previous.moves().contains(move)).toList();
-    var movesOnlyReplica =
+    var movesSoleReplica =
         newMoves.stream().anyMatch(move -> next.groups().get(move.group()).size() == 1);
-    if (!hasOnlyMoved || next.moves().isEmpty() || movesOnlyReplica) {
+    if (!onlyMovesChanged || next.moves().isEmpty() || movesSoleReplica) {
       return Optional.empty();
     }
     return Optional.of(newMoves.stream().map(Move::to).collect(Collectors.toSet()));

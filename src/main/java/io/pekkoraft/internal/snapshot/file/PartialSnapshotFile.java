@@ -195,7 +195,8 @@ final class PartialSnapshotFile {
     try {
       handle.close();
     } catch (IOException ignored) {
-      // The file is deleted, or resumed only as far as its blocks are valid.
+      // Lost content does no harm: the file is either deleted, or its blocks are verified when the
+      // transfer is resumed.
     }
   }
 

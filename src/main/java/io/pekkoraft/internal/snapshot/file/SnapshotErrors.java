@@ -27,8 +27,8 @@ final class SnapshotErrors {
             + version
             + ", but this peer supports version "
             + SnapshotFileFormat.VERSION
-            + ". If a newer version of Pekko Raft wrote it, use that version. Otherwise it is"
-            + " damaged. Restore an undamaged copy");
+            + ". If a newer version of Pekko Raft wrote the snapshot, use that version. Otherwise"
+            + " the snapshot is damaged. Restore an undamaged copy");
   }
 
   static SnapshotException unreadable(Path file, IOException cause) {
@@ -77,8 +77,8 @@ final class SnapshotErrors {
             + id
             + " in ["
             + directory
-            + "]. If the journal refers to it, the snapshot directory and the journal do not belong"
-            + " together: correct pekko-raft.snapshots.dir, or replace the peer");
+            + "]. If the journal refers to that snapshot, the snapshot directory and the journal do"
+            + " not belong together: correct pekko-raft.snapshots.dir, or replace the peer");
   }
 
   static SnapshotException inUse(Path directory) {

@@ -41,6 +41,7 @@ public final class SnapshotInputStream extends InputStream {
     return size;
   }
 
+  /** Refills the buffer if all of it was read. Returns false at the end of the content. */
   private boolean fillBuffer() {
     if (bufferOffset == buffer.size()) {
       buffer = reading.read(nextOffset, BUFFER_BYTES);

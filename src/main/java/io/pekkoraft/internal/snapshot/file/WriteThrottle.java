@@ -23,7 +23,7 @@ public final class WriteThrottle {
 
   /**
    * Derives the length of a pause from the duration of the work before it. Unlike a limit in bytes
-   * per second, this adapts to the load of CPU and disk.
+   * per second, such a pause adapts to the load of CPU and disk.
    *
    * @param factor the length of a pause relative to the duration of the work before it; 0 for no
    *     pauses

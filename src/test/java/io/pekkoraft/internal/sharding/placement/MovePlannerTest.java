@@ -156,7 +156,7 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("the rate limit does not delay moves away from a lost store")
+  @DisplayName("the rate limit delays moves from a draining store, but not from a lost store")
   void limitsNewMoves() {
     var draining =
         table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));

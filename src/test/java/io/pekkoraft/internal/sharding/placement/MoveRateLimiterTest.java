@@ -83,7 +83,7 @@ class MoveRateLimiterTest {
 
     limiter.moveBegan(toNewStore, 15 * SECOND);
     assertThat(allowedMoves(5, 21 * SECOND - 1))
-        .as("three intervals, in the middle of the slow start")
+        .as("in the middle of the slow start, the store waits for three move intervals")
         .isZero();
     assertThat(allowedMoves(5, 21 * SECOND)).isOne();
     assertThat(limiter.isNew(5, 20 * SECOND - 1)).isTrue();

@@ -55,15 +55,15 @@ class PlacementSimulationTest {
 
   private void addNodes(int count) {
     for (var i = 0; i < count; i++) {
-      var disk = "disk-" + ++storeCount;
+      var storeId = "disk-" + ++storeCount;
       runningStores.put(
-          disk, new Store(disk, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
+          storeId, new Store(storeId, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
     }
   }
 
   private Store stopRandomNode() {
-    var disk = List.copyOf(runningStores.keySet()).get(random.nextInt(runningStores.size()));
-    return runningStores.remove(disk);
+    var storeId = List.copyOf(runningStores.keySet()).get(random.nextInt(runningStores.size()));
+    return runningStores.remove(storeId);
   }
 
   private void step() {
@@ -140,7 +140,7 @@ class PlacementSimulationTest {
   /** There are as many zones as replicas of a group, so loads are compared within each zone. */
   private boolean isBalanced() {
     return table.moves().isEmpty()
-        && usableByZone().values().stream()
+        && upStoresByZone().values().stream()
             .map(
                 stores ->
                     stores.stream()
@@ -152,7 +152,7 @@ class PlacementSimulationTest {
             .allMatch(store -> table.groupsOn(store).isEmpty());
   }
 
-  private Map<String, List<Integer>> usableByZone() {
+  private Map<String, List<Integer>> upStoresByZone() {
     return table.stores().keySet().stream()
         .filter(store -> table.stores().get(store).state() == StoreState.UP)
         .collect(Collectors.groupingBy(store -> table.stores().get(store).zone()));
@@ -177,7 +177,7 @@ class PlacementSimulationTest {
             .map(Map.Entry::getValue)
             .toList();
     var staying = 0;
-    for (var stores : usableByZone().values()) {
+    for (var stores : upStoresByZone().values()) {
       var loads =
           stores.stream()
               .map(store -> count(groups, group -> group.contains(store)))
@@ -242,9 +242,9 @@ class PlacementSimulationTest {
       }
       runUntilBalancedWithFewMoves("in round " + round);
     }
-    // Lost nodes return with their disks.
+    // The lost stores return with their data.
     stopped.forEach(store -> runningStores.put(store.id(), store));
-    runUntilBalancedWithFewMoves("after lost nodes have returned");
+    runUntilBalancedWithFewMoves("after lost stores have returned");
   }
 
   private void runUntilBalancedWithFewMoves(String phase) {

@@ -67,13 +67,13 @@ class PlacementViewTest {
 
   @Test
   @DisplayName(
-      "a peer counts as moving during a move to or from its store, and while it is not a member")
+      "a peer counts as moving during a move to or from its store, and while it is not in the group")
   void moving() {
     view.update(Optional.of(table()), directory());
     assertThat(view.isMoving("Show-0", S1)).isTrue();
     assertThat(view.isMoving("Show-0", S4)).isTrue();
     assertThat(view.isMoving("Show-0", PeerId.of("s2"))).isFalse();
     assertThat(view.isMoving("Show-1", S1)).isFalse();
-    assertThat(view.isMoving("Show-1", S4)).as("not a member of Show-1").isTrue();
+    assertThat(view.isMoving("Show-1", S4)).as("s4 is not in the group Show-1").isTrue();
   }
 }

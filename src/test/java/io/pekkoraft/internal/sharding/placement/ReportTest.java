@@ -9,8 +9,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
-  private static Report report(long version, String placement) {
-    return new Report("m1", version, placement, new TreeSet<>(), new TreeMap<>());
+  private static Report report(long tableVersion, String tableId) {
+    return new Report("m1", tableVersion, tableId, new TreeSet<>(), new TreeMap<>());
   }
 
   @Test

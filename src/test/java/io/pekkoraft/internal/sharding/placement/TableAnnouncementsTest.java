@@ -27,7 +27,9 @@ class TableAnnouncementsTest {
   }
 
   @Test
-  @DisplayName("all nodes need the table at once after a new store, a pause or the last move")
+  @DisplayName(
+      "all nodes need the table at once when a store is added, the placement is paused or the last"
+          + " move ends")
   void otherChanges() {
     var withNewStore = MOVING.withNewStore(SamplePlacement.store(6));
 

@@ -77,6 +77,7 @@ class CrashTest {
     }
   }
 
+  /** Returns false if the operation has completed before it reached the given step. */
   private boolean crashAt(int step, Path directory, Crash crash, Operation operation)
       throws IOException {
     var files = new FaultyFiles();

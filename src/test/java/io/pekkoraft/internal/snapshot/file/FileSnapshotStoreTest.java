@@ -98,7 +98,7 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName(
-      "after a crash, a partly written snapshot is removed, and a partly received one is resumed")
+      "after a crash, a partly written snapshot is deleted, and a partly received one is resumed")
   void resumesReceivingAfterCrash() throws IOException {
     var content = content(150_000);
     var meta = meta(9, content);
@@ -123,9 +123,9 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName(
-      "a partly received snapshot is removed when another transfer starts, or when it is not"
-          + " retained")
-  void removesObsoletePartialSnapshot() throws IOException {
+      "a partly received snapshot is deleted when another snapshot is received, or when a retained"
+          + " snapshot is at least as new")
+  void deletesObsoletePartialSnapshot() throws IOException {
     var first = meta(9, content(100));
     store.receive(first).close();
     var second = meta(10, content(100));
@@ -212,8 +212,8 @@ class FileSnapshotStoreTest {
 
   @Test
   @DisplayName(
-      "a write error while receiving removes the file, because a failed sync may have lost content")
-  void writeErrorRemovesReceivedFile() throws IOException {
+      "a write error while receiving deletes the file, because a failed sync may have lost content")
+  void writeErrorDeletesReceivedFile() throws IOException {
     var content = content(150_000);
     var receiving = store.receive(meta(9, content));
     files.fail("sync");
