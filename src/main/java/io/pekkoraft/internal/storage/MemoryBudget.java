@@ -186,7 +186,11 @@ public final class MemoryBudget implements Extension {
     return next.orElse(null);
   }
 
-  private synchronized void change(Account account, long bytes) {
+  /**
+   * Sets the size of an account. If the account grows and too much of the budget is used, asks
+   * peers to free memory.
+   */
+  private synchronized void resize(Account account, long bytes) {
     var grows = bytes > account.bytes;
     used += bytes - account.bytes;
     account.bytes = bytes;
@@ -228,7 +232,7 @@ public final class MemoryBudget implements Extension {
     /** Updates the number of bytes that the peer holds. */
     public void setUsedBytes(long usedBytes) {
       if (Math.abs(usedBytes - bytes) >= MIN_CHANGE_BYTES) {
-        change(this, usedBytes);
+        resize(this, usedBytes);
       }
     }
 
@@ -256,7 +260,7 @@ public final class MemoryBudget implements Extension {
       synchronized (MemoryBudget.this) {
         finishedFreeing(); // Under the lock, because another thread may be asking this peer.
         if (accounts.remove(this)) {
-          change(this, 0);
+          resize(this, 0);
         }
       }
     }

@@ -25,7 +25,7 @@ public final class StoreWriter {
   private long sentAtNanos;
 
   /** The number of the last event that is on disk. */
-  private long lastStoredEvent;
+  private long lastDurableEvent;
 
   /** The size of the entries in the current write; 0 if there is none. */
   private long writingBytes;
@@ -62,14 +62,14 @@ public final class StoreWriter {
     }
   }
 
-  /** The number of the last staged event. */
+  /** The number of the last event that was passed to {@link #stage}, even if it is durable now. */
   public long lastStaged() {
     return staged.lastNumber();
   }
 
   /** Whether all events up to {@code number} are on disk. */
   public boolean isDurable(long number) {
-    return lastStoredEvent >= number;
+    return lastDurableEvent >= number;
   }
 
   /** The last index of the log that is on disk. */
@@ -94,7 +94,7 @@ public final class StoreWriter {
 
   /** Whether a write is in progress. */
   public boolean isWriting() {
-    return lastSentEvent > lastStoredEvent;
+    return lastSentEvent > lastDurableEvent;
   }
 
   /** The time at which the last write started, by the monotonic clock, in nanoseconds. */
@@ -137,7 +137,7 @@ public final class StoreWriter {
               + lastSentEvent
               + ".");
     }
-    lastStoredEvent = number;
+    lastDurableEvent = number;
     writingBytes = 0;
     lastDurableIndex = staged.lastIndexAfterTruncations(lastSentIndex);
     flush();

@@ -40,7 +40,7 @@ final class FrameFormat {
   /** Encodes a message as a frame, which the caller has to release. */
   ByteBuf write(NodeMessage message) {
     var type = ReplicationFrames.type(message);
-    if (type == 0) {
+    if (type == 0) { // ReplicationFrames has no format for this message.
       return write(1 + TYPES.indexOf(serializer.manifest(message)), serializer.toBinary(message));
     }
     var delivery = (PeerDelivery) message;

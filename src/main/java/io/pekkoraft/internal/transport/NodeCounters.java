@@ -9,8 +9,8 @@ import org.slf4j.LoggerFactory;
  * The numbers of messages from other nodes that this node has dropped, or failed to handle, since
  * it started.
  *
- * @param unknownSenders messages from an unknown node, or from another address than the known one
- *     of the sending peer
+ * @param unknownSenders messages from an unknown node, or from an address other than the known
+ *     address of the sending peer
  * @param unknownReceivers messages for a peer or service that does not run here
  * @param late replies to requests that were no longer in flight, for example after their timeout,
  *     and duplicate requests
@@ -48,7 +48,7 @@ public record NodeCounters(
               + PrintableText.line(from)
               + ". Check that the sender is a node of this cluster with a compatible version and"
               + " the same TLS settings";
-      count(malformed, message, cause);
+      countAndLog(malformed, message, cause);
     }
 
     void failed(String from, Throwable cause) {
@@ -57,14 +57,14 @@ public record NodeCounters(
               + PrintableText.line(from)
               + "; the message may have taken effect. Correct the cause that the stack trace shows,"
               + " or report it as a bug";
-      count(failed, message, cause);
+      countAndLog(failed, message, cause);
     }
 
     /**
-     * Increments a counter. Only its first occurrence is logged as a warning, because many may
-     * follow.
+     * Counts and logs a failure. Only the first failure of each kind is logged as a warning,
+     * because many may follow.
      */
-    private static void count(AtomicLong counter, String message, Throwable cause) {
+    private static void countAndLog(AtomicLong counter, String message, Throwable cause) {
       if (counter.getAndIncrement() == 0) {
         LOG.warn("{}. Further failures of this kind are logged at DEBUG level", message, cause);
       } else {

@@ -114,7 +114,7 @@ final class NodeFailureDetector {
     }
     var now = advanceClock();
     pingAll(now);
-    notifyListeners(findUnreachable(now));
+    notifyListeners(markUnreachable(now));
   }
 
   private synchronized long advanceClock() {
@@ -132,7 +132,7 @@ final class NodeFailureDetector {
     }
   }
 
-  private synchronized List<NodeEvent> findUnreachable(long now) {
+  private synchronized List<NodeEvent> markUnreachable(long now) {
     return liveness.tick(now);
   }
 

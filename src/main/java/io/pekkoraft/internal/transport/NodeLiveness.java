@@ -69,9 +69,12 @@ final class NodeLiveness {
     if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
       responseTimes.add(Duration.ofNanos(now - sentAt), now);
     }
-    var isLate = isUnreachable(lastPong, now) || sentAt - now > 0;
+    var isLate = isUnreachable(lastPong, now);
+    // A ping from before this node's restart was timed by another clock, which may have been ahead.
+    var isFromFuture = sentAt - now > 0;
     var isLeaving = Long.valueOf(uid).equals(leavingUids.get(node));
-    if (isLate || isLeaving || previous != null && sentAt - previous.sentAt() < 0) {
+    var isReordered = previous != null && sentAt - previous.sentAt() < 0;
+    if (isLate || isFromFuture || isLeaving || isReordered) {
       return List.of();
     }
     lastPongs.put(node, lastPong);

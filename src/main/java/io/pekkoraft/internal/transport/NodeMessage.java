@@ -80,8 +80,8 @@ sealed interface NodeMessage {
    * Replies to a {@link NodeRequest}.
    *
    * @param content the reply, serialized by {@link ClientMessageFormat}. Empty if the peer or
-   *     service does not run on the replying node, or does not know the request; in these cases the
-   *     request has certainly had no effect
+   *     service does not run on the replying node, or if the service declines the request; in these
+   *     cases the request has certainly had no effect
    */
   record Reply(String from, RequestId id, byte[] content) implements NodeMessage {}
 

@@ -17,8 +17,9 @@ public interface NodeService {
    * @param content the request, in the format of the service
    * @param timeout how long the requester waits for the reply
    * @return a future reply with the id of the peer that served the request, or with a {@link
-   *     io.pekkoraft.RaftException} that describes the failure; empty if the service does not know
-   *     the request, in which case the request has certainly had no effect
+   *     io.pekkoraft.RaftException} that describes the failure; empty if the service declines the
+   *     request without any effect. The requester then gets the same reply as if the service did
+   *     not run on this node
    */
   Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout);
 }

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param maxPending the maximum number of requests in flight. The limit applies separately to
  *     requests to other nodes and to requests from other nodes
  * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
+ *     and send requests
  * @param heartbeatWait how long heartbeats, and replies to them, wait to be coalesced; empty if
  *     each is sent at once
  */

@@ -83,7 +83,7 @@ interface NodeTransport {
 
   /**
    * Closes the transport's own connections immediately and permanently, as if the process was
-   * killed.
+   * killed. Demos and tests use this method to simulate a crash.
    */
   default void disconnect() {}
 

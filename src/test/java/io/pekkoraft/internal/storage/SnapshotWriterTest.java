@@ -215,7 +215,7 @@ class SnapshotWriterTest {
   }
 
   @Test
-  @DisplayName("a received snapshot whose content has another checksum than announced is rejected")
+  @DisplayName("a received snapshot is rejected if its checksum differs from the announced one")
   void rejectsWrongChecksum() throws IOException {
     var content = content("from a leader");
     var meta = meta(9, content("from a lEader"));
