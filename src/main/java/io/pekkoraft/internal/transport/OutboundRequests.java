@@ -38,7 +38,7 @@ final class OutboundRequests {
   private final NodeTransport nodeTransport;
   private final ClientMessageFormat format;
   private final int maxRequests;
-  private final AtomicLong lastRequestNumber = new AtomicLong();
+  private final AtomicLong latestRequestNumber = new AtomicLong();
   private final ConcurrentMap<Long, SentRequest> inFlight = new ConcurrentHashMap<>();
 
   /** The number of requests in flight for each send queue. */
@@ -72,6 +72,10 @@ final class OutboundRequests {
       }
     }
 
+    /**
+     * Passes an error to the requester. Only a {@link StatusReply} can carry an error, so a request
+     * with another reply type fails with a {@link TimeoutException}, like an unanswered ask.
+     */
     void fail(RaftException failure) {
       if (expectsStatus) {
         reply.complete(StatusReply.error(failure));
@@ -148,7 +152,7 @@ final class OutboundRequests {
       request.fail(refusal.get());
       return reply;
     }
-    var number = lastRequestNumber.incrementAndGet();
+    var number = latestRequestNumber.incrementAndGet();
     var nodeRequest = message.apply(new RequestId(nodeTransport.uid(), number));
     // Registered before the timer starts, so that the timeout finds the request.
     inFlight.put(number, request);
@@ -270,7 +274,7 @@ final class OutboundRequests {
   }
 
   long latestRequestNumber() {
-    return lastRequestNumber.get();
+    return latestRequestNumber.get();
   }
 
   /**

@@ -32,7 +32,7 @@ final class PeerAddresses {
   /** The locators of all groups, without duplicates: thousands of groups may share one. */
   private volatile Set<PeerLocator> locators = Set.of();
 
-  /** The nodes that may send requests although they may run no peers, keyed by address string. */
+  /** The nodes that may send requests even if they run no peers, keyed by address string. */
   private volatile Map<String, Address> allowedClients = Map.of();
 
   /** The nodes in {@link #allowedClients} that have sent a message. */

@@ -47,7 +47,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private final StandbyThread standby = new StandbyThread();
   private volatile boolean hasBlockingCallReturned;
 
-  // Only the thread that runs the loop uses the following fields.
+  /** Whether {@link #runIo} is in progress. Only the thread that runs the loop uses this field. */
   private boolean isRunningIo;
 
   /**

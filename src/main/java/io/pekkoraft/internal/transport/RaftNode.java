@@ -94,7 +94,7 @@ public final class RaftNode implements Extension {
             dropCounters,
             settings.acceptNewcomers());
     this.heartbeatCoalescer = settings.heartbeatWait().map(this::heartbeatCoalescer);
-    nodeFailureDetector.subscribe(this::failRequestsToLostNode);
+    nodeFailureDetector.subscribe(this::onNodeEvent);
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
         .addTask(
@@ -193,11 +193,11 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Fails the requests in flight to a node that does not answer any more. If the node has announced
-   * its shutdown, the requests fail only after the shutdown timeout, because it may still answer
-   * them.
+   * Fails the requests in flight to a node that has become unreachable, and replaces the connection
+   * to it. If a node has announced its shutdown, the requests fail only after the shutdown timeout,
+   * because the node may still answer them.
    */
-  private void failRequestsToLostNode(NodeEvent event) {
+  private void onNodeEvent(NodeEvent event) {
     var latestRequestNumber = outboundRequests.latestRequestNumber();
     if (event instanceof NodeEvent.Unreachable unreachable) {
       outboundRequests.failRequestsTo(unreachable.node(), latestRequestNumber);

@@ -174,7 +174,7 @@ public final class Ask implements Extension {
 
   private void checkTimeouts(TimeoutCheck check) {
     if (!nextCheck.compareAndSet(check, null)) {
-      return; // An earlier check has replaced this one and has scheduled the next.
+      return; // A check with an earlier due time has replaced this one and schedules the next.
     }
     var now = nanoTime();
     var waiting = new ArrayList<Pending<?>>();
@@ -293,7 +293,7 @@ public final class Ask implements Extension {
       return outcome.get() != null;
     }
 
-    /** Cheaper than the identity hash code. */
+    /** Hashes the deadline, which is cheaper than computing the identity hash code. */
     @Override
     public int hashCode() {
       return Long.hashCode(deadline);

@@ -150,6 +150,8 @@ class InboundRequestsTest {
           node,
           new ServiceRequest(node.toString(), new RequestId(port, 1), "service", 5, new byte[0]));
     }
+    // A recognized duplicate would get no reply. This one counts as new, and is refused because
+    // MAX_REQUESTS requests are in flight.
     call(inboundRequests, 1);
     assertThat(awaitReply(1).getError()).isInstanceOf(Overloaded.class);
   }

@@ -68,7 +68,7 @@ class NodeFailureDetectorTest {
   }
 
   @Test
-  @DisplayName("a peer is announced repeatedly until its group is stopped")
+  @DisplayName("a peer is announced repeatedly until stopAnnouncing is called")
   void repeatsAnnouncement() {
     var nodeFailureDetector = nodeFailureDetector();
     nodeFailureDetector.announce("kv", P9);

@@ -105,7 +105,7 @@ class NodeTransportFaultsTest {
         senderAddress, "kv", P2, P1, new Envelope(GroupId.of(1), new TimeoutNow(P2, term)));
   }
 
-  private void assertDelivered(long term) throws InterruptedException {
+  private void sendAndAssertDelivered(long term) throws InterruptedException {
     tell(delivery(Term.of(term)));
     assertThat(deliveredTerms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(term));
     assertThat(deliveredTerms).isEmpty();
@@ -117,16 +117,16 @@ class NodeTransportFaultsTest {
   void failingHandler() throws Exception {
     tell(delivery(THROWS_EXCEPTION));
     tell(delivery(THROWS_LINKAGE_ERROR));
-    assertDelivered(4);
+    sendAndAssertDelivered(4);
     tell(
         new CoalescedMessages(
             senderAddress,
             List.of(delivery(THROWS_EXCEPTION), delivery(Term.of(5)), delivery(THROWS_EXCEPTION))));
     assertThat(deliveredTerms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(5));
-    assertDelivered(6);
+    sendAndAssertDelivered(6);
     assertThat(receiver.counters()).returns(4L, NodeCounters::failed);
     tell(delivery(THROWS_ASSERTION_ERROR));
-    assertDelivered(7);
+    sendAndAssertDelivered(7);
   }
 
   @Test
@@ -136,7 +136,7 @@ class NodeTransportFaultsTest {
     tell(new PeerAnnouncement("no address", "kv", PeerId.of("p9")));
     // An address without host would mean the receiver itself.
     tell(new PeerAnnouncement("pekko://nodes", "kv", PeerId.of("p9")));
-    assertDelivered(4);
+    sendAndAssertDelivered(4);
     assertThat(receiver.counters())
         .returns(1L, NodeCounters::malformed)
         .returns(2L, NodeCounters::failed);
@@ -163,7 +163,7 @@ class NodeTransportFaultsTest {
           new ServiceRequest(
               senderAddress, new RequestId(77, ++number), "timeout", forged, content));
     }
-    assertDelivered(4);
+    sendAndAssertDelivered(4);
     var minTimeout = Duration.ofMillis(1);
     var maxTimeout = Duration.ofDays(1);
     assertThat(timeouts)
@@ -189,7 +189,7 @@ class NodeTransportFaultsTest {
           .hasMessageContaining("test failure");
     }
     assertThat(receiver.counters()).returns(1L, NodeCounters::failed);
-    assertDelivered(4);
+    sendAndAssertDelivered(4);
   }
 
   @Test
@@ -206,7 +206,7 @@ class NodeTransportFaultsTest {
       var locator = PeerLocator.of(freshNodes.addresses());
       var failures = new AtomicInteger();
       observer.useLocator("kv", locator);
-      observer.useLocator("faulty", locatorThatThrows(failures));
+      observer.useLocator("faulty", locatorThatThrowsAfterFirstCall(failures));
       RaftNode.get(freshNodes.system("p2")).useLocator("kv", locator);
 
       assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(NodeEvent.Reachable.class);
@@ -216,7 +216,7 @@ class NodeTransportFaultsTest {
     }
   }
 
-  private static PeerLocator locatorThatThrows(AtomicInteger failures) {
+  private static PeerLocator locatorThatThrowsAfterFirstCall(AtomicInteger failures) {
     return new PeerLocator() {
       private boolean wasCalled;
 

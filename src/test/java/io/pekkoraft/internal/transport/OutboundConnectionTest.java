@@ -41,16 +41,21 @@ class OutboundConnectionTest {
       "a lost connection that is in use is replaced at once, unless it was closed soon after it was"
           + " established")
   void reconnectsIfInUse() {
+    // The first connection is in use, but is closed soon after it was established.
     var first = new EmbeddedChannel();
     connection.connected(first);
     connection.send(Unpooled.EMPTY_BUFFER);
     first.close();
     assertThat(connectAttempts).isEmpty();
+
+    // The second connection lasts 2 s, but is not in use.
     var second = new EmbeddedChannel();
     connection.connected(second);
     clock.addAndGet(Duration.ofSeconds(2).toNanos());
     second.close();
     assertThat(connectAttempts).isEmpty();
+
+    // The third connection lasts 2 s, and is in use.
     var third = new EmbeddedChannel();
     connection.connected(third);
     clock.addAndGet(Duration.ofSeconds(2).toNanos());

@@ -38,6 +38,7 @@ class OutboundRequestsTest {
   private static final long UID = 77;
   private static final RequestId ANY_REQUEST_ID = new RequestId(1, 1);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final int CBOR_NULL = 0xf6;
 
   private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
   private final ClientMessageFormat format =
@@ -140,7 +141,7 @@ class OutboundRequestsTest {
     var outboundRequests = outboundRequests(timers);
     var timedOut = propose(outboundRequests);
     var answered = propose(outboundRequests);
-    var toLostNode = propose(outboundRequests);
+    var toUnreachableNode = propose(outboundRequests);
     var cancelled = propose(outboundRequests);
     assertThat(timers.all()).allMatch(timer -> timer.delay().equals(TIMEOUT));
 
@@ -150,7 +151,7 @@ class OutboundRequestsTest {
     assertThat(errorOf(answered)).isInstanceOf(NotLeader.class);
     cancelled.cancel(false);
     outboundRequests.failRequestsTo(NODE, outboundRequests.latestRequestNumber());
-    assertThat(errorOf(toLostNode)).isInstanceOf(OutcomeUnknown.class);
+    assertThat(errorOf(toUnreachableNode)).isInstanceOf(OutcomeUnknown.class);
 
     assertThat(outboundRequests.size()).isZero();
     assertThat(timers.all()).hasSize(4).allMatch(ManualScheduler.Timer::isCancelled);
@@ -205,7 +206,7 @@ class OutboundRequestsTest {
         List.of(
             replyBytes("versioned-configuration", 1),
             replyBytes("from a newer version", 1),
-            replyBytes("session-id", 0xf6));
+            replyBytes("session-id", CBOR_NULL));
     for (var content : contents) {
       var reply = propose(outboundRequests);
       assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), content))
@@ -233,7 +234,7 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("an error reply also fails a request whose reply type is not StatusReply")
-  void errorReplyFailsStatusRequest() {
+  void errorReplyFailsGetStatus() {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var refused = askStatus(outboundRequests);
     var full = format.writeReply(StatusReply.error(new Overloaded("full")));

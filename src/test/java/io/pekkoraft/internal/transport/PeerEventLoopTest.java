@@ -45,16 +45,16 @@ class PeerEventLoopTest {
 
   @Test
   @DisplayName(
-      "while a task blocks, another thread runs the next tasks; afterwards the original thread"
+      "while a task blocks, the standby thread runs the next tasks; afterwards the primary thread"
           + " takes over again")
   void runsTasksWhileOneBlocks() throws Exception {
-    var originalThread = loop.submit(Thread::currentThread).get();
+    var primaryThread = loop.submit(Thread::currentThread).get();
     for (var i = 0; i < 3; i++) {
       var threadWhileBlocked =
           runBlocking(() -> loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get());
-      assertThat(threadWhileBlocked).isNotNull().isNotSameAs(originalThread);
+      assertThat(threadWhileBlocked).isNotNull().isNotSameAs(primaryThread);
       assertThat(loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get())
-          .isSameAs(originalThread);
+          .isSameAs(primaryThread);
     }
   }
 

@@ -68,10 +68,11 @@ class RequestDeduplicatorTest {
   void remembersOnlyRecentUids() {
     for (var uid = 1; uid <= 1000; uid++) {
       assertThat(recordIfNew(uid, 1)).isTrue();
-      for (var earlierUid = Math.max(1, uid - 1 - RequestDeduplicator.MAX_RETIRED_UIDS);
-          earlierUid < uid - 1;
-          earlierUid++) {
-        assertThat(recordIfNew(earlierUid, 2)).isFalse();
+      // All requests of a retired uid count as duplicates, as long as that uid is remembered.
+      for (var retiredUid = Math.max(1, uid - 1 - RequestDeduplicator.MAX_RETIRED_UIDS);
+          retiredUid < uid - 1;
+          retiredUid++) {
+        assertThat(recordIfNew(retiredUid, 2)).isFalse();
       }
     }
     assertThat(recordIfNew(1, 2)).isTrue();

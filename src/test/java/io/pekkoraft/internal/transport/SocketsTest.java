@@ -34,17 +34,17 @@ class SocketsTest {
     try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
       var type = loader.loadClass(Sockets.class.getName());
       var bestMethod = type.getDeclaredMethod("best");
-      var limitMethod =
+      var timeoutMethod =
           type.getDeclaredMethod(
               "setTcpUserTimeout", loader.loadClass(Bootstrap.class.getName()), int.class);
       var clientMethod = type.getDeclaredMethod("client");
-      Stream.of(bestMethod, limitMethod, clientMethod)
+      Stream.of(bestMethod, timeoutMethod, clientMethod)
           .forEach(method -> method.setAccessible(true));
       var sockets = bestMethod.invoke(null);
       assertThat(clientMethod.invoke(sockets)).hasToString(NioSocketChannel.class.toString());
       var bootstrap =
           loader.loadClass(Bootstrap.class.getName()).getDeclaredConstructor().newInstance();
-      assertThatCode(() -> limitMethod.invoke(sockets, bootstrap, 1)).doesNotThrowAnyException();
+      assertThatCode(() -> timeoutMethod.invoke(sockets, bootstrap, 1)).doesNotThrowAnyException();
     }
   }
 }

@@ -115,14 +115,14 @@ class TcpTransportTest {
       ended.add(node);
     }
 
-    private Ping ping(long number) {
-      return new Ping(address.toString(), number, 0);
+    private Ping ping(long uid) {
+      return new Ping(address.toString(), uid, 0);
     }
 
     /** Sends pings until a message arrives, and returns that message. */
     private Object connect(Node to) throws InterruptedException {
-      for (var number = 1; ; number++) {
-        transport.send(to.address, ping(number), 0);
+      for (var uid = 1; ; uid++) {
+        transport.send(to.address, ping(uid), 0);
         var arrived = to.received.poll(20, TimeUnit.MILLISECONDS);
         if (arrived != null) {
           return arrived;
@@ -140,7 +140,7 @@ class TcpTransportTest {
       frame.release();
     }
 
-    private void assertClosed(Socket socket, String reason) throws Exception {
+    private void assertClosedAsMalformed(Socket socket, String reason) throws Exception {
       assertThat(socket.getInputStream().read()).isEqualTo(-1);
       assertThat(malformed.poll(10, TimeUnit.SECONDS))
           .isInstanceOf(ProtocolException.class)
@@ -239,19 +239,19 @@ class TcpTransportTest {
     var hello = new Hello("pekko://nodes@127.0.0.1:1", n2.address.toString()).toBytes();
     try (var socket = n2.socket()) {
       n2.write(socket, 1, hello);
-      n2.assertClosed(socket, "not a hello");
+      n2.assertClosedAsMalformed(socket, "not a hello");
     }
     try (var socket = n2.socket()) {
       n2.write(socket, Hello.TYPE, new Hello("x", n1.address.toString()).toBytes());
-      n2.assertClosed(socket, "tries to reach " + n1.address);
+      n2.assertClosedAsMalformed(socket, "tries to reach " + n1.address);
     }
     try (var socket = n2.socket()) {
       n2.write(socket, Hello.TYPE, new Hello("x", "a\nb").toBytes());
-      n2.assertClosed(socket, "tries to reach a\\nb");
+      n2.assertClosedAsMalformed(socket, "tries to reach a\\nb");
     }
     try (var socket = n2.socket()) {
       n2.write(socket, Hello.TYPE, new Hello("a\nb", n2.address.toString()).toBytes());
-      n2.assertClosed(socket, "control characters");
+      n2.assertClosedAsMalformed(socket, "control characters");
     }
     var ping = FrameFormat.write(1, new byte[20]);
     try (var socket = n2.socket()) {
@@ -259,7 +259,7 @@ class TcpTransportTest {
       var damaged = ByteBufUtil.getBytes(ping);
       damaged[15] ^= 1;
       socket.getOutputStream().write(damaged);
-      n2.assertClosed(socket, "checksum");
+      n2.assertClosedAsMalformed(socket, "checksum");
     }
     ping.release();
     try (var socket = n2.socket()) {
@@ -267,7 +267,7 @@ class TcpTransportTest {
       var forged = new FrameFormat(serializer()).write(n1.ping(77));
       socket.getOutputStream().write(ByteBufUtil.getBytes(forged));
       forged.release();
-      n2.assertClosed(socket, "in the name of " + n1.address);
+      n2.assertClosedAsMalformed(socket, "in the name of " + n1.address);
     }
     n2.received.clear();
     n1.connect(n2);
