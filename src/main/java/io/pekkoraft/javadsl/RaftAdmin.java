@@ -307,8 +307,8 @@ public final class RaftAdmin {
 
   /**
    * Stops a peer that {@link RaftGroup#spawn} or {@link #spawnPeer} has spawned. A leader first
-   * tries to transfer leadership, so that clients do not have to wait for an election timeout. This
-   * may take up to {@code leadership.transfer-timeout}.
+   * tries to transfer leadership, so that clients do not have to wait for an election timeout. The
+   * transfer may take up to {@code leadership.transfer-timeout}.
    *
    * @return completes when the peer has stopped; fails if the stop takes longer than {@code
    *     client.timeout}
@@ -361,8 +361,8 @@ public final class RaftAdmin {
       throw new IllegalStateException(
           "This RaftGroup has spawned no peers of group "
               + peers.group()
-              + ", so it cannot start or stop any. Use the RaftGroup that has spawned the peer, or"
-              + " its parent actor if it was created with Raft.create.");
+              + ", so it cannot start or stop any. Use the RaftGroup that has spawned the peer. If the"
+              + " peer was created with Raft.create, use the peer's parent actor.");
     }
   }
 

@@ -191,7 +191,7 @@ public final class RaftClient {
    * waits for the replies to requests in flight, closes its session and stops.
    *
    * @return completes when the client has stopped, at the latest after twice the sum of {@code
-   *     client.timeout} and {@code behavior.resend-after}
+   *     pekko-raft.client.timeout} and {@code pekko-raft.client.resend-after}
    */
   public CompletionStage<Done> close() {
     var closing = new CompletableFuture<Done>();

@@ -87,8 +87,9 @@ public final class RaftGroup {
   }
 
   /**
-   * Spawns all peers of a group in this actor system. A peer that fails is usually restarted after
-   * a backoff, and then recovers from its journal.
+   * Spawns all peers of a group in this actor system. A peer that fails is restarted after a
+   * backoff, and then recovers from its journal. A peer that has detected a violation of Raft's
+   * safety guarantees is not restarted automatically.
    *
    * @param name the name of the group; together with a peer's id it names the peer's journal
    * @param peers the ids of the peers

@@ -59,7 +59,7 @@ final class ClientStories {
         .run(
             cluster -> {
               cluster.awaitLeader();
-              delayReplies(cluster);
+              makeNetworkUnreliable(cluster);
               var client = cluster.newClient();
               for (var i = 0; i < 40; i++) {
                 client.propose(new Registers.Put("k" + i % 4, "v" + i));
@@ -75,7 +75,7 @@ final class ClientStories {
         .run(
             cluster -> {
               var leader = cluster.awaitLeader();
-              delayReplies(cluster);
+              makeNetworkUnreliable(cluster);
               var client = cluster.newClient();
               for (var i = 0; i < 100; i++) {
                 cluster.propose(leader, new Registers.Put("k", "v" + i));
@@ -94,7 +94,7 @@ final class ClientStories {
         .run(
             cluster -> {
               cluster.awaitLeader();
-              delayReplies(cluster);
+              makeNetworkUnreliable(cluster);
               var client = cluster.newClient();
               for (var i = 0; i < 20; i++) {
                 client.propose(new Registers.Put("k", "v" + i));
@@ -127,7 +127,8 @@ final class ClientStories {
             });
   }
 
-  private static void delayReplies(Cluster cluster) {
+  /** Delays replies, and loses or duplicates some messages. */
+  private static void makeNetworkUnreliable(Cluster cluster) {
     cluster.network().delayReplies(Duration.ofMillis(100), Duration.ofMillis(100));
   }
 }

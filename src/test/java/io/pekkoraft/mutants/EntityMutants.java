@@ -5,11 +5,14 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the routing and processing of commands to entities. */
+/**
+ * Mutants (deliberate mistakes) in the routing and processing of commands to entities. The prefix
+ * {@code own:} marks a guarantee of this library that is not in the paper or the thesis.
+ */
 final class EntityMutants {
-  private static final String LINEARIZABLE = "entities are linearizable";
+  private static final String LINEARIZABLE = "own: entities are linearizable";
   private static final String COMMAND_ORDER =
-      "commands of one sender to one entity keep their order";
+      "own: commands of one sender to one entity keep their order";
 
   private EntityMutants() {}
 

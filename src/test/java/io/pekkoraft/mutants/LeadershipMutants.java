@@ -51,7 +51,7 @@ final class LeadershipMutants {
                 "underWay = Optional.empty(); pendingTransfer.timedOut(limit);",
                 "")),
         mutant(
-            "TimeoutNow is sent before the target has the whole log",
+            "TimeoutNow is sent before the successor has the whole log",
             "thesis §3.10",
             Story.TRANSFER,
             edit(

@@ -11,6 +11,9 @@ import java.util.stream.Stream;
  * this library that is not in the paper or the thesis.
  */
 final class MembershipMutants {
+  private static final String LOST_DISK_TOLERATED =
+      "own: a quorum never relies on a peer that has lost its disk";
+
   private MembershipMutants() {}
 
   static Stream<Mutant> all() {
@@ -117,7 +120,7 @@ final class MembershipMutants {
                     + "termCheck.handle(")),
         mutant(
             "votes and acknowledgements of another incarnation count towards a quorum",
-            "own: incarnation mismatch",
+            LOST_DISK_TOLERATED,
             Story.LOST_DISK,
             edit(
                 "Configuration.java",
@@ -133,7 +136,7 @@ final class MembershipMutants {
                 "if (true) {")),
         mutant(
             "a group is founded without the incarnations of its founders",
-            "own: incarnation mismatch",
+            LOST_DISK_TOLERATED,
             Story.LOST_DISK,
             edit(
                 "internal/role/GroupFormation.java",
@@ -158,7 +161,7 @@ final class MembershipMutants {
                 "import java.util.*;")),
         mutant(
             "a learner is promoted on the basis of an old match index, without a new reply",
-            "own: incarnation mismatch",
+            LOST_DISK_TOLERATED,
             Story.LEARNER_WITHOUT_DISK,
             edit(
                 "internal/role/LeaderMembership.java",

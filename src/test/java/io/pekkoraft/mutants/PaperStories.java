@@ -129,7 +129,7 @@ final class PaperStories {
     cluster.heal();
     cluster.isolate(secondLeader);
     cluster.awaitLeader();
-    // The follower receives nothing from its leader, but its messages arrive.
+    // The follower receives nothing from the leader, but the follower's messages still arrive.
     cluster.network().cut(leader, follower);
     propose(cluster, leader, 30);
     pass(cluster, 2_000);
