@@ -1,5 +1,7 @@
 package io.pekkoraft.sharding;
 
+import org.apache.pekko.annotation.InternalApi;
+
 /**
  * Identifies a state of an entity by the writes that led to it.
  *
@@ -24,6 +26,7 @@ public record EntityVersion(long number, WriterEpoch writerEpoch) {
   public record WriterEpoch(long value) {}
 
   /** The version after one more write of {@code writerEpoch}. */
+  @InternalApi
   public EntityVersion after(WriterEpoch writerEpoch) {
     return new EntityVersion(number + 1, writerEpoch);
   }

@@ -79,7 +79,7 @@ final class SnapshotMutants {
             .withFirstSeed(3),
         mutant(
             "a follower keeps conflicting entries after it installs a snapshot",
-            "Figure 13, 6",
+            "Figure 13, steps 6 and 7",
             Story.CONFLICTING_TAIL,
             edit(
                 "internal/log/RaftLog.java",

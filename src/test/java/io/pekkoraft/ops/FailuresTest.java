@@ -77,7 +77,10 @@ class FailuresTest {
           Diagnostic.NothingCommitted.class,
           Diagnostic.TransferringLeadership.class);
 
-  /** The messages and alerts in the first column of the tables in failures.md. */
+  /**
+   * The messages and alerts that failures.md lists. They are in the first column of each table
+   * whose first header cell names {@code /health/ready}.
+   */
   private static List<String> messages() throws IOException {
     var page = Files.readString(Path.of("docs/operations/failures.md"));
     return Stream.of(page.split("\n\n"))

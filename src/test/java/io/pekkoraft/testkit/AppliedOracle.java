@@ -47,7 +47,7 @@ final class AppliedOracle {
     this.logs = logs;
   }
 
-  void onEffect(Listener listener) {
+  void onFirstApplied(Listener listener) {
     this.listener = listener;
   }
 
@@ -106,7 +106,7 @@ final class AppliedOracle {
             new SessionCommandId(number.session(), number.sequence()), index);
     violations.require(
         before == null || before.equals(index),
-        "a numbered command takes effect once (thesis §6.3): %s was applied at %s and at %s",
+        "a command of a session takes effect once (thesis §6.3): %s was applied at %s and at %s",
         number,
         before,
         index);

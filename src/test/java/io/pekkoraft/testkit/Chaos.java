@@ -307,12 +307,12 @@ public final class Chaos {
 
   private void inject(Fault fault, PeerId victim) {
     switch (fault) {
-      case CRASH -> crash(fault, victim);
+      case CRASH -> crashAndRestartLater(fault, victim);
       case CRASH_DURING_WRITE -> crashDuringWrite(victim);
-      case POWER_LOSS -> losePower(fault, victim);
+      case POWER_LOSS -> losePowerAndRestartLater(fault, victim);
       case POWER_LOSS_OF_ALL -> {
         if (random.nextInt(5) == 0) {
-          peers().forEach(id -> losePower(fault, id));
+          peers().forEach(id -> losePowerAndRestartLater(fault, id));
         }
       }
       case NEW_LEADER_FAILURE -> leadersToDisturb++;
@@ -388,7 +388,7 @@ public final class Chaos {
     return others.isEmpty() ? victim : others.get(random.nextInt(others.size()));
   }
 
-  private void crash(Fault fault, PeerId victim) {
+  private void crashAndRestartLater(Fault fault, PeerId victim) {
     if (cluster.isRunning(victim)) {
       count(fault);
       cluster.crash(victim);
@@ -396,7 +396,7 @@ public final class Chaos {
     }
   }
 
-  private void losePower(Fault fault, PeerId victim) {
+  private void losePowerAndRestartLater(Fault fault, PeerId victim) {
     count(fault);
     cluster.losePower(victim);
     cluster.later(logUniform(1, 3000), () -> cluster.start(victim));
@@ -407,7 +407,7 @@ public final class Chaos {
         Duration.ofNanos(random.nextLong(20 * NANOS_PER_MILLI)),
         () -> {
           if (cluster.disk(victim).isWriting()) {
-            crash(Fault.CRASH_DURING_WRITE, victim);
+            crashAndRestartLater(Fault.CRASH_DURING_WRITE, victim);
           }
         });
   }

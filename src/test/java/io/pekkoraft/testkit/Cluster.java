@@ -87,7 +87,7 @@ public final class Cluster {
             new History(),
             new ArrayList<>());
     this.clients = new Clients(shared);
-    oracles.applied().onEffect(shared.monotonicReads()::applied);
+    oracles.applied().onFirstApplied(shared.monotonicReads()::applied);
     ids.forEach(processes::start);
     if (awaitsGroupFormation) {
       await("the group is founded", () -> oracles.joined().containsAll(ids));
@@ -578,7 +578,10 @@ public final class Cluster {
         });
   }
 
-  /** Starts all peers and requires that none becomes leader. */
+  /**
+   * Ends all faults, starts all peers, and requires that none is leader five virtual seconds later.
+   * This check is for a group in which a majority has lost its disks.
+   */
   void requireNoLeader() {
     endFaults();
     for (var i = 0; i < 5; i++) {

@@ -240,7 +240,7 @@ final class OracleTrials {
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
             }));
     trials.put(
-        "a numbered command takes effect once",
+        "a command of a session takes effect once",
         trial(
             oracles -> {
               var number = new SerialNumber(SessionId.of(1), 1, 1);

@@ -47,7 +47,7 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
   void tell(Command command);
 
   /**
-   * Sends a command and waits for its reply.
+   * Sends a command and returns a future of its reply.
    *
    * @param message creates the command from the actor reference to which the entity must reply
    * @param timeout how long to wait for the reply

@@ -368,7 +368,7 @@ public class RaftSharding implements Extension {
       ShardingSettings settings,
       RaftSettings raft) {
     var placement =
-        startedPlacement(settings).prepare(key.name(), settings, EntityStateMachine::new, raft);
+        startPlacementOnce(settings).prepare(key.name(), settings, EntityStateMachine::new, raft);
     var type =
         startGroups(
             key,
@@ -381,7 +381,7 @@ public class RaftSharding implements Extension {
     return type.withPlacement(placement);
   }
 
-  private synchronized ClusterPlacement startedPlacement(ShardingSettings settings) {
+  private synchronized ClusterPlacement startPlacementOnce(ShardingSettings settings) {
     if (clusterPlacement.isEmpty()) {
       SeedNodes.requireOtherSeedNode(system, settings.replicas());
       var placement = ClusterPlacement.start(system);
@@ -393,8 +393,11 @@ public class RaftSharding implements Extension {
   }
 
   /**
-   * @param group returns the group with this number
-   * @param readiness completes when commands may be forwarded; called with the first group
+   * Starts a group processor for each group of a type, and the type's entity region.
+   *
+   * @param group returns the group with the given number
+   * @param readiness receives the first group, and returns a future that completes when the region
+   *     may forward commands
    */
   private StartedType startGroups(
       EntityTypeKey<?> key,

@@ -51,7 +51,7 @@ class RaftShardingTest {
     kit.shutdownTestKit();
   }
 
-  /** Starts an entity type. Each test uses another name, so that tests share no entities. */
+  /** Starts an entity type. Each test uses its own name, so that tests share no entities. */
   private EntityTypeKey<Account.Command> start(String name, ShardingSettings settings)
       throws Exception {
     var key = EntityTypeKey.create(Account.Command.class, name);
@@ -235,7 +235,7 @@ class RaftShardingTest {
     var key = EntityTypeKey.create(Account.Command.class, "Misconfigured");
     var lossyJournal = TestSettings.of(kit.system(), "store.journal-plugin-id = lossy");
     assertThatThrownBy(
-            () -> sharding.init(Entity.of(key, id -> new Account()), oneGroup, lossyJournal))
+            () -> sharding.init(Entity.of(key, context -> new Account()), oneGroup, lossyJournal))
         .hasMessageContaining("lossy.replay-filter.mode");
     var health = Health.get(kit.system());
     assertThat(await(health.ready()).problems())
