@@ -96,7 +96,7 @@ final class Clients {
     var settings = shared.settings();
     var maxPending = settings.proposals().maxPending() + settings.reads().maxPending();
     var unanswered = pending.getOrDefault(node, 0);
-    if (!node.isBehind() && unanswered > maxPending) {
+    if (!node.hasParkedTasks() && unanswered > maxPending) {
       shared
           .world()
           .fail(

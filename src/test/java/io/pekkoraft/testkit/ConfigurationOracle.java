@@ -102,7 +102,7 @@ final class ConfigurationOracle {
         .forEach(lostDisk -> counting.add(lostDisk.peer()));
   }
 
-  void lost(PeerId peer, PersistentState disk) {
+  void diskLost(PeerId peer, PersistentState disk) {
     lostDisks.add(new LostDisk(peer, disk));
   }
 

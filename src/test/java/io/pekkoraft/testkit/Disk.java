@@ -159,7 +159,7 @@ public final class Disk {
     fullUntil = 0;
   }
 
-  /** Whether a write of this process has failed. */
+  /** Whether a write by {@code node} has failed. */
   boolean hasFailed(Node node) {
     return nodeWithFailedWrite == node;
   }

@@ -11,7 +11,8 @@ import java.util.Optional;
 
 /**
  * Ends all faults after a simulated run, and checks that the peers converge and that the replies to
- * clients match the applied commands.
+ * clients match the applied commands. If so many disks are lost that the group has no quorum, it
+ * checks only that no peer becomes leader.
  */
 final class FinalCheck {
   private final Cluster cluster;

@@ -128,8 +128,8 @@ class KeyValueLabTest {
     cluster.network().conditions(Network.Conditions.RELIABLE);
     cluster.runFor(Duration.ofSeconds(1));
     clients.forEach(LabClient::stop);
-    assertThat(clients).allSatisfy(client -> assertThat(client.done()).isPositive());
-    answers += clients.stream().mapToInt(LabClient::done).sum();
+    assertThat(clients).allSatisfy(client -> assertThat(client.successes()).isPositive());
+    answers += clients.stream().mapToInt(LabClient::successes).sum();
     cluster
         .peers()
         .forEach(
@@ -219,20 +219,20 @@ class KeyValueLabTest {
     var majority = others.subList(1, 4);
     cluster.network().partition(minority, majority);
     var inMajority = new LabClient(cluster, majority, distinctPuts("k", "a")).start();
-    cluster.await("the majority answers", Duration.ofSeconds(3), () -> inMajority.done() > 2);
+    cluster.await("the majority answers", Duration.ofSeconds(3), () -> inMajority.successes() > 2);
     inMajority.stop();
     var inMinority =
         List.of(
             new LabClient(cluster, minority, distinctPuts("k", "b")).start(),
             new LabClient(cluster, minority, () -> new Get("k")).start());
     cluster.runFor(Duration.ofSeconds(2));
-    assertThat(inMinority).allSatisfy(client -> assertThat(client.done()).isZero());
+    assertThat(inMinority).allSatisfy(client -> assertThat(client.successes()).isZero());
     cluster.heal();
     inMinority.forEach(client -> client.reachable(List.copyOf(cluster.peers())));
     cluster.await(
         "both requests are answered",
         Duration.ofSeconds(3),
-        () -> inMinority.stream().allMatch(client -> client.done() > 0));
+        () -> inMinority.stream().allMatch(client -> client.successes() > 0));
     inMinority.forEach(LabClient::stop);
   }
 

@@ -39,7 +39,7 @@ final class LabClient {
   }
 
   /** The number of successful requests. */
-  int done() {
+  int successes() {
     return successes;
   }
 

@@ -78,7 +78,11 @@ final class LogOracle {
     }
   }
 
-  /** A leader's log has all entries that were committed before its election (§5.4.3). */
+  /**
+   * Checks that a leader's log has all entries that were committed before its election (§5.4.3).
+   * Also records the positions that the leader sends, and records the entry at its commit index as
+   * committed.
+   */
   private void requireLeaderCompleteness(AppendEntries append) {
     requireCommittedEntry(append, append.previous());
     var index = append.previous().index();

@@ -63,7 +63,7 @@ class MembershipSuiteTest {
   }
 
   /**
-   * Runs until the first peer has a joint configuration. Checks every 20 µs, which is less than the
+   * Runs until any peer has a joint configuration. Checks every 20 µs, which is less than the
    * latency of a message, so no other peer has received that configuration yet.
    */
   private static void awaitJointConfiguration(Cluster cluster) {
@@ -270,7 +270,7 @@ class MembershipSuiteTest {
           cluster.loseDisk(lost);
           cluster.start(lost);
           cluster.await(
-              "the peer learns that its incarnation is unknown",
+              "the peer reports an incarnation mismatch",
               () -> cluster.status(lost).map(RaftStatus::incarnationMismatch).orElse(false));
           cluster.replicate(new Mark("without it"), 2);
           assertThat(cluster.applied(lost)).isEmpty();

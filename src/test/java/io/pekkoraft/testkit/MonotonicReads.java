@@ -41,7 +41,9 @@ final class MonotonicReads {
       } catch (Exception | AssertionError e) {
         states.put(index.value(), before);
       } catch (StackOverflowError e) {
-        apply(index, term, command); // A peer has applied the command, so a retry can succeed.
+        // The handlers of some tests throw this error at random. A peer has already applied the
+        // command, so a retry can succeed.
+        apply(index, term, command);
       }
     }
 

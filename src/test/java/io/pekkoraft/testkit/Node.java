@@ -103,7 +103,7 @@ final class Node {
   }
 
   /** Whether tasks wait because the node is paused or busy. */
-  boolean isBehind() {
+  boolean hasParkedTasks() {
     return !parked.isEmpty();
   }
 

@@ -26,9 +26,9 @@ import org.apache.pekko.serialization.Serialization;
 
 /**
  * Wraps the user's state machine and reports to the oracles. The wrapper's state is the user's
- * state and the commands that led to it. A snapshot contains the user's state, but of the commands
- * only the index of the last one; when the snapshot is read, {@link AppliedOracle} provides the
- * commands for that index.
+ * state and the commands that led to it. A snapshot contains the user's state and the index of the
+ * last command. When the snapshot is read, {@link AppliedOracle} provides the commands up to that
+ * index.
  */
 final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>> {
   private final PeerId peer;

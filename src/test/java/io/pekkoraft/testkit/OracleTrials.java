@@ -44,8 +44,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Event sequences that test the oracles: for each rule a violation that must be reported, and one
- * legal sequence that must not be reported.
+ * Event sequences that test the oracles. The oracles must report a violation for each trial of
+ * {@link #all}, and none for {@link #legalTruncation}.
  */
 final class OracleTrials {
   private static final PeerId P1 = PeerId.of("p1");

@@ -202,7 +202,7 @@ final class Oracles {
   }
 
   void diskLost(PeerId peer) {
-    configurations.lost(peer, disks.of(peer));
+    configurations.diskLost(peer, disks.of(peer));
     disks.lost(peer);
     elections.diskLost(peer);
   }
