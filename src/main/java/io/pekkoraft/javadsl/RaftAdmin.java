@@ -361,8 +361,8 @@ public final class RaftAdmin {
       throw new IllegalStateException(
           "This RaftGroup has spawned no peers of group "
               + peers.group()
-              + ", so it cannot start or stop any. Use the RaftGroup that has spawned the peer. If the"
-              + " peer was created with Raft.create, use the peer's parent actor.");
+              + ", so it cannot start or stop any. Use the RaftGroup that has spawned the peer. If"
+              + " the peer was created with Raft.create, use the peer's parent actor.");
     }
   }
 

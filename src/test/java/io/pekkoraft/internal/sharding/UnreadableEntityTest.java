@@ -35,8 +35,8 @@ class UnreadableEntityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /**
-   * Simulates the deployed version of the application. The old version's event handler throws for an
-   * {@link Added} event with the name "new".
+   * Simulates the deployed version of the application. The old version's event handler throws for
+   * an {@link Added} event with the name "new".
    */
   private static volatile boolean isNewVersion = true;
 

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 
 /**
  * Computes the next placement table from the observed state of the cluster: which stores the table
- * contains, and which replicas are to be moved. A store is <em>present</em> while its node is
- * up, has opened the store and has reported recently. Otherwise the store is <em>away</em>.
+ * contains, and which replicas are to be moved. A store is <em>present</em> while its node is up,
+ * has opened the store and has reported recently. Otherwise the store is <em>away</em>.
  *
  * @param lostAfter how long a store may be away before its replicas are recreated on other stores
  * @param movesPerStore the maximum number of concurrent moves from or to one store

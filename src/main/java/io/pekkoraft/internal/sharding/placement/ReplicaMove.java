@@ -61,7 +61,10 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     return admin()
         .status(to())
         .thenCompose(
-            status -> isReady(status) ? transferLeadershipOrChangeMembership(members) : resultOf(StepResult.WAIT));
+            status ->
+                isReady(status)
+                    ? transferLeadershipOrChangeMembership(members)
+                    : resultOf(StepResult.WAIT));
   }
 
   private static CompletionStage<StepResult> resultOf(StepResult result) {
@@ -73,11 +76,12 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   }
 
   /**
-   * Changes the membership. If the old peer is the leader and there are other voters, this step only
-   * transfers leadership: a leader that removes itself would leave the group without a leader until
-   * an election.
+   * Changes the membership. If the old peer is the leader and there are other voters, this step
+   * only transfers leadership: a leader that removes itself would leave the group without a leader
+   * until an election.
    */
-  private CompletionStage<StepResult> transferLeadershipOrChangeMembership(VersionedConfiguration members) {
+  private CompletionStage<StepResult> transferLeadershipOrChangeMembership(
+      VersionedConfiguration members) {
     return admin()
         .status(from())
         .thenCompose(

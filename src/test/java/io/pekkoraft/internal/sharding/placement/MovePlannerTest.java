@@ -246,7 +246,7 @@ class MovePlannerTest {
     assertThat(moves).hasSize(9).noneMatch(move -> leaders.get(move.group()) == move.from());
   }
 
-  /** A planner with one move at a time for each store, while store 2 is unavailable. */
+  /** A planner with one move at a time for each store, while store 2 is away. */
   private static MovePlanner plannerWithoutStore2(PlacementTable table) {
     return new MovePlanner(table, Set.of(1, 3, 4), 1);
   }
@@ -263,7 +263,7 @@ class MovePlannerTest {
   @DisplayName("an entity type is not placed until there are enough stores")
   void needsEnoughStores() {
     var table = table(4, 3, "", "", "");
-    var available = new TreeSet<>(Set.of(1, 2));
-    assertThat(new MovePlanner(table, available, 1).membersOfNewGroups("Other", 4, 3)).isEmpty();
+    var present = new TreeSet<>(Set.of(1, 2));
+    assertThat(new MovePlanner(table, present, 1).membersOfNewGroups("Other", 4, 3)).isEmpty();
   }
 }

@@ -57,7 +57,8 @@ class PlacementSimulationTest {
     for (var i = 0; i < count; i++) {
       var storeId = "disk-" + ++storeCount;
       runningStores.put(
-          storeId, new Store(storeId, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
+          storeId,
+          new Store(storeId, "n" + storeCount, "zone-" + storeCount % 3, 100, StoreState.UP));
     }
   }
 

@@ -67,7 +67,8 @@ class PlacementViewTest {
 
   @Test
   @DisplayName(
-      "a peer counts as moving during a move to or from its store, and while it is not in the group")
+      "a peer counts as moving during a move to or from its store, and while it is not in the"
+          + " group")
   void moving() {
     view.update(Optional.of(table()), directory());
     assertThat(view.isMoving("Show-0", S1)).isTrue();

@@ -59,7 +59,8 @@ class TableAnnouncementsTest {
   }
 
   @Test
-  @DisplayName("a member that was just sent a table gets the next one only after a minimum interval")
+  @DisplayName(
+      "a member that was just sent a table gets the next one only after a minimum interval")
   void limitsTheRate() {
     var announcements = new TableAnnouncements();
     announcements.recordSent("n1", 0);
