@@ -128,7 +128,8 @@ final class OutboundConnection {
 
   private void connect() {
     synchronized (this) {
-      if (isClosed || isConnecting || nanoTime.getAsLong() - nextConnectAt < 0) {
+      // Another thread may have completed a connection since the caller saw none.
+      if (isClosed || isConnecting || isConnected() || nanoTime.getAsLong() - nextConnectAt < 0) {
         return;
       }
       isConnecting = true;
