@@ -3,6 +3,7 @@ package io.pekkoraft.tls;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.util.Map;
+import org.apache.pekko.annotation.InternalApi;
 
 /** Configures Artery, Pekko's remoting, for mutual TLS. */
 public final class ArteryTls {
@@ -37,6 +38,7 @@ public final class ArteryTls {
    *
    * @throws IllegalArgumentException when Artery uses another transport
    */
+  @InternalApi
   public static void requireConfigured(Config config) {
     var transport = config.getString(TRANSPORT);
     if (TlsSettings.of(config).filter(TlsSettings::betweenNodes).isPresent()

@@ -15,12 +15,14 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Mutual TLS for the library's own TCP connections between nodes. As with {@link ArteryTls}, the
  * certificates of two nodes must have a subject name in common: the name of the cluster. Addresses
  * are not checked, because the address of a node can change.
  */
+@InternalApi
 public final class NodeTls {
   /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */
   private static final Integer DNS_NAME = 2;

@@ -18,6 +18,7 @@ import java.util.Collection;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pki.pem.PEMDecoder;
 import org.apache.pekko.pki.pem.PEMLoadingException;
 
@@ -28,6 +29,7 @@ import org.apache.pekko.pki.pem.PEMLoadingException;
  * @param privateKey contains the private key of the certificate
  * @param authority contains the certificates of the trusted authorities
  */
+@InternalApi
 public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   /** The key stores exist only in memory, so they need no password. */
   private static final char[] NO_PASSWORD = {};

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The TLS settings of a node: the section {@code pekko-raft.tls} of {@code reference.conf}.
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param betweenNodes whether nodes communicate over TLS
  * @param reloadAfter the time after which the files are read again; at least 1 s
  */
+@InternalApi
 public record TlsSettings(
     TlsFiles files, boolean http, boolean betweenNodes, Duration reloadAfter) {
   private static final String SECTION = "pekko-raft.tls";

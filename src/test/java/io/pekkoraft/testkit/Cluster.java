@@ -58,7 +58,7 @@ public final class Cluster {
     this.ids = new TreeSet<>(ids);
     var coverage = new Coverage();
     var founders = Configuration.of(ids);
-    this.oracles = new Oracles(founders, world::fail, coverage, trace.isKept());
+    this.oracles = new Oracles(founders, world::fail, coverage, trace.keepsLines());
     this.network = new Network(world, trace, oracles, this.ids);
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));

@@ -20,7 +20,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The persistent state of a peer (Figure 2) and its group, derived from the events on its disk. */
+/**
+ * A peer's persistent state (Figure 2), its group id and its configurations, derived from the
+ * events on its disk.
+ */
 final class PersistentState {
   private final List<LogEntry> entries = new ArrayList<>();
   private final Map<Term, PeerId> votes = new TreeMap<>();

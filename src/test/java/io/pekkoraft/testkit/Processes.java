@@ -130,11 +130,11 @@ final class Processes {
 
   /** Changes the settings of a peer from its next start on. */
   void settings(PeerId id, Config changes) {
-    settings(changes); // Throws if the settings are invalid.
+    settingsWith(changes); // Throws if the settings are invalid.
     changedSettings.put(id, changes);
   }
 
-  private RaftSettings settings(Config changes) {
+  private RaftSettings settingsWith(Config changes) {
     return RaftSettings.create(changes.withFallback(settings));
   }
 
@@ -145,7 +145,7 @@ final class Processes {
 
   private Behavior<Void> guardian(
       Node node, ObservedStateMachine<?> observedStateMachine, SplittableRandom peerRandom) {
-    var settings = settings(changedSettings.getOrDefault(node.peer(), ConfigFactory.empty()));
+    var settings = settingsWith(changedSettings.getOrDefault(node.peer(), ConfigFactory.empty()));
     var environment =
         new PeerEnvironment(
             network.of(node),
@@ -197,6 +197,10 @@ final class Processes {
     return founders.contains(id) ? founders : Configuration.NONE;
   }
 
+  /**
+   * Kills the process after its peer's actor has stopped by itself. Also fails the run, unless a
+   * failure of the disk explains the stop.
+   */
   private void stopped(Node node, Terminated end) {
     record(node, "stops by itself");
     if (!disks.get(node.peer()).hasFailed(node)) {

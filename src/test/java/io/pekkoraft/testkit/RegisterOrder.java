@@ -150,8 +150,8 @@ final class RegisterOrder {
   }
 
   /**
-   * The values that the register certainly had. A write without a reply whose value was never read
-   * does not count.
+   * The values that the register certainly had. If a write has an unknown outcome, its value counts
+   * only if another operation has observed the value.
    */
   private List<Version> certainVersions() {
     var all =

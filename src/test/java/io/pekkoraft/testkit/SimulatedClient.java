@@ -26,7 +26,10 @@ import org.apache.pekko.pattern.StatusReply;
 /** A simulated client process that runs the production {@link RaftClientActor}. */
 public final class SimulatedClient {
   private final Shared shared;
+
+  /** Session reads may be stale, so they are not in the history whose linearizability is checked. */
   private final History sessionReads = new History();
+
   private final List<Request<?>> requests = new ArrayList<>();
   private final Set<SerialNumber> sent = new HashSet<>();
   private final Node node;
@@ -100,6 +103,7 @@ public final class SimulatedClient {
     }
     if (message instanceof ClientMessage.ProposeOnce<?> once) {
       var number = once.number();
+      // lowestUnanswered may change when a command is sent again, so it is replaced by a constant.
       var isNew = sent.add(new SerialNumber(number.session(), number.sequence(), 1));
       count(isNew ? "sent" : "sent again");
     }

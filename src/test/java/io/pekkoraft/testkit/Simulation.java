@@ -90,8 +90,8 @@ public final class Simulation {
   }
 
   /**
-   * Runs the test as soon as the processes have started on empty disks. By default, the test starts
-   * when all peers belong to the group.
+   * Makes the test start as soon as the processes have started on empty disks. By default, the test
+   * starts when all peers belong to the group.
    */
   public Simulation beforeGroupFormation() {
     return with(copy -> copy.awaitsGroupFormation = false);

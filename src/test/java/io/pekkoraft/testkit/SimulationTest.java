@@ -60,7 +60,7 @@ class SimulationTest {
 
   @Test
   @DisplayName(
-      "a failure message has the seed, the command that repeats the run, and the last events")
+      "a failure message has the seed, the option that replays the run, and the last events")
   void failureMessage() {
     assertThatThrownBy(
             () ->

@@ -71,7 +71,8 @@ class StateOracleTest {
 
   @Test
   @DisplayName(
-      "a handler that draws random numbers is reported, with both states and the first command")
+      "a handler that draws random numbers is reported, with both states and the command after"
+          + " which they first differ")
   void randomNumbers() {
     assertThatThrownBy(runThreeCommands(0L, sum -> sum + (long) (Math.random() * 1e9)))
         .hasMessageContaining("applied the same command and hold")

@@ -29,7 +29,7 @@ final class Trace {
     this.maxLines = maxLines;
   }
 
-  boolean isKept() {
+  boolean keepsLines() {
     return maxLines > 0;
   }
 

@@ -31,7 +31,7 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("incomplete or missing files and a reload-after below 1 s are refused")
+  @DisplayName("incomplete settings, missing files and a reload-after below 1 s are refused")
   void invalidSettings() {
     assertThatThrownBy(() -> TlsSettings.of(configWith("pekko-raft.tls.certificate = a.crt")))
         .isInstanceOf(IllegalArgumentException.class)
