@@ -27,7 +27,9 @@ import org.apache.pekko.pattern.StatusReply;
 public final class SimulatedClient {
   private final Shared shared;
 
-  /** Session reads may be stale, so they are not in the history whose linearizability is checked. */
+  /**
+   * Session reads may be stale, so they are not in the history whose linearizability is checked.
+   */
   private final History sessionReads = new History();
 
   private final List<Request<?>> requests = new ArrayList<>();
