@@ -8,10 +8,6 @@ public record LogPosition(Term term, LogIndex index) {
   /** The position before the first entry, which every log contains. */
   public static final LogPosition ORIGIN = new LogPosition(Term.ZERO, LogIndex.ZERO);
 
-  public static LogPosition of(long term, long index) {
-    return new LogPosition(Term.of(term), LogIndex.of(index));
-  }
-
   /**
    * Whether a log that ends here is at least as up-to-date as one that ends at {@code other}. The
    * log whose last term is later is more up-to-date. If the terms are equal, the longer log is more

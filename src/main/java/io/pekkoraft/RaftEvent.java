@@ -197,7 +197,7 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The peer has not been able to form or join a group for a while.
+   * The peer has not been able to form or join a group after repeated attempts.
    *
    * @param problem the reason, and what to do about it
    * @param isWarning false while other founders of the group may still be starting
@@ -497,7 +497,7 @@ public sealed interface RaftEvent {
 
   /**
    * The peer cannot apply a committed entry, and applies no later entries. The peer tries again
-   * from time to time. The entry can be {@linkplain RaftAdmin#skipEntry skipped}.
+   * after each backoff. The entry can be {@linkplain RaftAdmin#skipEntry skipped}.
    */
   record ApplyFailed(String group, PeerId peer, LogIndex index, String reason)
       implements RaftEvent {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -70,6 +71,8 @@ class RaftGroupOverNodesTest {
   @DisplayName("every node accepts requests, and each caller gets its own reply")
   void anyNode() throws Exception {
     var groups = startGroup("");
+    // A node drops messages until its own call of spawn has registered the other nodes.
+    var droppedAtStart = unknownSenderCounts();
 
     var replies = new ArrayList<CompletionStage<Long>>();
     for (var i = 0; i < 300; i++) {
@@ -94,9 +97,14 @@ class RaftGroupOverNodesTest {
       assertThatThrownBy(() -> await(group.read(new Unhandled())))
           .hasCauseInstanceOf(RaftException.CommandFailed.class);
     }
-    for (var id : List.of("p1", "p2", "p3")) {
-      assertThat(RaftNode.get(nodes.system(id)).counters().unknownSenders()).isZero();
-    }
+    assertThat(unknownSenderCounts()).isEqualTo(droppedAtStart);
+  }
+
+  /** For each node, the number of messages that it has dropped because of an unknown sender. */
+  private List<Long> unknownSenderCounts() {
+    return Stream.of("p1", "p2", "p3")
+        .map(id -> RaftNode.get(nodes.system(id)).counters().unknownSenders())
+        .toList();
   }
 
   @Test

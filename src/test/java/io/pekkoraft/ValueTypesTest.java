@@ -22,8 +22,8 @@ class ValueTypesTest {
     "0, 0,  1, 1, false",
   })
   void upToDate(long index, long term, long otherIndex, long otherTerm, boolean atLeast) {
-    var own = LogPosition.of(term, index);
-    var other = LogPosition.of(otherTerm, otherIndex);
+    var own = new LogPosition(Term.of(term), LogIndex.of(index));
+    var other = new LogPosition(Term.of(otherTerm), LogIndex.of(otherIndex));
     assertThat(own.isAtLeastAsUpToDateAs(other)).isEqualTo(atLeast);
   }
 

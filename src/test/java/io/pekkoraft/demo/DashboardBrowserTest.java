@@ -8,6 +8,7 @@ import io.pekkoraft.demo.Demo.DemoRoutes;
 import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -116,7 +117,10 @@ class DashboardBrowserTest {
   @DisplayName("the page shows the leader, its role and vote, and an election timeout")
   void showsLeader() {
     var leader = awaitLeader();
-    browser.await("the page has three peers", () -> browser.count(".peer") == 3);
+    // The page may also show p4, which another test adds and removes.
+    browser.await(
+        "the page shows p1 to p3",
+        () -> Stream.of("p1", "p2", "p3").allMatch(peer -> browser.count(row(peer)) == 1));
     browser.await(leader + " leads in its row, too", () -> hasRole(leader, "leader"));
     assertThat(browser.text("#ring-svg")).contains("p1", "p2", "p3", "leader", "3 of 3");
     assertThat(browser.text(row(leader))).contains("voted " + leader);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.Explanation;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
@@ -85,7 +86,8 @@ class ExplanationJsonTest {
             "kv",
             Optional.of(Role.FOLLOWER),
             Term.of(3),
-            List.of(new Diagnostic.ReceivingSnapshot(LogPosition.of(2, 50))));
+            List.of(
+                new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50)))));
     var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, explanation, P2, receiving)));
     assertThat(json.get("progressing").booleanValue()).isTrue();
     assertThat(json.at("/peers/p2/diagnostics/0/position").textValue()).isNotBlank();

@@ -65,7 +65,7 @@ final class LeadershipMutants {
             edit(
                 "internal/role/LeadershipTransfer.java",
                 "&& (peer.applier().lastApplied().equals(lastIndex) "
-                    + "|| peer.applyRetry().failure().isPresent())",
+                    + "|| peer.applyRetry().failedEntry().isPresent())",
                 "")),
         mutant(
             "a peer with a low priority waits too long for peers with higher priorities to become"

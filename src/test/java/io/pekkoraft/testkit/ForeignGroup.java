@@ -32,7 +32,8 @@ record ForeignGroup(RandomGenerator random, List<PeerId> senders) {
             new PeerMessage.AppendAccepted(
                 from, term, LogIndex.of(1 + random.nextInt(100)), Long.MAX_VALUE, INCARNATION),
             new PeerMessage.VoteReply(from, term, true, INCARNATION),
-            new PeerMessage.RequestVote(from, term, LogPosition.of(term.value(), 100_000), true),
+            new PeerMessage.RequestVote(
+                from, term, new LogPosition(Term.of(term.value()), LogIndex.of(100_000)), true),
             new PeerMessage.AppendEntries(
                 from, term.next(), LogPosition.ORIGIN, entries, LogIndex.of(2), 1, 0),
             new PeerMessage.OtherGroup(from))

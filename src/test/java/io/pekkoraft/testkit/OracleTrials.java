@@ -120,7 +120,8 @@ final class OracleTrials {
         "an installed snapshot is durable",
         trial(
             oracles -> {
-              var meta = new SnapshotMeta(LogPosition.of(1, 5), Bytes.EMPTY, 0, 0);
+              var meta =
+                  new SnapshotMeta(new LogPosition(Term.of(1), LogIndex.of(5)), Bytes.EMPTY, 0, 0);
               var slice = new Slice(new SnapshotTransfer(Term.of(1), 1), 0, 0, 0);
               var chunk = SnapshotChunk.of(meta, slice, Bytes.EMPTY);
               oracles.sent(P2, P1, new InstallSnapshot(P2, Term.of(1), chunk));
@@ -139,7 +140,7 @@ final class OracleTrials {
             oracles -> {
               oracles.sent(P1, P2, heartbeat(P1, 1, LogPosition.ORIGIN));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.sent(P3, P2, heartbeat(P3, 3, LogPosition.of(2, 1)));
+              oracles.sent(P3, P2, heartbeat(P3, 3, new LogPosition(Term.of(2), LogIndex.of(1))));
             }));
     trials.put(
         "Log Matching",
@@ -276,14 +277,14 @@ final class OracleTrials {
         trial(
             oracles -> {
               oracles.applied(P1, LogIndex.of(2), Term.of(1), new Mark("x"));
-              oracles.applied().restored(P1, LogPosition.of(1, 1));
+              oracles.applied().restored(P1, new LogPosition(Term.of(1), LogIndex.of(1)));
             }));
     trials.put(
         "a snapshot has only committed entries",
         trial(
             oracles -> {
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
-              oracles.applied().restored(P2, LogPosition.of(2, 1));
+              oracles.applied().restored(P2, new LogPosition(Term.of(2), LogIndex.of(1)));
             }));
     return trials;
   }
@@ -358,7 +359,7 @@ final class OracleTrials {
     return new AppendEntries(
         P1,
         Term.of(1),
-        LogPosition.of(index == 1 ? 0 : 1, index - 1),
+        new LogPosition(Term.of(index == 1 ? 0 : 1), LogIndex.of(index - 1)),
         EntryBatch.of(configurationEntry(1, configuration)),
         LogIndex.ZERO,
         0,
@@ -390,7 +391,7 @@ final class OracleTrials {
           for (var peer : List.of(P1, P2, P3)) {
             oracles.synced(peer, appended(1, LogEntry.noOp(Term.of(1))));
           }
-          oracles.sent(P3, P2, heartbeat(P3, 3, LogPosition.of(1, 1)));
+          oracles.sent(P3, P2, heartbeat(P3, 3, new LogPosition(Term.of(1), LogIndex.of(1))));
           oracles.applied(P2, LogIndex.of(1), Term.of(1), new Mark("x"));
           oracles.synced(P1, new TermStarted(Term.of(2)));
           oracles.synced(P1, new LogTruncated(LogIndex.of(1)));

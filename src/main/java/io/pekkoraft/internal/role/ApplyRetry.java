@@ -15,7 +15,7 @@ import java.util.Optional;
 final class ApplyRetry {
   private final Peer peer;
   private final PeerState state;
-  private Optional<FailedEntry> failure = Optional.empty();
+  private Optional<FailedEntry> failedEntry = Optional.empty();
   private long failingSinceNanos;
   private int attempts;
   private boolean isBackoffOver;
@@ -26,8 +26,8 @@ final class ApplyRetry {
   }
 
   /** The entry that could not be applied, with the reason; empty if there is none. */
-  Optional<FailedEntry> failure() {
-    return failure;
+  Optional<FailedEntry> failedEntry() {
+    return failedEntry;
   }
 
   /** The number of failed attempts. */
@@ -41,7 +41,7 @@ final class ApplyRetry {
 
   /** Whether the peer waits for the end of the backoff. */
   boolean isWaiting() {
-    return !isBackoffOver && failure.map(FailedEntry::index).filter(this::isNext).isPresent();
+    return !isBackoffOver && failedEntry.map(FailedEntry::index).filter(this::isNext).isPresent();
   }
 
   /**
@@ -63,28 +63,30 @@ final class ApplyRetry {
    */
   boolean recordResult() {
     isBackoffOver = false;
-    var stopped = peer.applier().failedEntry();
-    if (stopped.isEmpty()) {
-      failure.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
-      if (failure.isPresent()) {
+    var latestFailedEntry = peer.applier().failedEntry();
+    if (latestFailedEntry.isEmpty()) {
+      failedEntry.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
+      if (failedEntry.isPresent()) {
         // The failed entry is being skipped, but the SKIP entry is not committed yet. A new leader
         // may truncate the SKIP entry, so the retries continue.
         scheduleRetry();
       }
       return false;
     }
-    var isNew = !failure.map(FailedEntry::index).equals(stopped.map(FailedEntry::index));
+    var isNew =
+        !failedEntry.map(FailedEntry::index).equals(latestFailedEntry.map(FailedEntry::index));
     if (isNew) {
       failingSinceNanos = peer.nanoTime();
       attempts = 0;
     }
-    failure = stopped;
+    failedEntry = latestFailedEntry;
     scheduleRetry();
     attempts++;
     if (isNew) {
-      var reason = stopped.get().reason();
+      var reason = latestFailedEntry.get().reason();
       peer.publish(
-          new RaftEvent.ApplyFailed(state.group(), state.id(), stopped.get().index(), reason));
+          new RaftEvent.ApplyFailed(
+              state.group(), state.id(), latestFailedEntry.get().index(), reason));
     }
     return true;
   }
@@ -96,7 +98,7 @@ final class ApplyRetry {
 
   private void resumeIfApplied(LogIndex index) {
     if (peer.applier().lastApplied().isAtLeast(index)) {
-      failure = Optional.empty();
+      failedEntry = Optional.empty();
       peer.timers().cancel(this);
       peer.publish(new RaftEvent.ApplyResumed(state.group(), state.id(), index, failingFor()));
     }
@@ -107,7 +109,7 @@ final class ApplyRetry {
   }
 
   Optional<Diagnostic> diagnostic() {
-    return failure.map(
-        stopped -> new Diagnostic.ApplyFailing(stopped.index(), stopped.reason(), failingFor()));
+    return failedEntry.map(
+        entry -> new Diagnostic.ApplyFailing(entry.index(), entry.reason(), failingFor()));
   }
 }

@@ -281,7 +281,7 @@ final class Follower extends Role {
       answer(request);
     } else if (leader.isEmpty()
         || state.hasIncarnationMismatch()
-        || peer.applyRetry().failure().isPresent()) {
+        || peer.applyRetry().failedEntry().isPresent()) {
       return refuse(request);
     } else if (reads.isFull()) {
       refuseAsOverloaded(request);
@@ -324,7 +324,7 @@ final class Follower extends Role {
   Role onTimeoutNow(TimeoutNow request) {
     // A peer that cannot apply a committed entry must not take over. The leader may transfer
     // leadership because it cannot apply the entry either.
-    return peer.mayCampaign() && peer.applyRetry().failure().isEmpty()
+    return peer.mayCampaign() && peer.applyRetry().failedEntry().isEmpty()
         ? become.toCandidateByTransfer()
         : this;
   }

@@ -221,7 +221,7 @@ final class Leader extends Role {
       return this;
     }
     quiescence.wake();
-    if (peer.applyRetry().failure().isPresent()) {
+    if (peer.applyRetry().failedEntry().isPresent()) {
       request.replyTo().tell(StatusReply.error(commands.cannotApply()));
     } else if (reads.isFull()) {
       refuseAsOverloaded(request);

@@ -74,7 +74,7 @@ final class LeaderCommands {
       ReplyFactory reply) {
     try {
       successor.ifPresent(this::refuseDuringTransfer);
-      if (peer.applyRetry().failure().isPresent()) {
+      if (peer.applyRetry().failedEntry().isPresent()) {
         throw cannotApply();
       }
       requireDiskToKeepUp();
@@ -94,7 +94,7 @@ final class LeaderCommands {
 
   /** The error for requests while this leader cannot apply a committed entry. */
   Overloaded cannotApply() {
-    var failed = peer.applyRetry().failure().orElseThrow();
+    var failed = peer.applyRetry().failedEntry().orElseThrow();
     return new Overloaded(
         state.id()
             + " leads, but can't apply the entry at index "
@@ -108,7 +108,7 @@ final class LeaderCommands {
    * apply a committed entry.
    */
   void applyFailed() {
-    var failed = peer.applyRetry().failure().orElseThrow();
+    var failed = peer.applyRetry().failedEntry().orElseThrow();
     pending.abandon(
         new OutcomeUnknown(
             state.id()
@@ -141,7 +141,7 @@ final class LeaderCommands {
    * client may already have received its result.
    */
   private void requireSkippable(LogIndex index) {
-    var failure = peer.applyRetry().failure();
+    var failure = peer.applyRetry().failedEntry();
     if (!failure.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
           ChangeRefused.Reason.STALE,

@@ -166,7 +166,7 @@ final class LeadershipTransfer {
     return state.configuration().isVoter(successor)
         && replicator.match(successor).equals(lastIndex)
         && (peer.applier().lastApplied().equals(lastIndex)
-            || peer.applyRetry().failure().isPresent());
+            || peer.applyRetry().failedEntry().isPresent());
   }
 
   /**

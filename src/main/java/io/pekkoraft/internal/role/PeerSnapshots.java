@@ -285,7 +285,7 @@ final class PeerSnapshots {
    * command.
    */
   boolean mustRejectEntries() {
-    var cannotApply = peer.applyRetry().failure().isPresent();
+    var cannotApply = peer.applyRetry().failedEntry().isPresent();
     return cannotApply && peer.sharedMemory().isNearlyFull()
         || (cannotApply || taking || failedAt.isPresent())
             && (state.log().bytes() / 2 > peer.settings().snapshots().maxLogBytes()

@@ -35,7 +35,10 @@ public record CommandDelivery(
     WAITS_FOR_LEADER,
     /** The command has had no effect, and waits for earlier commands. */
     WAITS_FOR_EARLIER,
-    /** The command was sent to another node or decided, and may take effect. */
+    /**
+     * The command was sent to another node or passed to the entity's command handler, and may take
+     * effect.
+     */
     STARTED,
     /** The command timed out while no leader was known, and must not be started any more. */
     CANCELLED_WAITING_FOR_LEADER,
@@ -99,7 +102,8 @@ public record CommandDelivery(
   }
 
   /**
-   * Marks the command as started. Must be called before the command is decided or sent.
+   * Marks the command as started. Must be called before the command is sent to another node or
+   * passed to the command handler.
    *
    * @return false when the command was cancelled and must be dropped
    */

@@ -96,7 +96,7 @@ final class ReplicationFrames {
   }
 
   private static PeerMessage readAppendEntries(PeerId sender, Term term, ByteBuf in) {
-    var previous = LogPosition.of(in.readLong(), in.readLong());
+    var previous = new LogPosition(Term.of(in.readLong()), LogIndex.of(in.readLong()));
     var committed = LogIndex.of(in.readLong());
     var round = in.readLong();
     var lease = in.readLong();

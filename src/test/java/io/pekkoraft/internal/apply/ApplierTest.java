@@ -197,7 +197,8 @@ class ApplierTest {
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.ZERO);
 
     // Replaces the uncommitted skip entry.
-    log.append(LogPosition.of(1, 1), EntryBatch.of(LogEntry.noOp(Term.of(2))));
+    log.append(
+        new LogPosition(Term.of(1), LogIndex.of(1)), EntryBatch.of(LogEntry.noOp(Term.of(2))));
     apply(log, 10);
     assertThat(applied).containsExactly("1:no overflow");
   }

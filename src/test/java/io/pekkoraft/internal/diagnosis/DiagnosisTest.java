@@ -212,9 +212,10 @@ class DiagnosisTest {
     assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.MemoryFull(2, 2));
 
     memory = new PeerFacts.Memory(1, 2);
-    incomingSnapshot = Optional.of(LogPosition.of(2, 50));
+    incomingSnapshot = Optional.of(new LogPosition(Term.of(2), LogIndex.of(50)));
     assertBlocked(
-        explainAs(Role.FOLLOWER), new Diagnostic.ReceivingSnapshot(LogPosition.of(2, 50)));
+        explainAs(Role.FOLLOWER),
+        new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50))));
 
     incomingSnapshot = Optional.empty();
     lastApplied = 50;

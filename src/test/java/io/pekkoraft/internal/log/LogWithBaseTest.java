@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class LogWithBaseTest {
   private static RaftLog log() {
-    return new RaftLog(LogPosition.of(2, 4), EntryList.of(entries("2 3 3")));
+    return new RaftLog(new LogPosition(Term.of(2), LogIndex.of(4)), EntryList.of(entries("2 3 3")));
   }
 
   private static long packedSize(String terms) {
@@ -34,11 +35,11 @@ class LogWithBaseTest {
     assertThat(log.firstIndex()).isEqualTo(LogIndex.of(5));
     assertThat(log.lastIndex()).isEqualTo(LogIndex.of(7));
     assertThat(log.committed()).isEqualTo(LogIndex.of(4));
-    assertThat(log.at(LogIndex.of(4))).isEqualTo(LogPosition.of(2, 4));
+    assertThat(log.at(LogIndex.of(4))).isEqualTo(new LogPosition(Term.of(2), LogIndex.of(4)));
     assertThat(log.bytes()).isEqualTo(packedSize("2 3 3"));
 
-    var empty = new RaftLog(LogPosition.of(2, 4), new EntryList());
-    assertThat(empty.last()).isEqualTo(LogPosition.of(2, 4));
+    var empty = new RaftLog(new LogPosition(Term.of(2), LogIndex.of(4)), new EntryList());
+    assertThat(empty.last()).isEqualTo(new LogPosition(Term.of(2), LogIndex.of(4)));
     assertThat(empty.append(entry(3))).isEqualTo(LogIndex.of(5));
   }
 
@@ -58,7 +59,8 @@ class LogWithBaseTest {
     "8, 3, false",
   })
   void contains(long index, long term, boolean contained) {
-    assertThat(log().contains(LogPosition.of(term, index))).isEqualTo(contained);
+    assertThat(log().contains(new LogPosition(Term.of(term), LogIndex.of(index))))
+        .isEqualTo(contained);
   }
 
   @ParameterizedTest(name = "[{2}] after {0}@{1}: log [{3}], first new index {4}, truncated: {5}")
@@ -75,7 +77,9 @@ class LogWithBaseTest {
   })
   void append(long index, long term, String entries, String after, Long first, boolean truncated) {
     var log = log();
-    var appended = log.append(LogPosition.of(term, index), EntryBatch.pack(entries(entries)));
+    var appended =
+        log.append(
+            new LogPosition(Term.of(term), LogIndex.of(index)), EntryBatch.pack(entries(entries)));
     assertThat(terms(log)).isEqualTo(after);
     assertThat(appended.truncated()).isEqualTo(truncated);
     var firstAdded = appended.added().isEmpty() ? null : appended.first().value();
@@ -95,8 +99,8 @@ class LogWithBaseTest {
     "3, 2, 3, 2",
   })
   void conflictHint(long index, long term, long hintIndex, long hintTerm) {
-    assertThat(log().lastThatCouldMatch(LogPosition.of(term, index)))
-        .isEqualTo(LogPosition.of(hintTerm, hintIndex));
+    assertThat(log().lastThatCouldMatch(new LogPosition(Term.of(term), LogIndex.of(index))))
+        .isEqualTo(new LogPosition(Term.of(hintTerm), LogIndex.of(hintIndex)));
   }
 
   @Test
@@ -122,17 +126,17 @@ class LogWithBaseTest {
 
     log.commitThrough(LogIndex.of(6));
     log.discardThrough(LogIndex.of(6));
-    assertThat(log.base()).isEqualTo(LogPosition.of(3, 6));
+    assertThat(log.base()).isEqualTo(new LogPosition(Term.of(3), LogIndex.of(6)));
     assertThat(terms(log)).isEqualTo("3");
     assertThat(log.bytes()).isEqualTo(packedSize("3"));
 
     log.discardThrough(LogIndex.of(5));
-    assertThat(log.base()).isEqualTo(LogPosition.of(3, 6));
+    assertThat(log.base()).isEqualTo(new LogPosition(Term.of(3), LogIndex.of(6)));
 
     log.commitThrough(LogIndex.of(7));
     log.discardThrough(LogIndex.of(7));
     assertThat(log.bytes()).isZero();
-    assertThat(log.last()).isEqualTo(LogPosition.of(3, 7));
+    assertThat(log.last()).isEqualTo(new LogPosition(Term.of(3), LogIndex.of(7)));
   }
 
   @ParameterizedTest(name = "snapshot {0}@{1}: log [{2}]")
@@ -149,7 +153,7 @@ class LogWithBaseTest {
   })
   void installSnapshot(long index, long term, String after) {
     var log = log();
-    var snapshot = LogPosition.of(term, index);
+    var snapshot = new LogPosition(Term.of(term), LogIndex.of(index));
     log.installSnapshot(snapshot);
     assertThat(log.base()).isEqualTo(snapshot);
     assertThat(log.committed()).isEqualTo(LogIndex.of(index));

@@ -65,7 +65,7 @@ class RaftLogTest {
       String before, long index, long term, String entries, String after, boolean truncated) {
     var log = log(before);
     var batch = EntryBatch.pack(entries(entries));
-    var appended = log.append(LogPosition.of(term, index), batch);
+    var appended = log.append(new LogPosition(Term.of(term), LogIndex.of(index)), batch);
     assertThat(terms(log)).isEqualTo(after);
     assertThat(appended.truncated()).isEqualTo(truncated);
     var first = appended.first().value();
@@ -76,7 +76,8 @@ class RaftLogTest {
   @DisplayName("if all entries of a batch are new, the log returns the batch unchanged")
   void reusesTheBatch() {
     var batch = EntryBatch.pack(entries("2 2"));
-    assertThat(log("1").append(LogPosition.of(1, 1), batch).added()).isSameAs(batch);
+    assertThat(log("1").append(new LogPosition(Term.of(1), LogIndex.of(1)), batch).added())
+        .isSameAs(batch);
   }
 
   @Test
@@ -85,11 +86,11 @@ class RaftLogTest {
     var log = log("1 1 2");
     log.commitThrough(LogIndex.of(2));
     var conflict = EntryBatch.pack(entries("3"));
-    assertThatThrownBy(() -> log.append(LogPosition.of(1, 1), conflict))
+    assertThatThrownBy(() -> log.append(new LogPosition(Term.of(1), LogIndex.of(1)), conflict))
         .isInstanceOf(IllegalStateException.class);
     assertThat(terms(log)).isEqualTo("1 1 2");
 
-    log.append(LogPosition.of(1, 2), conflict);
+    log.append(new LogPosition(Term.of(1), LogIndex.of(2)), conflict);
     assertThat(terms(log)).isEqualTo("1 1 3");
   }
 
@@ -104,7 +105,8 @@ class RaftLogTest {
     "'1 2', 0, 1, false",
   })
   void contains(String terms, long index, long term, boolean contained) {
-    assertThat(log(terms).contains(LogPosition.of(term, index))).isEqualTo(contained);
+    assertThat(log(terms).contains(new LogPosition(Term.of(term), LogIndex.of(index))))
+        .isEqualTo(contained);
   }
 
   @ParameterizedTest(name = "log [{0}], position {1}@{2}: {3}@{4}")
@@ -120,8 +122,8 @@ class RaftLogTest {
     "'1 1 1 1',     2, 1, 2, 1",
   })
   void conflictHint(String terms, long index, long term, long hintIndex, long hintTerm) {
-    assertThat(log(terms).lastThatCouldMatch(LogPosition.of(term, index)))
-        .isEqualTo(LogPosition.of(hintTerm, hintIndex));
+    assertThat(log(terms).lastThatCouldMatch(new LogPosition(Term.of(term), LogIndex.of(index))))
+        .isEqualTo(new LogPosition(Term.of(hintTerm), LogIndex.of(hintIndex)));
   }
 
   @Test
@@ -157,7 +159,7 @@ class RaftLogTest {
     assertThat(log.pack(LogIndex.of(1), LogIndex.of(2), 3 * entryBytes).size()).isEqualTo(2);
 
     log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes);
-    log.append(LogPosition.of(1, 2), EntryBatch.pack(entries("5")));
+    log.append(new LogPosition(Term.of(1), LogIndex.of(2)), EntryBatch.pack(entries("5")));
     assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes).entries())
         .isEqualTo(entries("1 1 5"));
   }

@@ -22,11 +22,12 @@ import org.junit.jupiter.api.Test;
 class ProgressTest {
   private static final RaftLog LEADER_LOG =
       new RaftLog(
-          LogPosition.of(1, 10), EntryList.of(Collections.nCopies(10, LogEntry.noOp(Term.of(2)))));
+          new LogPosition(Term.of(1), LogIndex.of(10)),
+          EntryList.of(Collections.nCopies(10, LogEntry.noOp(Term.of(2)))));
 
   private static Progress awaitingSnapshot() {
     var progress = new Progress(LogIndex.of(21), new RaftSettings.Replication(100, 2, 1000));
-    progress.rejected(LogIndex.of(20), LogPosition.of(1, 3), 0, LEADER_LOG);
+    progress.rejected(LogIndex.of(20), new LogPosition(Term.of(1), LogIndex.of(3)), 0, LEADER_LOG);
     progress.becomeSnapshot();
     return progress;
   }
@@ -49,7 +50,10 @@ class ProgressTest {
   @DisplayName("a rejection during a snapshot transfer changes nothing")
   void rejectedDuringSnapshot() {
     var progress = awaitingSnapshot();
-    assertThat(progress.rejected(LogIndex.of(10), LogPosition.of(1, 3), 9, LEADER_LOG)).isFalse();
+    assertThat(
+            progress.rejected(
+                LogIndex.of(10), new LogPosition(Term.of(1), LogIndex.of(3)), 9, LEADER_LOG))
+        .isFalse();
     assertThat(progress.isAwaitingSnapshot()).isTrue();
   }
 

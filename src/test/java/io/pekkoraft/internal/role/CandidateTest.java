@@ -9,9 +9,11 @@ import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.preVoteReply;
 import static io.pekkoraft.internal.role.SampleGroup.refusal;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +37,7 @@ class CandidateTest {
     void asksForPreVotes() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).follower();
       peer.electionTimerExpires();
-      var request = new PreVote(P1, Term.of(3), at(2, 1));
+      var request = new PreVote(P1, Term.of(3), at(term(2), index(1)));
       peer.sends(P2, request);
       peer.sends(P3, request);
       assertThat(peer.term()).isEqualTo(Term.of(3));
@@ -107,7 +109,7 @@ class CandidateTest {
     @DisplayName("follow a leader of the same term and handle its message")
     void followsALeader() {
       var peer = given().inTerm(3).preCandidate();
-      peer.receives(append(3, P2, at(0, 0), entry(3, "x")));
+      peer.receives(append(3, P2, at(term(0), index(0)), entry(3, "x")));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
       peer.sends(P2, accepted(P1, Term.of(3), 1));
     }
@@ -116,7 +118,7 @@ class CandidateTest {
     @DisplayName("may still vote in their term, and then wait for the result")
     void votesForAnother() {
       var peer = given().inTerm(3).preCandidate();
-      peer.receives(requestVote(P2, 3, at(0, 0)));
+      peer.receives(requestVote(P2, 3, at(term(0), index(0))));
       peer.sends(P2, vote(P1, 3));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
       assertThat(peer.status().votedFor()).contains(P2);
@@ -126,9 +128,9 @@ class CandidateTest {
     @DisplayName("keep their vote of this term when they become followers again")
     void keepsItsVote() {
       var peer = given().inTerm(3).havingVotedFor(P3).preCandidate();
-      peer.receives(append(3, P3, at(0, 0)));
+      peer.receives(append(3, P3, at(term(0), index(0))));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-      peer.receives(requestVote(P2, 3, at(9, 9)));
+      peer.receives(requestVote(P2, 3, at(term(9), index(9))));
       peer.sends(P2, refusal(P1, 3));
     }
   }
@@ -145,7 +147,7 @@ class CandidateTest {
       peer.sendsNothing();
       peer.diskRecovers();
       assertThat(peer.written()).containsExactly(new VoteCast(Term.of(4), P1));
-      var request = requestVote(P1, 4, at(2, 1));
+      var request = requestVote(P1, 4, at(term(2), index(1)));
       peer.sends(P2, request);
       peer.sends(P3, request);
     }
@@ -185,10 +187,10 @@ class CandidateTest {
     @DisplayName("follow a leader of the same term and keep their own vote")
     void followsALeader() {
       var peer = given().inTerm(3).candidate();
-      peer.receives(append(4, P2, at(0, 0), entry(4, "x")));
+      peer.receives(append(4, P2, at(term(0), index(0)), entry(4, "x")));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
       peer.sends(P2, accepted(P1, Term.of(4), 1));
-      peer.receives(requestVote(P3, 4, at(9, 9)));
+      peer.receives(requestVote(P3, 4, at(term(9), index(9))));
       peer.sends(P3, refusal(P1, 4));
     }
 
@@ -196,7 +198,7 @@ class CandidateTest {
     @DisplayName("become followers if a request has a newer term, and handle the request")
     void followsANewerTermInARequest() {
       var peer = given().inTerm(3).candidate();
-      peer.receives(requestVote(P2, 9, at(0, 0)));
+      peer.receives(requestVote(P2, 9, at(term(0), index(0))));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
       assertThat(peer.written()).containsExactly(new VoteCast(Term.of(9), P2));
       peer.sends(P2, vote(P1, 9));

@@ -10,7 +10,9 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.withIncarnations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -297,7 +299,7 @@ class ChangeMembershipTest {
     void deposedAfterAppending() {
       var leader = given().replicatingLeader();
       var reply = requestChange(leader, change().remove("p3"));
-      leader.receives(append(2, P2, at(0, 0)));
+      leader.receives(append(2, P2, at(term(0), index(0))));
       assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
     }
 
@@ -306,7 +308,7 @@ class ChangeMembershipTest {
     void deposedBeforeAppending() {
       var leader = given().replicatingLeader();
       var reply = requestChange(leader, change().add("p4"));
-      leader.receives(append(2, P2, at(0, 0)));
+      leader.receives(append(2, P2, at(term(0), index(0))));
       assertThat(reply.receiveMessage().getError()).isInstanceOf(NotLeader.class);
     }
 
@@ -337,9 +339,9 @@ class ChangeMembershipTest {
         "uses a configuration as soon as its entry is appended, and until the entry is truncated")
     void usesAConfigurationUntilItIsTruncated() {
       var follower = given().inTerm(1).follower();
-      follower.receives(append(1, P2, at(0, 0), entry(1, "a"), entry(1, joint)));
+      follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "a"), entry(1, joint)));
       assertThat(configurationOf(follower)).isEqualTo(joint);
-      follower.receives(append(2, P3, at(1, 1), entry(2, "b")));
+      follower.receives(append(2, P3, at(term(1), index(1)), entry(2, "b")));
       assertThat(configurationOf(follower)).isEqualTo(withIncarnations(FOUNDERS));
       assertThat(follower.events(ConfigurationChanged.class)).hasSize(2);
     }
@@ -358,11 +360,12 @@ class ChangeMembershipTest {
             + " committed")
     void campaignsUntilItsRemovalIsCommitted() {
       var follower = given().inTerm(1).follower();
-      follower.receives(append(1, P2, at(0, 0), entry(1, joint), entry(1, joint.leaveJoint())));
+      follower.receives(
+          append(1, P2, at(term(0), index(0)), entry(1, joint), entry(1, joint.leaveJoint())));
       follower.electionTimerExpires();
       assertThat(follower.role()).isEqualTo(Role.PRE_CANDIDATE);
 
-      follower.receives(append(1, P2, at(1, 2), 2));
+      follower.receives(append(1, P2, at(term(1), index(2)), 2));
       follower.clearOutput();
       // The earlier silence has extended the election timeout, so the test waits longer here.
       follower.receivesNothingFor(Duration.ofSeconds(2));
@@ -380,7 +383,7 @@ class ChangeMembershipTest {
               .inTerm(1)
               .in(Configuration.of(PeerId.setOf("p2", "p3")).withLearners(PeerId.setOf("p1")))
               .follower();
-      learner.receives(append(1, P2, at(0, 0)));
+      learner.receives(append(1, P2, at(term(0), index(0))));
       learner.receives(new TimeoutNow(P2, Term.of(1)));
       learner.electionTimerExpires();
       assertThat(learner.role()).isEqualTo(Role.FOLLOWER);
@@ -396,7 +399,7 @@ class ChangeMembershipTest {
               .inTerm(1)
               .in(Configuration.of(PeerId.setOf("p2", "p3")).withLearners(PeerId.setOf("p1")))
               .follower();
-      learner.receives(requestVote(nonMember, 2, at(0, 0)));
+      learner.receives(requestVote(nonMember, 2, at(term(0), index(0))));
       assertThat(learner.sentTo(nonMember, VoteReply.class).get(0).granted()).isTrue();
     }
 
@@ -407,7 +410,7 @@ class ChangeMembershipTest {
       newPeer.electionTimerExpires();
       newPeer.sendsNothing();
       var others = withIncarnations(Configuration.of(List.of(P2, P3, P4)));
-      newPeer.receives(append(3, P2, at(0, 0), entry(1, others), entry(3, "a")));
+      newPeer.receives(append(3, P2, at(term(0), index(0)), entry(1, others), entry(3, "a")));
       assertThat(newPeer.status().leader()).contains(P2);
       assertThat(newPeer.lastIndex()).isEqualTo(2);
       newPeer.clearOutput();
@@ -420,7 +423,9 @@ class ChangeMembershipTest {
     void stopsWithOtherFounders() {
       var other = given().in(Configuration.of(List.of(P1, P4))).follower();
       assertThatThrownBy(
-              () -> other.receives(append(1, P2, at(0, 0), entry(1, withIncarnations(FOUNDERS)))))
+              () ->
+                  other.receives(
+                      append(1, P2, at(term(0), index(0)), entry(1, withIncarnations(FOUNDERS)))))
           .isInstanceOf(SafetyViolation.class);
     }
 
@@ -428,12 +433,13 @@ class ChangeMembershipTest {
     @DisplayName("ignores vote requests of a removed peer while it has contact with its leader")
     void ignoresRemovedPeer() {
       var follower = given().inTerm(1).follower();
-      follower.receives(append(1, P2, at(0, 0)));
+      follower.receives(append(1, P2, at(term(0), index(0))));
       follower.clearOutput();
-      follower.receives(new RequestVote(PeerId.of("removed"), Term.of(9), at(9, 9), false));
+      follower.receives(
+          new RequestVote(PeerId.of("removed"), Term.of(9), at(term(9), index(9)), false));
       assertThat(follower.term()).isEqualTo(Term.of(1));
       follower.sendsNothing();
-      follower.receives(new PreVote(PeerId.of("removed"), Term.of(9), at(9, 9)));
+      follower.receives(new PreVote(PeerId.of("removed"), Term.of(9), at(term(9), index(9))));
       assertThat(follower.term()).isEqualTo(Term.of(1));
     }
   }

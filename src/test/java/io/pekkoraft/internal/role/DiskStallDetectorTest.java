@@ -7,7 +7,9 @@ import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVoteInTransfer;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftEvent.DiskRecovered;
@@ -42,7 +44,7 @@ class DiskStallDetectorTest {
     leader.receives(accepted(P2, 2), accepted(P3, 2));
     assertThat(leader.sent(TimeoutNow.class)).hasSize(1);
 
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 2)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(2))));
     leader.diskRecovers();
     assertThat(leader.events(DiskRecovered.class))
         .extracting(DiskRecovered::duration)
@@ -65,9 +67,9 @@ class DiskStallDetectorTest {
   @DisplayName("a follower does not become a candidate while its disk is stalled")
   void noCandidateWithStalledDisk() {
     var peer = given().inTerm(1).follower();
-    peer.receives(append(1, P2, at(0, 0)));
+    peer.receives(append(1, P2, at(term(0), index(0))));
     peer.diskStalls();
-    peer.receives(append(1, P2, at(0, 0), entry(1, "x")));
+    peer.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
     checksDiskAfter(peer, Duration.ofSeconds(1));
     peer.electionTimerExpires();
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);

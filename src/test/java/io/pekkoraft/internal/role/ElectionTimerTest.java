@@ -6,7 +6,9 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ElectionTimeout;
@@ -44,7 +46,7 @@ class ElectionTimerTest {
     for (var i = 0; i < 4; i++) {
       follower.receivesNothingFor(Duration.ofMillis(147));
       assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
-      follower.receives(append(1, P2, at(0, 0)));
+      follower.receives(append(1, P2, at(term(0), index(0))));
     }
   }
 
@@ -55,7 +57,7 @@ class ElectionTimerTest {
     for (var term = 4; term < 8; term++) {
       voter.receivesNothingFor(Duration.ofMillis(147));
       assertThat(voter.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
-      voter.receives(requestVote(P2, term, at(0, 0)));
+      voter.receives(requestVote(P2, term, at(term(0), index(0))));
     }
   }
 
@@ -64,7 +66,7 @@ class ElectionTimerTest {
   void refusingDoesNotRestartTheTimer() {
     var voter = given().inTerm(3).withEntriesOfTerms(3).follower();
     voter.receivesNothingFor(Duration.ofMillis(149));
-    voter.receives(requestVote(P2, 4, at(1, 1)));
+    voter.receives(requestVote(P2, 4, at(term(1), index(1))));
     voter.receivesNothingFor(Duration.ofMillis(152));
     assertThat(voter.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
   }
@@ -74,7 +76,7 @@ class ElectionTimerTest {
   void mailboxRestartsTheTimer() {
     var follower = given().inTerm(1).follower();
     follower.advanceTime(Duration.ofMillis(301));
-    follower.receives(new SelfMessage.ElectionTimeout(), append(1, P2, at(0, 0)));
+    follower.receives(new SelfMessage.ElectionTimeout(), append(1, P2, at(term(0), index(0))));
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
     assertThat(follower.status().leader()).contains(P2);
   }
@@ -85,13 +87,13 @@ class ElectionTimerTest {
           + " expires")
   void waitsAfterAPause() {
     var follower = given().inTerm(3).follower();
-    follower.receives(append(3, P3, at(0, 0)));
+    follower.receives(append(3, P3, at(term(0), index(0))));
     follower.advanceTime(Duration.ofMillis(600));
     follower.receives(new SelfMessage.ElectionTimeout());
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
     // Messages that waited in a socket arrive a little later.
     follower.advanceTime(Duration.ofMillis(100));
-    follower.receives(append(3, P3, at(0, 0)), new SelfMessage.ElectionTimeout());
+    follower.receives(append(3, P3, at(term(0), index(0))), new SelfMessage.ElectionTimeout());
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
   }
 
@@ -100,7 +102,7 @@ class ElectionTimerTest {
       "a follower whose leader has certainly stopped does not wait for a whole election timeout")
   void stoppedLeaderShortensTheWait() {
     var follower = given().inTerm(3).follower();
-    follower.receives(append(3, P3, at(0, 0)), new PeerDown(P3, UID, false));
+    follower.receives(append(3, P3, at(term(0), index(0))), new PeerDown(P3, UID, false));
     assertThat(follower.status().leader()).contains(P3);
     // This report is outdated: the failure detector has heard from the leader since.
     follower.receives(new PeerDown(P3, UID, true));
@@ -119,7 +121,7 @@ class ElectionTimerTest {
     var withPromise = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
     var withoutPromise = given().inTerm(3).follower();
     for (var follower : List.of(withPromise, withoutPromise)) {
-      follower.receives(append(3, P3, at(0, 0)));
+      follower.receives(append(3, P3, at(term(0), index(0))));
     }
     withPromise.receivesEndOf(P3);
     withoutPromise.receives(new PeerDown(P3, UID + 1, true));

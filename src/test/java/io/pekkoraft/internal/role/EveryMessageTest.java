@@ -7,6 +7,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -73,13 +75,13 @@ class EveryMessageTest {
         new PeerMessage.GroupDiscovered(P2, incarnationOf(P1), Configuration.NONE),
         new PeerMessage.OtherGroup(P2),
         new PeerMessage.IncarnationMismatch(P2, TERM, LogIndex.of(9), incarnationOf(P1)),
-        new PeerMessage.PreVote(P2, TERM, at(0, 0)),
+        new PeerMessage.PreVote(P2, TERM, at(term(0), index(0))),
         new PeerMessage.PreVoteReply(P2, TERM, TERM, false, incarnationOf(P2)),
-        new PeerMessage.RequestVote(P2, TERM, at(0, 0), false),
+        new PeerMessage.RequestVote(P2, TERM, at(term(0), index(0)), false),
         new PeerMessage.VoteReply(P2, TERM, false, incarnationOf(P2)),
-        append(2, P2, at(0, 0)),
+        append(2, P2, at(term(0), index(0))),
         new PeerMessage.TimeoutNow(P2, TERM),
-        new PeerMessage.Quiesce(P2, Term.of(2), at(0, 0), 1, 0),
+        new PeerMessage.Quiesce(P2, Term.of(2), at(term(0), index(0)), 1, 0),
         new PeerMessage.QuiesceAck(P2, TERM, 1, incarnationOf(P2)),
         new PeerMessage.Wake(P2, TERM),
         new SelfMessage.PeerDown(P2, 1, true),
@@ -93,7 +95,8 @@ class EveryMessageTest {
         new ClientMessage.GetMembers(
             TestInbox.<StatusReply<VersionedConfiguration>>create().getRef()),
         new PeerMessage.AppendAccepted(P2, TERM, LogIndex.ZERO, 0, incarnationOf(P2)),
-        new PeerMessage.AppendRejected(P2, TERM, LogIndex.ZERO, at(0, 0), 0, incarnationOf(P2)),
+        new PeerMessage.AppendRejected(
+            P2, TERM, LogIndex.ZERO, at(term(0), index(0)), 0, incarnationOf(P2)),
         new ClientMessage.Propose<>(
             new Text("x"), TestInbox.<StatusReply<String>>create().getRef()),
         new ClientMessage.Read<>(new Text("?"), TestInbox.<StatusReply<String>>create().getRef()),
@@ -117,7 +120,7 @@ class EveryMessageTest {
         new PeerMessage.InstallSnapshotReply(
             P2, TERM, SnapshotReceiver.replyInstalled(CHUNK), incarnationOf(P2)),
         new ClientMessage.TakeSnapshot(TestInbox.<StatusReply<LogPosition>>create().getRef()),
-        new SnapshotProgress.NotTaken(at(0, 0), "on purpose"),
+        new SnapshotProgress.NotTaken(at(term(0), index(0)), "on purpose"),
         new SnapshotProgress.Opened(ATTEMPT, 0),
         new SnapshotProgress.Appended(ATTEMPT, 0),
         new SnapshotProgress.NotReceived(ATTEMPT, "on purpose"),

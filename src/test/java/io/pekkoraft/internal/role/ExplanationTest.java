@@ -7,6 +7,8 @@ import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.probe;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,7 +39,7 @@ class ExplanationTest {
           + " votes")
   void reportsAMissingLeader() {
     var follower = given().inTerm(1).follower();
-    follower.receives(append(1, P2, at(0, 0)));
+    follower.receives(append(1, P2, at(term(0), index(0))));
     assertThat(diagnosticsOf(follower)).isEmpty();
     follower.receivesEndOf(P2);
     follower.advanceTime(Duration.ofMillis(10));
@@ -64,7 +66,7 @@ class ExplanationTest {
   void reportsAStalledDisk() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
-    follower.receives(append(1, P2, at(0, 0), entry(1, "x")));
+    follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
     follower.advanceTime(Duration.ofMillis(999));
     assertThat(diagnosticsOf(follower)).isEmpty();
     follower.advanceTime(Duration.ofMillis(1));
@@ -78,8 +80,9 @@ class ExplanationTest {
   @DisplayName("a follower names the snapshot that it is receiving")
   void reportsAnIncomingSnapshot() {
     var follower = given().inTerm(2).follower();
-    follower.receives(probe(snapshot(at(2, 5), "a")));
-    assertThat(diagnosticsOf(follower)).containsExactly(new Diagnostic.ReceivingSnapshot(at(2, 5)));
+    follower.receives(probe(snapshot(at(term(2), index(5)), "a")));
+    assertThat(diagnosticsOf(follower))
+        .containsExactly(new Diagnostic.ReceivingSnapshot(at(term(2), index(5))));
   }
 
   @Test
@@ -87,12 +90,12 @@ class ExplanationTest {
   void reportsAFailedSnapshot() {
     var follower =
         given().inTerm(1).withSettings("snapshots { min-entries = 1, max-entries = 1 }").follower();
-    follower.receives(append(1, P2, at(0, 0), 1, entry(1, "a")));
-    follower.receives(new NotTaken(at(1, 1), "No space left on device"));
+    follower.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "a")));
+    follower.receives(new NotTaken(at(term(1), index(1)), "No space left on device"));
     assertThat(diagnosticsOf(follower))
         .containsExactly(new Diagnostic.SnapshotFailed("No space left on device"));
-    follower.receives(append(1, P2, at(1, 1), 2, entry(1, "b")));
-    follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
+    follower.receives(append(1, P2, at(term(1), index(1)), 2, entry(1, "b")));
+    follower.receives(new Taken(snapshot(at(term(1), index(2)), "a,b")));
     assertThat(diagnosticsOf(follower)).isEmpty();
   }
 }

@@ -5,6 +5,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
@@ -27,7 +29,7 @@ class FollowerReadsTest {
   /** A follower of P2 in term 1 that has applied one entry. */
   private static PeerUnderTest follower(String settings) {
     var follower = given().inTerm(1).withSettings(settings).follower();
-    follower.receives(append(1, P2, at(0, 0), 1, entry(1, "x")));
+    follower.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "x")));
     follower.clearOutput();
     return follower;
   }
@@ -53,7 +55,7 @@ class FollowerReadsTest {
     assertThat(follower.sentTo(P2, ReadIndexRequest.class)).hasSize(1);
     follower.receives(reply(follower, 2));
     assertThat(read.hasMessages()).isFalse();
-    follower.receives(append(1, P2, at(1, 1), 2, entry(1, "y")));
+    follower.receives(append(1, P2, at(term(1), index(1)), 2, entry(1, "y")));
     assertThat(read.receiveMessage().getValue()).isEqualTo("x,y");
   }
 
@@ -79,7 +81,7 @@ class FollowerReadsTest {
     follower.receivesRead("?", FOLLOWER_READ);
     var old = reply(follower, 1);
     follower.electionTimerExpires();
-    follower.receives(append(1, P2, at(1, 1), 1));
+    follower.receives(append(1, P2, at(term(1), index(1)), 1));
     var read = follower.receivesRead("?", FOLLOWER_READ);
     follower.receives(old);
     assertThat(read.hasMessages()).isFalse();
@@ -94,7 +96,7 @@ class FollowerReadsTest {
     var follower = follower("");
     follower.receivesRead("?", FOLLOWER_READ);
     follower.advanceTime(Duration.ofMillis(51));
-    follower.receives(append(1, P2, at(1, 1), 1));
+    follower.receives(append(1, P2, at(term(1), index(1)), 1));
     assertThat(follower.sentTo(P2, ReadIndexRequest.class)).hasSize(2);
   }
 
@@ -135,7 +137,7 @@ class FollowerReadsTest {
   void cannotApply() {
     var follower = follower("");
     var waiting = follower.receivesRead("?", FOLLOWER_READ);
-    follower.receives(append(1, P2, at(1, 1), 2, entry(1, "unreadable")));
+    follower.receives(append(1, P2, at(term(1), index(1)), 2, entry(1, "unreadable")));
     var later = follower.receivesRead("?", FOLLOWER_READ);
     for (var read : List.of(waiting, later)) {
       assertThat(read.receiveMessage().getError())
@@ -151,7 +153,7 @@ class FollowerReadsTest {
     assertThat(follower.receivesRead("?", ReadConsistency.atLeast(LogIndex.of(1))).hasMessages())
         .isTrue();
     var later = follower.receivesRead("?", ReadConsistency.atLeast(LogIndex.of(2)));
-    follower.receives(reply(follower, 2), append(1, P2, at(1, 1), 2, entry(1, "y")));
+    follower.receives(reply(follower, 2), append(1, P2, at(term(1), index(1)), 2, entry(1, "y")));
     assertThat(later.receiveMessage().getValue()).isEqualTo("x,y");
   }
 

@@ -10,10 +10,12 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.inRound;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.preVoteReply;
 import static io.pekkoraft.internal.role.SampleGroup.refusal;
 import static io.pekkoraft.internal.role.SampleGroup.rejected;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,8 +45,8 @@ class FollowerTest {
     @DisplayName("1. a request of an older term is rejected, and the reply contains the newer term")
     void rejectsAnOlderTerm() {
       var follower = given().inTerm(3).withEntriesOfTerms(1).follower();
-      follower.receives(append(2, P2, at(1, 1), entry(2, "x")));
-      follower.sends(P2, rejected(P1, Term.of(3), 1, at(1, 1)));
+      follower.receives(append(2, P2, at(term(1), index(1)), entry(2, "x")));
+      follower.sends(P2, rejected(P1, Term.of(3), 1, at(term(1), index(1))));
       assertThat(follower.lastIndex()).isEqualTo(1);
       assertThat(follower.status().leader()).isEmpty();
     }
@@ -55,8 +57,8 @@ class FollowerTest {
             + " position")
     void rejectsAGap() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
-      follower.receives(append(1, P2, at(1, 5), entry(1, "x")));
-      follower.sends(P2, rejected(P1, 5, at(1, 2)));
+      follower.receives(append(1, P2, at(term(1), index(5)), entry(1, "x")));
+      follower.sends(P2, rejected(P1, 5, at(term(1), index(2))));
       assertThat(follower.lastIndex()).isEqualTo(2);
     }
 
@@ -66,8 +68,8 @@ class FollowerTest {
             + " entries of that term")
     void rejectsAnotherTerm() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 1, 3, 3, 3).follower();
-      follower.receives(append(4, P2, at(2, 5), entry(4, "x")));
-      follower.sends(P2, rejected(P1, Term.of(4), 5, at(1, 2)));
+      follower.receives(append(4, P2, at(term(2), index(5)), entry(4, "x")));
+      follower.sends(P2, rejected(P1, Term.of(4), 5, at(term(1), index(2))));
       assertThat(follower.lastIndex()).isEqualTo(5);
     }
 
@@ -75,7 +77,7 @@ class FollowerTest {
     @DisplayName("3. a conflicting entry and all entries after it are removed")
     void removesAConflict() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 2, 2, 2).follower();
-      follower.receives(append(4, P2, at(1, 1), entry(3, "x")));
+      follower.receives(append(4, P2, at(term(1), index(1)), entry(3, "x")));
       follower.sends(P2, accepted(P1, Term.of(4), 2));
       assertThat(follower.lastIndex()).isEqualTo(2);
       assertThat(follower.written())
@@ -89,7 +91,7 @@ class FollowerTest {
         "3. a delayed request with entries that the log already has does not truncate the log")
     void keepsMatchingEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1, 1).follower();
-      follower.receives(append(1, P2, at(0, 0), entry(1, "c1")));
+      follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "c1")));
       follower.sends(P2, accepted(P1, 1));
       assertThat(follower.lastIndex()).isEqualTo(3);
       assertThat(follower.written()).isEmpty();
@@ -99,7 +101,8 @@ class FollowerTest {
     @DisplayName("4. only the new entries of a request are appended, in one store event")
     void appendsOnlyNewEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
-      follower.receives(append(1, P2, at(1, 1), entry(1, "c2"), entry(1, "c3"), entry(1, "c4")));
+      follower.receives(
+          append(1, P2, at(term(1), index(1)), entry(1, "c2"), entry(1, "c3"), entry(1, "c4")));
       follower.sends(P2, accepted(P1, 4));
       assertThat(follower.written())
           .containsExactly(
@@ -110,7 +113,7 @@ class FollowerTest {
     @DisplayName("5. the commit index follows the leader's, up to the last entry of the request")
     void commitsThroughTheRequest() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 2, 2, 2).follower();
-      follower.receives(append(4, P2, at(1, 1), 9));
+      follower.receives(append(4, P2, at(term(1), index(1)), 9));
       assertThat(follower.commitIndex()).isEqualTo(1);
       follower.sends(P2, accepted(P1, Term.of(4), 1));
     }
@@ -120,7 +123,7 @@ class FollowerTest {
         "an acknowledgement covers the entries of the request, not later ones of an earlier leader")
     void acknowledgesThroughTheRequest() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1).follower();
-      follower.receives(append(2, P2, at(1, 2)));
+      follower.receives(append(2, P2, at(term(1), index(2))));
       follower.sends(P2, accepted(P1, Term.of(2), 2));
     }
 
@@ -129,7 +132,8 @@ class FollowerTest {
     void echoesTheRound() {
       var follower = given().inTerm(1).follower();
       follower.receives(
-          inRound(7, append(1, P2, at(0, 0), entry(1, "x"))), inRound(8, append(1, P2, at(1, 5))));
+          inRound(7, append(1, P2, at(term(0), index(0)), entry(1, "x"))),
+          inRound(8, append(1, P2, at(term(1), index(5)))));
       assertThat(follower.sentTo(P2, AppendAccepted.class)).extracting("round").containsOnly(7L);
       assertThat(follower.sentTo(P2, AppendRejected.class)).extracting("round").containsExactly(8L);
     }
@@ -140,7 +144,12 @@ class FollowerTest {
       var follower = given().inTerm(1).follower();
       follower.diskStalls();
       for (var i = 1; i <= 4; i++) {
-        follower.receives(append(1, P2, i == 1 ? at(0, 0) : at(1, i - 1), entry(1, "c" + i)));
+        follower.receives(
+            append(
+                1,
+                P2,
+                i == 1 ? at(term(0), index(0)) : at(term(1), index(i - 1)),
+                entry(1, "c" + i)));
       }
       follower.diskRecovers();
       assertThat(follower.written())
@@ -155,8 +164,9 @@ class FollowerTest {
     @DisplayName("a conflict at or below the commit index stops the peer with a SafetyViolation")
     void neverRemovesCommittedEntries() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
-      follower.receives(append(1, P2, at(1, 2), 2));
-      assertThatThrownBy(() -> follower.receives(append(2, P2, at(1, 1), entry(2, "x"))))
+      follower.receives(append(1, P2, at(term(1), index(2)), 2));
+      assertThatThrownBy(
+              () -> follower.receives(append(2, P2, at(term(1), index(1)), entry(2, "x"))))
           .isInstanceOf(SafetyViolation.class)
           .hasMessageContaining("committed");
     }
@@ -165,8 +175,8 @@ class FollowerTest {
     @DisplayName("a follower stops with a SafetyViolation if it sees two leaders in one term")
     void twoLeaders() {
       var follower = given().inTerm(1).follower();
-      follower.receives(append(1, P2, at(0, 0)));
-      assertThatThrownBy(() -> follower.receives(append(1, P3, at(0, 0))))
+      follower.receives(append(1, P2, at(term(0), index(0))));
+      assertThatThrownBy(() -> follower.receives(append(1, P3, at(term(0), index(0)))))
           .isInstanceOf(SafetyViolation.class)
           .hasMessageContaining("Two leaders in term 1");
     }
@@ -179,7 +189,7 @@ class FollowerTest {
     @DisplayName("committed entries are applied in order")
     void appliesInOrder() {
       var follower = given().inTerm(1).withEntriesOfTerms(1, 1, 1).follower();
-      follower.receives(append(1, P2, at(1, 3), 2));
+      follower.receives(append(1, P2, at(term(1), index(3)), 2));
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(2));
     }
 
@@ -192,7 +202,7 @@ class FollowerTest {
               .withEntriesOfTerms(1, 1, 1, 1, 1)
               .withSettings("max-apply-batch = 2")
               .follower();
-      follower.kit().run(new Envelope(GROUP, append(1, P2, at(1, 5), 5)));
+      follower.kit().run(new Envelope(GROUP, append(1, P2, at(term(1), index(5)), 5)));
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(2));
       follower.receives();
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(5));
@@ -205,12 +215,12 @@ class FollowerTest {
     void catchesUp() {
       var follower = given().inTerm(2).withEntriesOfTerms(1).follower();
       assertThat(follower.status().hasCaughtUp()).as("it knows no leader").isFalse();
-      follower.receives(append(2, P2, at(2, 4), 4));
+      follower.receives(append(2, P2, at(term(2), index(4)), 4));
       assertThat(follower.status().hasCaughtUp()).isFalse();
       assertThat(follower.status().catchUpTarget()).isEqualTo(LogIndex.of(4));
-      follower.receives(append(2, P2, at(1, 1), 5, entry(1, "b"), entry(2, "c")));
+      follower.receives(append(2, P2, at(term(1), index(1)), 5, entry(1, "b"), entry(2, "c")));
       assertThat(follower.status().hasCaughtUp()).isFalse();
-      follower.receives(append(2, P2, at(2, 3), 5, entry(2, "d")));
+      follower.receives(append(2, P2, at(term(2), index(3)), 5, entry(2, "d")));
       assertThat(follower.status().hasCaughtUp())
           .as("caught up, although it lacks one newer entry")
           .isTrue();
@@ -224,7 +234,7 @@ class FollowerTest {
     @DisplayName("a peer that sees a newer term adopts it and clears its vote")
     void adoptsANewerTerm() {
       var follower = given().inTerm(1).havingVotedFor(P3).follower();
-      follower.receives(append(5, P2, at(0, 0)));
+      follower.receives(append(5, P2, at(term(0), index(0))));
       assertThat(follower.term()).isEqualTo(Term.of(5));
       assertThat(follower.status().votedFor()).isEmpty();
       assertThat(follower.status().leader()).contains(P2);
@@ -239,7 +249,7 @@ class FollowerTest {
       var early = follower.receivesProposal("x").receiveMessage();
       assertThat(early.getError()).isInstanceOf(NotLeader.class);
       assertThat(((NotLeader) early.getError()).leader()).isEmpty();
-      follower.receives(append(1, P2, at(0, 0)));
+      follower.receives(append(1, P2, at(term(0), index(0))));
       var reply = follower.receivesProposal("x").receiveMessage();
       assertThat(((NotLeader) reply.getError()).leader()).contains(P2);
       var read = follower.receivesRead("?").receiveMessage();
@@ -261,8 +271,9 @@ class FollowerTest {
     @DisplayName("messages from another peer that uses this peer's id are ignored")
     void ignoresItsOwnId() {
       var follower = given().inTerm(1).follower();
-      follower.receives(requestVote(P1, 9, at(9, 9)), append(9, P1, at(0, 0)));
-      follower.receives(new PreVote(P1, Term.of(9), at(9, 9)));
+      follower.receives(
+          requestVote(P1, 9, at(term(9), index(9))), append(9, P1, at(term(0), index(0))));
+      follower.receives(new PreVote(P1, Term.of(9), at(term(9), index(9))));
       assertThat(follower.term()).isEqualTo(Term.of(1));
       follower.sendsNothing();
     }

@@ -10,6 +10,8 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.withIncarnations;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -86,7 +88,7 @@ class GroupFormationTest {
     var peer = given().withoutGroup(THREE_FOUNDERS, Optional.empty()).onStalledDisk().follower();
     peer.receives(
         emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
-        append(1, P3, at(0, 0)),
+        append(1, P3, at(term(0), index(0))),
         new RetryDiscovery());
     peer.sendsNothing();
     peer.diskRecovers();
@@ -239,7 +241,7 @@ class GroupFormationTest {
   void lostDisk() {
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
-        envelope(GROUP, append(1, P2, at(0, 0))),
+        envelope(GROUP, append(1, P2, at(term(0), index(0)))),
         envelope(GROUP, new IncarnationMismatch(P2, Term.of(1), LogIndex.ZERO, P1_INCARNATION)));
     assertThat(peer.status().incarnationMismatch()).isTrue();
     assertThat(peer.sentTo(P2, AppendAccepted.class)).isEmpty();
@@ -322,13 +324,13 @@ class GroupFormationTest {
 
     peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
     peer.clearOutput();
-    peer.receives(append(1, P2, at(0, 0)));
+    peer.receives(append(1, P2, at(term(0), index(0))));
     peer.sendsNothing();
 
     peer.diskRecovers();
     assertThat(peer.written()).containsExactly(new GroupJoined(GROUP, initialConfiguration));
 
-    peer.receives(append(1, P2, at(0, 0)));
+    peer.receives(append(1, P2, at(term(0), index(0))));
     assertThat(peer.sentTo(P2, AppendAccepted.class)).hasSize(1);
   }
 
@@ -352,7 +354,7 @@ class GroupFormationTest {
   void joinsTheGroupOfALeader() {
     var peer = newPeer(Configuration.NONE);
     peer.sendsNothing();
-    peer.receives(append(1, P2, at(0, 0)));
+    peer.receives(append(1, P2, at(term(0), index(0))));
     peer.sends(P2, new DiscoverGroup(P1, P1_INCARNATION, Configuration.NONE, Optional.empty()));
     peer.receives(new GroupDiscovered(P2, P1_INCARNATION, Configuration.NONE));
     assertThat(peer.status().groupId()).isEqualTo(GROUP);
@@ -415,7 +417,8 @@ class GroupFormationTest {
             initialConfiguration.incarnations());
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
-    peer.receives(append(1, P2, at(0, 0), entry(1, joint), entry(1, joint.leaveJoint())));
+    peer.receives(
+        append(1, P2, at(term(0), index(0)), entry(1, joint), entry(1, joint.leaveJoint())));
     peer.clearOutput();
     return peer;
   }
@@ -449,7 +452,7 @@ class GroupFormationTest {
     var other = GroupId.of(7);
     var peer = given().inTerm(3).follower();
     for (var i = 0; i < 5; i++) {
-      peer.receives(envelope(other, append(9, P2, at(0, 0))));
+      peer.receives(envelope(other, append(9, P2, at(term(0), index(0)))));
     }
     assertThat(peer.term()).isEqualTo(Term.of(3));
     peer.sends(P2, new OtherGroup(P1));
@@ -465,7 +468,8 @@ class GroupFormationTest {
     var peer = given().follower();
     for (var round = 0; round < 3; round++) {
       for (var i = 0; i < 2 * Configuration.MAX_PEERS; i++) {
-        peer.receives(envelope(GroupId.of(7), append(9, PeerId.of("foreign-" + i), at(0, 0))));
+        peer.receives(
+            envelope(GroupId.of(7), append(9, PeerId.of("foreign-" + i), at(term(0), index(0)))));
       }
     }
     assertThat(peer.events(RaftEvent.OtherGroupDetected.class)).hasSize(Configuration.MAX_PEERS);

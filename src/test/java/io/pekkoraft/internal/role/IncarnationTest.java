@@ -9,7 +9,9 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Configuration;
@@ -87,9 +89,9 @@ class IncarnationTest {
     follower.receives(mismatch(2));
     assertThat(follower.status().incarnationMismatch()).isTrue();
     assertThat(follower.events()).anyMatch(RaftEvent.IncarnationMismatch.class::isInstance);
-    follower.receives(requestVote(P3, 2, at(0, 0)));
+    follower.receives(requestVote(P3, 2, at(term(0), index(0))));
     assertThat(follower.sentTo(P3, VoteReply.class).get(0).granted()).isFalse();
-    follower.receives(new PreVote(P3, Term.of(2), at(0, 0)));
+    follower.receives(new PreVote(P3, Term.of(2), at(term(0), index(0))));
     assertThat(follower.sentTo(P3, PreVoteReply.class).get(0).granted()).isFalse();
     follower.clearOutput();
     follower.electionTimerExpires();
@@ -130,11 +132,17 @@ class IncarnationTest {
     var withoutP1 = joint.leaveJoint();
     var asLearner = withoutP1.withLearners(PeerId.setOf("p1"));
     var follower = given().inTerm(1).withoutIncarnations().follower();
-    follower.receives(append(1, P2, at(0, 0), entry(1, withOtherIncarnation)));
+    follower.receives(append(1, P2, at(term(0), index(0)), entry(1, withOtherIncarnation)));
     assertThat(follower.status().incarnationMismatch()).isTrue();
 
     follower.receives(
-        append(1, P2, at(1, 1), entry(1, joint), entry(1, withoutP1), entry(1, asLearner)));
+        append(
+            1,
+            P2,
+            at(term(1), index(1)),
+            entry(1, joint),
+            entry(1, withoutP1),
+            entry(1, asLearner)));
     assertThat(follower.status().incarnationMismatch()).isFalse();
   }
 
@@ -144,15 +152,15 @@ class IncarnationTest {
   void configurationOfADeposedLeader() {
     var voters = Configuration.of(List.of(P1, P2, P3));
     var follower = given().inTerm(1).withoutIncarnations().follower();
-    follower.receives(append(1, P2, at(0, 0), entry(1, voters), entry(1, voters)));
+    follower.receives(append(1, P2, at(term(0), index(0)), entry(1, voters), entry(1, voters)));
     var leadersReport = new IncarnationMismatch(P3, Term.of(2), LogIndex.of(1), incarnationOf(P1));
     follower.receives(leadersReport);
     assertThat(follower.status().incarnationMismatch()).isFalse();
 
-    follower.receives(append(2, P3, at(1, 1)), leadersReport);
+    follower.receives(append(2, P3, at(term(1), index(1))), leadersReport);
     assertThat(follower.status().incarnationMismatch()).isTrue();
 
-    follower.receives(append(2, P3, at(1, 1), entry(2, voters)));
+    follower.receives(append(2, P3, at(term(1), index(1)), entry(2, voters)));
     assertThat(follower.status().incarnationMismatch()).isFalse();
 
     follower.receives(leadersReport);
@@ -163,7 +171,7 @@ class IncarnationTest {
   @DisplayName("a peer that is told that it has lost its disk refuses waiting and new reads")
   void refusesReads() {
     var follower = given().inTerm(1).follower();
-    follower.receives(append(1, P2, at(0, 0)));
+    follower.receives(append(1, P2, at(term(0), index(0))));
     var waiting = follower.receivesRead("?", ReadConsistency.follower());
     follower.receives(mismatch(2));
     assertThat(waiting.receiveMessage().getError()).isInstanceOf(NotLeader.class);

@@ -6,6 +6,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage.Propose;
@@ -131,7 +133,7 @@ class LeaderCommandsTest {
   @DisplayName("a leader that steps down publishes its remaining refusals")
   void publishesRefusalsAtStepDown() {
     var leader = leaderAfterFourRefusals();
-    leader.receives(append(2, P2, at(1, 1)));
+    leader.receives(append(2, P2, at(term(1), index(1))));
     assertThat(refusalCounts(leader)).containsExactly(1L, 3L);
   }
 

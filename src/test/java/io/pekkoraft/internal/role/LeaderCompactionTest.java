@@ -12,7 +12,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
-import static io.pekkoraft.internal.role.SnapshotDsl.index;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,14 +44,14 @@ class LeaderCompactionTest {
     void keepsEntriesDuringTheTransfer() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 9), "more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(6));
       leader.clearOutput();
       leader.receives(reply(LENGTH, Decision.INSTALLED), accepted(P2, 5));
       assertThat(leader.sentTo(P2, InstallSnapshot.class)).isEmpty();
       leader.receives(accepted(P2, 9));
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 12), "even more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(13));
     }
 
@@ -61,10 +62,10 @@ class LeaderCompactionTest {
     void keepsEntriesAfterTheTransfer() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 9), "more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
       leader.receives(reply(LENGTH, Decision.INSTALLED));
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 12), "even more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(6));
       assertThat(leader.status().followers().get(P2).state()).isNotEqualTo(State.SNAPSHOT);
 
@@ -85,7 +86,7 @@ class LeaderCompactionTest {
       leader.receives(reply(LENGTH, Decision.INSTALLED));
       leader.heartbeatsFor(Duration.ofSeconds(1), accepted(P3, 6));
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 9), "more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(10));
     }
 
@@ -97,7 +98,7 @@ class LeaderCompactionTest {
       leader.heartbeats();
       leader.heartbeats();
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 9), "more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(10));
     }
 
@@ -109,7 +110,7 @@ class LeaderCompactionTest {
       commitsThreeCommands(leader);
       leader.snapshotWrites();
       leader.snapshotReads();
-      var newer = snapshot(at(2, 9), "more");
+      var newer = snapshot(at(term(2), index(9)), "more");
       leader.receives(new Taken(newer));
       assertThat(leader.snapshotReads(KeepOpen.class))
           .containsExactly(new KeepOpen(List.of(SNAPSHOT.id())));
@@ -126,7 +127,7 @@ class LeaderCompactionTest {
       var leader = leaderWithEmptyFollower();
       leader.snapshotWrites();
       leader.snapshotReads();
-      leader.receives(append(3, P3, at(1, 5)));
+      leader.receives(append(3, P3, at(term(1), index(5))));
       assertThat(leader.snapshotReads(KeepOpen.class)).containsExactly(new KeepOpen(List.of()));
       assertThat(leader.snapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(SNAPSHOT.id())));
@@ -151,7 +152,7 @@ class LeaderCompactionTest {
     void fewLargeEntries() {
       var leader = leaderWithFullLog();
       assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
-      leader.receives(new Taken(snapshot(at(2, 7), "all")));
+      leader.receives(new Taken(snapshot(at(term(2), index(7)), "all")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(8));
       assertThat(leader.receivesProposal("z").hasMessages()).isFalse();
     }
@@ -175,7 +176,7 @@ class LeaderCompactionTest {
       assertThat(first.receiveMessage().isSuccess()).isTrue();
       assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
 
-      leader.receives(new Taken(snapshot(at(2, 7), "all")));
+      leader.receives(new Taken(snapshot(at(term(2), index(7)), "all")));
       var last = leader.receivesProposal("z");
       leader.receives(accepted(P3, 8));
       assertThat(last.receiveMessage().isSuccess()).isTrue();
@@ -186,7 +187,7 @@ class LeaderCompactionTest {
     void retriesAFailedSnapshot() {
       var leader = leaderWithFullLog();
       leader.snapshotWrites();
-      leader.receives(new NotTaken(at(2, 7), "on purpose"));
+      leader.receives(new NotTaken(at(term(2), index(7)), "on purpose"));
       leader.receivesProposal("refused");
       assertThat(leader.snapshotWrites()).isEmpty();
       leader.advanceTime(Duration.ofSeconds(5));
@@ -205,7 +206,7 @@ class LeaderCompactionTest {
       var last = leader.lastIndex();
       assertThat(leader.receivesProposal("one too many").receiveMessage().isError()).isTrue();
       leader.receives(accepted(P3, last));
-      leader.receives(new Taken(snapshot(at(2, last), "more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(last)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(last + 1));
     }
 
@@ -215,7 +216,7 @@ class LeaderCompactionTest {
       var leader =
           leaderWithEmptyFollower(SETTINGS + ", snapshots { max-size = 100, max-log-size = 100 }");
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 9), "more")));
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(6));
       var replies =
           Stream.generate(() -> leader.receivesProposal("long enough")).limit(20).toList();

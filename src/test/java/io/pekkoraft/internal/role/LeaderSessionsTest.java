@@ -5,6 +5,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage.KeepAlive;
@@ -169,7 +171,7 @@ class LeaderSessionsTest {
   void deposedLeader() {
     var leader = leaderWithSession("");
     var pending = receivesCommand(leader, session, 1, "a");
-    leader.receives(append(2, P2, at(0, 0)));
+    leader.receives(append(2, P2, at(term(0), index(0))));
     assertThat(pending.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }
 

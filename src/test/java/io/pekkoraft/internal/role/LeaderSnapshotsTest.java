@@ -16,9 +16,10 @@ import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.P4;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.ack;
 import static io.pekkoraft.internal.role.SnapshotDsl.bytes;
-import static io.pekkoraft.internal.role.SnapshotDsl.index;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static io.pekkoraft.internal.role.SnapshotDsl.state;
 import static io.pekkoraft.internal.role.SnapshotDsl.transfer;
@@ -136,9 +137,9 @@ class LeaderSnapshotsTest {
       leader.receives(reply(0, Decision.ACCEPTED));
       leader.snapshotReads();
       leader.clearOutput();
-      leader.receives(rejected(P2, 5, at(0, 0)));
+      leader.receives(rejected(P2, 5, at(term(0), index(0))));
       leader.heartbeats();
-      leader.receives(rejected(P2, 6, at(0, 0)));
+      leader.receives(rejected(P2, 6, at(term(0), index(0))));
       assertThat(chunksSentToP2(leader)).isEmpty();
       assertThat(leader.snapshotReads(Read.class)).isEmpty();
     }
@@ -196,7 +197,7 @@ class LeaderSnapshotsTest {
           .singleElement()
           .satisfies(
               message -> {
-                assertThat(message.previous()).isEqualTo(at(1, 5));
+                assertThat(message.previous()).isEqualTo(at(term(1), index(5)));
                 assertThat(message.entries().size()).isEqualTo(1);
               });
     }
@@ -265,7 +266,7 @@ class LeaderSnapshotsTest {
       leader.heartbeats();
       leader.heartbeats();
       commitsThreeCommands(leader);
-      var newest = snapshot(at(2, 9), "more");
+      var newest = snapshot(at(term(2), index(9)), "more");
       leader.receives(new Taken(newest));
       leader.clearOutput();
       leader.receives(reply(0, Decision.ACCEPTED));
@@ -285,15 +286,15 @@ class LeaderSnapshotsTest {
       var configuration =
           Configuration.of(PeerId.setOf("p1", "p2", "p3")).withLearners(PeerId.setOf("p4"));
       var known = VersionedConfiguration.bootstrap(configuration);
-      var first = snapshot(at(1, 5), "a,b,c,d,e", known);
+      var first = snapshot(at(term(1), index(5)), "a,b,c,d,e", known);
       var leader =
           given()
               .inTerm(1)
               .withSettings(SETTINGS)
-              .withSnapshot(first, state("a"), at(1, 5))
+              .withSnapshot(first, state("a"), at(term(1), index(5)))
               .leader();
       commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(2, 9), "more", known)));
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more", known)));
       leader.heartbeats();
       leader.receives(
           new InstallSnapshotReply(
@@ -321,11 +322,11 @@ class LeaderSnapshotsTest {
       leader.receives(new SliceNotRead(slice, "on purpose"));
       assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
 
-      var another = snapshot(at(2, 6), "a,b,c,d,e");
+      var another = snapshot(at(term(2), index(6)), "a,b,c,d,e");
       leader.clearOutput();
       leader.receives(new Taken(another));
       leader.heartbeats();
-      leader.receives(rejected(P2, 6, at(0, 0)));
+      leader.receives(rejected(P2, 6, at(term(0), index(0))));
       assertThat(chunksSentToP2(leader))
           .isNotEmpty()
           .allSatisfy(chunk -> assertThat(chunk.meta()).isEqualTo(another));
@@ -341,7 +342,8 @@ class LeaderSnapshotsTest {
         leader.receives(reply(transfer(number), 0, Decision.ACCEPTED));
         var slice = leader.snapshotReads(Read.class).get(0).slice();
         leader.receives(
-            new SliceNotRead(slice, "on purpose"), new NotTaken(at(2, 6), "on purpose"));
+            new SliceNotRead(slice, "on purpose"),
+            new NotTaken(at(term(2), index(6)), "on purpose"));
         leader.heartbeats();
       }
       assertThat(leader.kit().getAllLogEntries())
@@ -358,7 +360,7 @@ class LeaderSnapshotsTest {
       leader.receives(reply(0, Decision.ACCEPTED));
       leader.receives(
           new SliceNotRead(leader.snapshotReads(Read.class).get(0).slice(), "on purpose"));
-      leader.receives(new NotTaken(at(2, 6), "on purpose"));
+      leader.receives(new NotTaken(at(term(2), index(6)), "on purpose"));
       leader.clearOutput();
       leader.receivesProposal("x");
       assertThat(chunksSentToP2(leader)).isEmpty();

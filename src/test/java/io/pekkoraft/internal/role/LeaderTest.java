@@ -9,12 +9,14 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.inRound;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.preVoteReply;
 import static io.pekkoraft.internal.role.SampleGroup.proposal;
 import static io.pekkoraft.internal.role.SampleGroup.refusal;
 import static io.pekkoraft.internal.role.SampleGroup.rejected;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
 import static io.pekkoraft.internal.role.SampleGroup.requestVoteInTransfer;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -54,7 +56,7 @@ class LeaderTest {
     void sendsANoOp() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).candidate();
       peer.winsElection();
-      var first = append(4, P1, at(2, 1), LogEntry.noOp(Term.of(4)));
+      var first = append(4, P1, at(term(2), index(1)), LogEntry.noOp(Term.of(4)));
       peer.sends(P2, first);
       peer.sends(P3, first);
       assertThat(peer.written())
@@ -164,17 +166,17 @@ class LeaderTest {
         "a leader rejects AppendEntries of an older term, and the reply contains the newer term")
     void refusesAnOldLeader() {
       var leader = given().inTerm(4).leader();
-      leader.receives(append(3, P2, at(0, 0)));
-      leader.sends(P2, rejected(P1, Term.of(5), 0, at(0, 0)));
+      leader.receives(append(3, P2, at(term(0), index(0))));
+      leader.sends(P2, rejected(P1, Term.of(5), 0, at(term(0), index(0))));
     }
 
     @Test
     @DisplayName("a leader grants no vote and no pre-vote")
     void refusesVotes() {
       var leader = given().leader();
-      leader.receives(requestVote(P2, 1, at(9, 9)));
+      leader.receives(requestVote(P2, 1, at(term(9), index(9))));
       leader.sends(P2, refusal(P1, 1));
-      leader.receives(new PreVote(P2, Term.of(1), at(9, 9)));
+      leader.receives(new PreVote(P2, Term.of(1), at(term(9), index(9))));
       leader.sends(P2, preVoteReply(P1, Term.of(1), Term.of(1), false));
     }
 
@@ -182,7 +184,7 @@ class LeaderTest {
     @DisplayName("a leader stops with a SafetyViolation if it sees another leader in its term")
     void twoLeaders() {
       var leader = given().leader();
-      assertThatThrownBy(() -> leader.receives(append(1, P2, at(0, 0))))
+      assertThatThrownBy(() -> leader.receives(append(1, P2, at(term(0), index(0)))))
           .isInstanceOf(SafetyViolation.class)
           .hasMessageContaining("Two leaders in term 1");
     }
@@ -199,10 +201,10 @@ class LeaderTest {
     @DisplayName("a candidate of a newer term deposes a leader only in a leadership transfer")
     void ignoresOtherCandidates() {
       var leader = given().leader();
-      leader.receives(requestVote(P2, 9, at(9, 9)));
+      leader.receives(requestVote(P2, 9, at(term(9), index(9))));
       assertThat(leader.role()).isEqualTo(Role.LEADER);
       assertThat(leader.term()).isEqualTo(Term.of(1));
-      leader.receives(requestVoteInTransfer(P2, 9, at(9, 9)));
+      leader.receives(requestVoteInTransfer(P2, 9, at(term(9), index(9))));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
       assertThat(leader.term()).isEqualTo(Term.of(9));
     }
@@ -211,7 +213,8 @@ class LeaderTest {
     @DisplayName("replies of an earlier term change nothing")
     void ignoresOldReplies() {
       var leader = given().inTerm(4).leader();
-      leader.receives(accepted(P2, Term.of(4), 1), rejected(P2, Term.of(4), 0, at(0, 0)));
+      leader.receives(
+          accepted(P2, Term.of(4), 1), rejected(P2, Term.of(4), 0, at(term(0), index(0))));
       assertThat(leader.commitIndex()).isZero();
       leader.sendsNothing();
     }
@@ -308,7 +311,7 @@ class LeaderTest {
     @DisplayName("a newer term in a rejection also makes a leader a follower")
     void stepsDownOnARejection() {
       var leader = given().leader();
-      leader.receives(rejected(P2, Term.of(2), 1, at(0, 0)));
+      leader.receives(rejected(P2, Term.of(2), 1, at(term(0), index(0))));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     }
 
@@ -316,7 +319,7 @@ class LeaderTest {
     @DisplayName("a leader that steps down also stores the entries that it has not sent yet")
     void storesUnsentEntries() {
       var leader = given().leader();
-      leader.receives(proposal("x"), append(2, P2, at(1, 2), entry(2, "y")));
+      leader.receives(proposal("x"), append(2, P2, at(term(1), index(2)), entry(2, "y")));
       assertThat(leader.lastIndex()).isEqualTo(3);
       assertThat(leader.written(EntriesAppended.class))
           .containsExactly(
@@ -328,7 +331,7 @@ class LeaderTest {
     void entryOfAnotherLeader() {
       var leader = given().leader();
       var lost = leader.receivesProposal("x");
-      leader.receives(append(2, P2, at(1, 1), 2, entry(2, "y")));
+      leader.receives(append(2, P2, at(term(1), index(1)), 2, entry(2, "y")));
       assertThat(lost.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
       assertThat(lost.hasMessages()).isFalse();
       assertThat(leader.commitIndex()).isEqualTo(2);

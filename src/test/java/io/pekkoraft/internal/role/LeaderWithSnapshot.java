@@ -5,6 +5,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.ack;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static io.pekkoraft.internal.role.SnapshotDsl.state;
@@ -25,7 +27,7 @@ import io.pekkoraft.internal.snapshot.SnapshotTransfer;
  * is entry 6. The follower p3 has the whole log.
  */
 final class LeaderWithSnapshot {
-  static final SnapshotMeta SNAPSHOT = snapshot(at(1, 5), "a,b,c,d,e");
+  static final SnapshotMeta SNAPSHOT = snapshot(at(term(1), index(5)), "a,b,c,d,e");
 
   /** The size of the snapshot's content in bytes. */
   static final int LENGTH = 9;
@@ -41,7 +43,7 @@ final class LeaderWithSnapshot {
         given()
             .inTerm(1)
             .withSettings(settings)
-            .withSnapshot(SNAPSHOT, state("a,b,c,d,e"), at(1, 5))
+            .withSnapshot(SNAPSHOT, state("a,b,c,d,e"), at(term(1), index(5)))
             .leader();
     leader.receives(accepted(P3, 6));
     leader.clearOutput();
@@ -55,7 +57,7 @@ final class LeaderWithSnapshot {
 
   static PeerUnderTest leaderWithEmptyFollower(String settings) {
     var leader = leader(settings);
-    leader.receives(rejected(P2, 5, at(0, 0)));
+    leader.receives(rejected(P2, 5, at(term(0), index(0))));
     return leader;
   }
 

@@ -7,7 +7,9 @@ import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVoteInTransfer;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
@@ -32,9 +34,9 @@ class LeadershipTransferTest {
     leader.receives(accepted(P2, 1));
     var reply = leader.receivesTransferTo(P2);
     assertThat(leader.sentTo(P2, TimeoutNow.class)).hasSize(1);
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(1))));
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
-    leader.receives(append(2, P2, at(1, 1)));
+    leader.receives(append(2, P2, at(term(1), index(1))));
     assertThat(reply.receiveMessage().getValue()).isEqualTo(P2);
   }
 
@@ -43,8 +45,8 @@ class LeadershipTransferTest {
   void anotherPeerWins() {
     var leader = given().replicatingLeader();
     var reply = leader.receivesTransferTo(P2);
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
-    leader.receives(append(3, P3, at(1, 1)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(1))));
+    leader.receives(append(3, P3, at(term(1), index(1))));
     assertThat(reply.receiveMessage().getError())
         .isInstanceOf(OutcomeUnknown.class)
         .hasMessageContaining("p3 was elected");
@@ -58,7 +60,7 @@ class LeadershipTransferTest {
   void noPeerWins() {
     var leader = given().replicatingLeader();
     var reply = leader.receivesTransferTo(P2);
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(1))));
     leader.electionTimerExpires();
     assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }
@@ -68,7 +70,7 @@ class LeadershipTransferTest {
   void stopsDuringTheElection() {
     var leader = given().replicatingLeader();
     var reply = leader.receivesTransferTo(P2);
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(1))));
     leader.kit().signal(PostStop.instance());
     assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }
@@ -117,7 +119,7 @@ class LeadershipTransferTest {
     var leader = given().leader();
     leader.receives(accepted(P3, 1));
     var reply = leader.receivesTransferTo(P2);
-    leader.receives(append(2, P3, at(0, 0)));
+    leader.receives(append(2, P3, at(term(0), index(0))));
     assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }
 
@@ -193,11 +195,11 @@ class LeadershipTransferTest {
           + " a transfer")
   void takesOver() {
     var follower = given().inTerm(1).follower();
-    follower.receives(append(1, P2, at(0, 0)));
+    follower.receives(append(1, P2, at(term(0), index(0))));
     follower.clearOutput();
     follower.receives(new TimeoutNow(P2, Term.of(1)));
     assertThat(follower.role()).isEqualTo(Role.CANDIDATE);
-    follower.sends(P3, requestVoteInTransfer(P1, 2, at(0, 0)));
+    follower.sends(P3, requestVoteInTransfer(P1, 2, at(term(0), index(0))));
   }
 
   @Test

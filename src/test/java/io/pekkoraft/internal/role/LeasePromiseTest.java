@@ -6,8 +6,10 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.preVoteReply;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.vote;
 import static io.pekkoraft.internal.role.SampleGroup.withLease;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,13 +32,15 @@ class LeasePromiseTest {
           + " follower's settings")
   void promisesTheLeadersLease() {
     var voter = given().inTerm(3).follower();
-    voter.receives(withLease(Duration.ofSeconds(1), append(3, P3, at(0, 0))));
+    voter.receives(withLease(Duration.ofSeconds(1), append(3, P3, at(term(0), index(0)))));
     voter.receivesNothingFor(Duration.ofMillis(990));
     assertThat(voter.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
-    voter.receives(requestVote(P2, 4, at(9, 9)), new PreVote(P2, Term.of(3), at(9, 9)));
+    voter.receives(
+        requestVote(P2, 4, at(term(9), index(9))),
+        new PreVote(P2, Term.of(3), at(term(9), index(9))));
     voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
     voter.advanceTime(Duration.ofMillis(20));
-    voter.receives(requestVote(P2, 4, at(9, 9)));
+    voter.receives(requestVote(P2, 4, at(term(9), index(9))));
     voter.sends(P2, vote(P1, 4));
   }
 
@@ -45,7 +49,7 @@ class LeasePromiseTest {
   void promiseIsDurable() {
     var voter = given().inTerm(3).follower();
     voter.diskStalls();
-    voter.receives(withLease(Duration.ofSeconds(1), append(3, P3, at(0, 0))));
+    voter.receives(withLease(Duration.ofSeconds(1), append(3, P3, at(term(0), index(0)))));
     voter.sendsNothing();
     voter.diskRecovers();
     assertThat(voter.sentTo(P3, AppendAccepted.class)).isNotEmpty();
@@ -70,10 +74,10 @@ class LeasePromiseTest {
   void promiseSurvivesARestart() {
     var voter = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
     voter.receivesNothingFor(Duration.ofMillis(990));
-    voter.receives(requestVote(P2, 4, at(9, 9)));
+    voter.receives(requestVote(P2, 4, at(term(9), index(9))));
     voter.sendsNothing();
     voter.advanceTime(Duration.ofMillis(20));
-    voter.receives(requestVote(P2, 4, at(9, 9)));
+    voter.receives(requestVote(P2, 4, at(term(9), index(9))));
     voter.sends(P2, vote(P1, 4));
   }
 
@@ -81,15 +85,16 @@ class LeasePromiseTest {
   @DisplayName("a newer term does not end a promise")
   void keepsItsPromiseInANewerTerm() {
     var voter = given().inTerm(3).follower();
-    voter.receives(withLease(Duration.ofMillis(150), append(3, P3, at(0, 0))));
+    voter.receives(withLease(Duration.ofMillis(150), append(3, P3, at(term(0), index(0)))));
     voter.receives(preVoteReply(P2, Term.of(4), Term.of(3), false));
     assertThat(voter.term()).isEqualTo(Term.of(4));
     voter.advanceTime(Duration.ofMillis(149));
-    voter.receives(requestVote(P2, 4, at(9, 9)), requestVote(P2, 5, at(9, 9)));
-    voter.receives(new PreVote(P2, Term.of(5), at(9, 9)));
+    voter.receives(
+        requestVote(P2, 4, at(term(9), index(9))), requestVote(P2, 5, at(term(9), index(9))));
+    voter.receives(new PreVote(P2, Term.of(5), at(term(9), index(9))));
     voter.advanceTime(Duration.ofMillis(2));
     assertThat(voter.sent(VoteReply.class)).isEmpty();
-    voter.receives(requestVote(P2, 5, at(9, 9)));
+    voter.receives(requestVote(P2, 5, at(term(9), index(9))));
     voter.sends(P2, preVoteReply(P1, Term.of(4), Term.of(5), false), vote(P1, 5));
   }
 }

@@ -8,8 +8,10 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.inRound;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.rejected;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,7 +29,7 @@ class OutboxTest {
   void voteWaitsForTheDisk() {
     var voter = given().inTerm(3).follower();
     voter.diskStalls();
-    voter.receives(requestVote(P2, 4, at(0, 0)));
+    voter.receives(requestVote(P2, 4, at(term(0), index(0))));
     voter.sendsNothing();
     voter.diskRecovers();
     voter.sends(P2, vote(P1, 4));
@@ -38,8 +40,8 @@ class OutboxTest {
   void acknowledgementWaitsForTheDisk() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
-    follower.receives(append(1, P2, at(0, 0), entry(1, "x")));
-    follower.receives(append(1, P2, at(1, 1), entry(1, "y")));
+    follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
+    follower.receives(append(1, P2, at(term(1), index(1)), entry(1, "y")));
     follower.sendsNothing();
     assertThat(follower.lastIndex()).isEqualTo(2);
     follower.diskRecovers();
@@ -51,9 +53,9 @@ class OutboxTest {
   void rejectionsDoNotWait() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
-    follower.receives(append(1, P2, at(0, 0), entry(1, "x")));
-    follower.receives(append(1, P2, at(1, 5)));
-    follower.sends(P2, rejected(P1, 5, at(1, 1)));
+    follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
+    follower.receives(append(1, P2, at(term(1), index(5))));
+    follower.sends(P2, rejected(P1, 5, at(term(1), index(1))));
   }
 
   @Test
@@ -64,9 +66,9 @@ class OutboxTest {
     var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
     follower.diskStalls();
     follower.receives(
-        inRound(1, append(1, P2, at(1, 2), entry(1, "x"))),
-        inRound(1, append(1, P2, at(1, 3), entry(1, "y"))));
-    follower.receives(inRound(2, append(1, P2, at(1, 4))));
+        inRound(1, append(1, P2, at(term(1), index(2)), entry(1, "x"))),
+        inRound(1, append(1, P2, at(term(1), index(3)), entry(1, "y"))));
+    follower.receives(inRound(2, append(1, P2, at(term(1), index(4)))));
     assertThat(follower.sentTo(P2, AppendAccepted.class))
         .containsExactly(inRound(1, accepted(P1, 2)), inRound(2, accepted(P1, 2)));
     follower.diskRecovers();
@@ -78,8 +80,10 @@ class OutboxTest {
   void answersForDurableEntries() {
     var follower = given().inTerm(1).withEntriesOfTerms(1, 1).follower();
     follower.diskStalls();
-    follower.receives(inRound(1, append(1, P2, at(1, 2), entry(1, "x"))));
-    follower.receives(inRound(2, append(1, P2, at(1, 2))), inRound(3, append(1, P2, at(1, 2))));
+    follower.receives(inRound(1, append(1, P2, at(term(1), index(2)), entry(1, "x"))));
+    follower.receives(
+        inRound(2, append(1, P2, at(term(1), index(2)))),
+        inRound(3, append(1, P2, at(term(1), index(2)))));
     assertThat(follower.sentTo(P2, AppendAccepted.class))
         .extracting("round")
         .containsExactly(1L, 2L, 3L);
@@ -90,7 +94,7 @@ class OutboxTest {
   void newTermIsNotDurable() {
     var follower = given().inTerm(1).withEntriesOfTerms(1).follower();
     follower.diskStalls();
-    follower.receives(inRound(1, append(2, P2, at(1, 1))));
+    follower.receives(inRound(1, append(2, P2, at(term(1), index(1)))));
     assertThat(follower.sentTo(P2, AppendAccepted.class)).isEmpty();
   }
 
@@ -100,7 +104,7 @@ class OutboxTest {
   void roundsOutOfOrder() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
-    var request = append(1, P2, at(0, 0), entry(1, "x"));
+    var request = append(1, P2, at(term(0), index(0)), entry(1, "x"));
     follower.receives(inRound(7, request), inRound(3, request));
     follower.diskRecovers();
     assertThat(follower.sentTo(P2, AppendAccepted.class)).extracting("round").contains(7L);
@@ -112,7 +116,7 @@ class OutboxTest {
     var follower = given().inTerm(0).follower();
     follower.diskStalls();
     for (var round = 1; round <= 3; round++) {
-      follower.receives(inRound(round, append(1, P2, at(1, 5))));
+      follower.receives(inRound(round, append(1, P2, at(term(1), index(5)))));
     }
     follower.sendsNothing();
     follower.diskRecovers();

@@ -9,7 +9,9 @@ import static io.pekkoraft.internal.role.SampleGroup.P5;
 import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVoteInTransfer;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
@@ -53,7 +55,7 @@ class PeerEventLogTest {
     assertThat(leader.events(LeadershipTransferStarted.class))
         .containsExactly(
             new LeadershipTransferStarted("group", P1, Term.of(1), P2, Cause.REQUESTED));
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(1))));
     assertThat(leader.events(LeadershipTransferEnded.class))
         .extracting(LeadershipTransferEnded::outcome)
         .containsExactly(Outcome.COMPLETED);
@@ -69,12 +71,12 @@ class PeerEventLogTest {
         .extracting(QuorumLost::silent)
         .containsExactly(PeerId.setOf("p2", "p3"));
 
-    leader.receives(append(2, P3, at(1, 1)));
+    leader.receives(append(2, P3, at(term(1), index(1))));
     assertThat(leader.events(QuorumRegained.class))
         .extracting(QuorumRegained::leader)
         .containsExactly(P3);
 
-    leader.receives(append(3, P2, at(1, 1)));
+    leader.receives(append(3, P2, at(term(1), index(1))));
     assertThat(leader.events(QuorumRegained.class)).hasSize(1);
   }
 

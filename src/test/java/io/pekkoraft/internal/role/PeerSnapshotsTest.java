@@ -7,7 +7,8 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entries;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
-import static io.pekkoraft.internal.role.SnapshotDsl.index;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static io.pekkoraft.internal.role.SnapshotDsl.state;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -50,7 +51,7 @@ class PeerSnapshotsTest {
         LongStream.rangeClosed(first, last)
             .mapToObj(i -> entry(1, "c" + i))
             .toArray(LogEntry[]::new);
-    peer.receives(append(1, P2, at(first == 1 ? 0 : 1, first - 1), last, entries));
+    peer.receives(append(1, P2, at(term(first == 1 ? 0 : 1), index(first - 1)), last, entries));
   }
 
   private static TestInbox<StatusReply<LogPosition>> receivesTakeSnapshot(PeerUnderTest peer) {
@@ -73,7 +74,7 @@ class PeerSnapshotsTest {
       commitsThrough(peer, 3);
       var taken = peer.snapshotWrites(Take.class);
       assertThat(taken).hasSize(1);
-      assertThat(taken.get(0).state().position()).isEqualTo(at(1, 3));
+      assertThat(taken.get(0).state().position()).isEqualTo(at(term(1), index(3)));
       assertThat(taken.get(0).state().machineState()).isEqualTo("c1,c2,c3");
       assertThat(taken.get(0).state().sessions()).isEqualTo(new SessionTable().encode());
       assertThat(ConfigurationFormat.decode(GROUP, taken.get(0).configuration()))
@@ -84,7 +85,8 @@ class PeerSnapshotsTest {
     @DisplayName("entries that are not committed do not make a snapshot due")
     void onlyCommittedEntries() {
       var peer = follower(FREQUENT_SNAPSHOTS);
-      peer.receives(append(1, P2, at(0, 0), 2, entries(1, 1, 1, 1).toArray(LogEntry[]::new)));
+      peer.receives(
+          append(1, P2, at(term(0), index(0)), 2, entries(1, 1, 1, 1).toArray(LogEntry[]::new)));
       assertThat(peer.snapshotWrites()).isEmpty();
     }
 
@@ -95,11 +97,11 @@ class PeerSnapshotsTest {
       commitsThrough(peer, 3);
       commitsThrough(peer, 9);
       assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
-      peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
+      peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
       commitsThrough(peer, 10);
       assertThat(peer.snapshotWrites(Take.class))
           .extracting(take -> take.state().position())
-          .containsExactly(at(1, 10));
+          .containsExactly(at(term(1), index(10)));
     }
 
     @Test
@@ -118,7 +120,7 @@ class PeerSnapshotsTest {
       var peer = given().inTerm(1).havingVotedFor(P2).withSettings(FREQUENT_SNAPSHOTS).follower();
       commitsThrough(peer, 3);
       commitsThrough(peer, 4);
-      var meta = snapshot(at(1, 3), "c1,c2,c3");
+      var meta = snapshot(at(term(1), index(3)), "c1,c2,c3");
       peer.receives(new Taken(meta));
       assertThat(peer.status().firstIndex()).isEqualTo(index(4));
       assertThat(peer.lastIndex()).isEqualTo(4);
@@ -126,7 +128,7 @@ class PeerSnapshotsTest {
       var compacted = peer.written(Compacted.class);
       assertThat(compacted).hasSize(1);
       assertThat(compacted.get(0).snapshot()).isEqualTo(meta);
-      assertThat(compacted.get(0).base()).isEqualTo(at(1, 3));
+      assertThat(compacted.get(0).base()).isEqualTo(at(term(1), index(3)));
       assertThat(compacted.get(0).term()).isEqualTo(peer.term());
       assertThat(compacted.get(0).votedFor()).contains(P2);
     }
@@ -136,11 +138,11 @@ class PeerSnapshotsTest {
     void keepsEntriesForFollowers() {
       var peer = follower("snapshots { min-entries = 3, max-entries = 3, keep-entries = 2 }");
       commitsThrough(peer, 3);
-      peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
+      peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
       assertThat(peer.status().firstIndex()).isEqualTo(index(2));
       assertThat(peer.written(Compacted.class))
           .extracting(Compacted::base)
-          .containsExactly(at(1, 1));
+          .containsExactly(at(term(1), index(1)));
     }
 
     @Test
@@ -160,7 +162,7 @@ class PeerSnapshotsTest {
     void retriesAfterAFailure() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
-      peer.receives(new NotTaken(at(1, 3), "on purpose"));
+      peer.receives(new NotTaken(at(term(1), index(3)), "on purpose"));
       assertThat(peer.events()).hasAtLeastOneElementOfType(RaftEvent.SnapshotFailed.class);
       assertThat(peer.status().firstIndex()).isEqualTo(index(1));
       assertThat(peer.written(Compacted.class)).isEmpty();
@@ -169,7 +171,7 @@ class PeerSnapshotsTest {
       commitsThrough(peer, 6);
       assertThat(peer.snapshotWrites(Take.class))
           .extracting(take -> take.state().position())
-          .containsExactly(at(1, 6));
+          .containsExactly(at(term(1), index(6)));
     }
 
     @Test
@@ -184,13 +186,13 @@ class PeerSnapshotsTest {
       commitsThrough(peer, 9);
       peer.snapshotWrites();
       for (var index = 10; index < 13; index += 2) {
-        peer.receives(new NotTaken(at(1, index - 1), "on purpose"));
+        peer.receives(new NotTaken(at(term(1), index(index - 1)), "on purpose"));
         commitsThrough(peer, index);
         assertThat(peer.snapshotWrites(Take.class)).isEmpty();
         commitsThrough(peer, index + 1);
         assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
       }
-      peer.receives(new NotTaken(at(1, 13), "on purpose"));
+      peer.receives(new NotTaken(at(term(1), index(13)), "on purpose"));
       peer.advanceTime(Duration.ofSeconds(5));
       commitsThrough(peer, 14);
       assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
@@ -201,7 +203,14 @@ class PeerSnapshotsTest {
     void stateCannotBeFrozen() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       peer.receives(
-          append(1, P2, at(0, 0), 3, entry(1, "a"), entry(1, "b"), entry(1, "unfreezable")));
+          append(
+              1,
+              P2,
+              at(term(0), index(0)),
+              3,
+              entry(1, "a"),
+              entry(1, "b"),
+              entry(1, "unfreezable")));
       assertThat(peer.snapshotWrites()).isEmpty();
       assertThat(peer.events()).hasAtLeastOneElementOfType(RaftEvent.SnapshotFailed.class);
       assertThat(receivesTakeSnapshot(peer).receiveMessage().getError())
@@ -222,7 +231,7 @@ class PeerSnapshotsTest {
       commitsThrough(peer, 3);
       peer.snapshotWrites();
       peer.diskStalls();
-      var meta = snapshot(at(1, 3), "c1,c2,c3");
+      var meta = snapshot(at(term(1), index(3)), "c1,c2,c3");
       peer.receives(new Taken(meta));
       assertThat(peer.snapshotWrites(Retain.class)).isEmpty();
       peer.diskRecovers();
@@ -239,7 +248,7 @@ class PeerSnapshotsTest {
       peer.snapshotWrites();
       peer.diskStalls();
       commitsThrough(peer, 4);
-      peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
+      peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
       peer.diskFinishesOneWrite();
       assertThat(peer.snapshotWrites(Retain.class)).isEmpty();
       peer.diskFinishesOneWrite();
@@ -259,8 +268,8 @@ class PeerSnapshotsTest {
       var reply = receivesTakeSnapshot(peer);
       assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
       assertThat(reply.hasMessages()).isFalse();
-      peer.receives(new Taken(snapshot(at(1, 2), "c1,c2")));
-      assertThat(reply.receiveMessage().getValue()).isEqualTo(at(1, 2));
+      peer.receives(new Taken(snapshot(at(term(1), index(2)), "c1,c2")));
+      assertThat(reply.receiveMessage().getValue()).isEqualTo(at(term(1), index(2)));
     }
 
     @Test
@@ -268,9 +277,10 @@ class PeerSnapshotsTest {
     void upToDate() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
-      peer.receives(new Taken(snapshot(at(1, 3), "c1,c2,c3")));
+      peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
       peer.snapshotWrites();
-      assertThat(receivesTakeSnapshot(peer).receiveMessage().getValue()).isEqualTo(at(1, 3));
+      assertThat(receivesTakeSnapshot(peer).receiveMessage().getValue())
+          .isEqualTo(at(term(1), index(3)));
       assertThat(peer.snapshotWrites()).isEmpty();
     }
 
@@ -291,7 +301,7 @@ class PeerSnapshotsTest {
       var peer = follower("");
       commitsThrough(peer, 2);
       var reply = receivesTakeSnapshot(peer);
-      peer.receives(new NotTaken(at(1, 2), "on purpose"));
+      peer.receives(new NotTaken(at(term(1), index(2)), "on purpose"));
       assertThat(reply.receiveMessage().getError())
           .isInstanceOfSatisfying(
               ChangeRefused.class,
@@ -303,7 +313,7 @@ class PeerSnapshotsTest {
   @Nested
   @DisplayName("Recovery from a snapshot")
   class Recovery {
-    private final SnapshotMeta meta = snapshot(at(1, 3), "c1,c2,c3");
+    private final SnapshotMeta meta = snapshot(at(term(1), index(3)), "c1,c2,c3");
 
     @Test
     @DisplayName(
@@ -312,13 +322,13 @@ class PeerSnapshotsTest {
       var peer =
           given()
               .inTerm(1)
-              .withSnapshot(meta, state("c1,c2,c3"), at(1, 3))
+              .withSnapshot(meta, state("c1,c2,c3"), at(term(1), index(3)))
               .withEntries(entry(1, "c4"))
               .follower();
       assertThat(peer.commitIndex()).isEqualTo(3);
       assertThat(peer.status().lastApplied()).isEqualTo(index(3));
       assertThat(peer.lastIndex()).isEqualTo(4);
-      peer.receives(append(1, P2, at(1, 4), 4));
+      peer.receives(append(1, P2, at(term(1), index(4)), 4));
       assertThat(peer.status().lastApplied()).isEqualTo(index(4));
     }
 
@@ -329,7 +339,7 @@ class PeerSnapshotsTest {
           given()
               .inTerm(1)
               .withSettings(FREQUENT_SNAPSHOTS)
-              .withSnapshot(meta, state("c1,c2,c3"), at(1, 1))
+              .withSnapshot(meta, state("c1,c2,c3"), at(term(1), index(1)))
               .withEntries(entry(1, "c2"), entry(1, "c3"), entry(1, "c4"))
               .follower();
       assertThat(peer.status().firstIndex()).isEqualTo(index(2));

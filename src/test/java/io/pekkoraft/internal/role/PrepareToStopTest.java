@@ -6,7 +6,9 @@ import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.requestVoteInTransfer;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage.PrepareToStop;
@@ -48,7 +50,7 @@ class PrepareToStopTest {
   @DisplayName("a follower that is about to be stopped replies at once and does not become leader")
   void stoppingFollower() {
     var follower = given().inTerm(1).follower();
-    follower.receives(append(1, P2, at(0, 0)));
+    follower.receives(append(1, P2, at(term(0), index(0))));
     assertThat(preparesToStop(follower, "p1").hasMessages()).isTrue();
     follower.receives(new TimeoutNow(P2, Term.of(1)));
     assertThat(follower.role()).isEqualTo(Role.FOLLOWER);
@@ -74,7 +76,7 @@ class PrepareToStopTest {
     var ready = preparesToStop(leader, "p1", "p3");
     assertThat(leader.sentTo(P2, TimeoutNow.class)).hasSize(1);
     assertThat(ready.hasMessages()).isFalse();
-    leader.receives(requestVoteInTransfer(P2, 2, at(1, 1)));
+    leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(1))));
     assertThat(ready.hasMessages()).isTrue();
   }
 

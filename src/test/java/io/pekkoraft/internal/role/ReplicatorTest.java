@@ -9,8 +9,10 @@ import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.inRound;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.proposal;
 import static io.pekkoraft.internal.role.SampleGroup.rejected;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage.Read;
@@ -53,8 +55,8 @@ class ReplicatorTest {
       var leader = given().replicatingLeader();
       leader.diskStalls();
       leader.receivesProposal("x");
-      leader.sends(P2, append(1, P1, at(1, 1), 1, entry(1, "x")));
-      leader.sends(P3, append(1, P1, at(1, 1), 1, entry(1, "x")));
+      leader.sends(P2, append(1, P1, at(term(1), index(1)), 1, entry(1, "x")));
+      leader.sends(P3, append(1, P1, at(term(1), index(1)), 1, entry(1, "x")));
     }
 
     @Test
@@ -135,7 +137,7 @@ class ReplicatorTest {
           given().withSettings("replication.max-in-flight-messages = 2").replicatingLeader();
       leader.receivesProposal("a");
       leader.receivesProposal("b");
-      leader.receives(rejected(P2, 3, at(1, 1)), accepted(P2, 2));
+      leader.receives(rejected(P2, 3, at(term(1), index(1))), accepted(P2, 2));
       leader.clearOutput();
       leader.receivesProposal("c");
       assertThat(leader.sentTo(P2, AppendEntries.class)).isNotEmpty();
@@ -152,8 +154,8 @@ class ReplicatorTest {
     void heartbeatContents() {
       var leader = given().replicatingLeader();
       leader.heartbeats();
-      leader.sends(P2, append(1, P1, at(1, 1), 1));
-      leader.sends(P3, append(1, P1, at(1, 1), 1));
+      leader.sends(P2, append(1, P1, at(term(1), index(1)), 1));
+      leader.sends(P3, append(1, P1, at(term(1), index(1)), 1));
     }
 
     @Test
@@ -166,8 +168,8 @@ class ReplicatorTest {
       leader.sendsNothing();
       leader.advanceTime(Duration.ofMillis(51));
       leader.kit().run(request);
-      leader.sends(P2, append(1, P1, at(1, 1), 1, entry(1, "x")));
-      leader.sends(P3, append(1, P1, at(1, 1), 1, entry(1, "x")));
+      leader.sends(P2, append(1, P1, at(term(1), index(1)), 1, entry(1, "x")));
+      leader.sends(P3, append(1, P1, at(term(1), index(1)), 1, entry(1, "x")));
     }
 
     @Test
@@ -226,10 +228,11 @@ class ReplicatorTest {
       leader.clearOutput();
       // All messages were lost. The heartbeat refers to the last entry sent, so p2 rejects it.
       leader.heartbeats();
-      leader.sends(P2, append(1, P1, at(1, 3), 1));
-      leader.receives(rejected(P2, 3, at(1, 1)));
+      leader.sends(P2, append(1, P1, at(term(1), index(3)), 1));
+      leader.receives(rejected(P2, 3, at(term(1), index(1))));
       assertThat(progress(leader, P2).state()).isEqualTo(State.PROBE);
-      leader.sends(P2, append(1, P1, at(1, 1), 1, entry(1, "a"), entry(1, "b"), entry(1, "c")));
+      leader.sends(
+          P2, append(1, P1, at(term(1), index(1)), 1, entry(1, "a"), entry(1, "b"), entry(1, "c")));
     }
 
     @Test
@@ -237,7 +240,7 @@ class ReplicatorTest {
     void lostProbe() {
       var leader = given().leader();
       leader.heartbeats();
-      leader.sends(P2, append(1, P1, at(0, 0), LogEntry.noOp(Term.of(1))));
+      leader.sends(P2, append(1, P1, at(term(0), index(0)), LogEntry.noOp(Term.of(1))));
     }
 
     @Test
@@ -245,9 +248,10 @@ class ReplicatorTest {
         "a rejection moves the next index back past the terms that the follower can't have")
     void skipsConflictingTerms() {
       var leader = given().inTerm(6).withEntriesOfTerms(1, 1, 1, 4, 4, 5, 5, 6, 6).leader();
-      leader.receives(rejected(P2, Term.of(7), 9, at(3, 8)));
+      leader.receives(rejected(P2, Term.of(7), 9, at(term(3), index(8))));
       assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(4));
-      assertThat(leader.sentTo(P2, AppendEntries.class).get(0).previous()).isEqualTo(at(1, 3));
+      assertThat(leader.sentTo(P2, AppendEntries.class).get(0).previous())
+          .isEqualTo(at(term(1), index(3)));
     }
 
     @Test
@@ -260,8 +264,8 @@ class ReplicatorTest {
         leader.receivesProposal(command);
       }
       // p2 accepts the first message and rejects later ones. Its replies arrive out of order.
-      var late = inRound(0, rejected(P2, 4, at(1, 1)));
-      leader.receives(inRound(0, rejected(P2, 3, at(1, 1))));
+      var late = inRound(0, rejected(P2, 4, at(term(1), index(1))));
+      leader.receives(inRound(0, rejected(P2, 3, at(term(1), index(1)))));
       leader.clearOutput();
       leader.receives(inRound(0, accepted(P2, 2)), late);
       assertThat(leader.sentTo(P2, AppendEntries.class)).isEmpty();
@@ -281,7 +285,9 @@ class ReplicatorTest {
       var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
       leader.receives(accepted(P2, Term.of(2), 4));
       leader.clearOutput();
-      leader.receives(rejected(P2, Term.of(2), 3, at(1, 1)), rejected(P2, Term.of(2), 0, at(0, 0)));
+      leader.receives(
+          rejected(P2, Term.of(2), 3, at(term(1), index(1))),
+          rejected(P2, Term.of(2), 0, at(term(0), index(0))));
       leader.sendsNothing();
       assertThat(progress(leader, P2).state()).isEqualTo(State.REPLICATE);
       assertThat(progress(leader, P2).matchIndex()).isEqualTo(LogIndex.of(4));
@@ -304,10 +310,10 @@ class ReplicatorTest {
       var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
       leader.receives(accepted(P2, Term.of(2), 4));
       leader.heartbeats();
-      leader.receives(rejected(P2, Term.of(2), 4, at(0, 0)));
+      leader.receives(rejected(P2, Term.of(2), 4, at(term(0), index(0))));
       leader.clearOutput();
       for (var i = 0; i < 100; i++) {
-        leader.receives(rejected(P2, Term.of(2), 4, at(0, 0)));
+        leader.receives(rejected(P2, Term.of(2), 4, at(term(0), index(0))));
       }
       leader.sendsNothing();
     }
@@ -318,7 +324,7 @@ class ReplicatorTest {
       for (var previous : new long[] {0, 1, 5, Long.MAX_VALUE}) {
         for (var hint : new long[] {0, 5, Long.MAX_VALUE}) {
           var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
-          leader.receives(rejected(P2, Term.of(2), previous, at(1, hint)));
+          leader.receives(rejected(P2, Term.of(2), previous, at(term(1), index(hint))));
           leader.receives(accepted(P2, Term.of(2), 4));
           assertThat(leader.commitIndex())
               .as("after a rejection of %s with hint %s", previous, hint)

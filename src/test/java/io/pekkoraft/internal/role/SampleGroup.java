@@ -58,8 +58,16 @@ final class SampleGroup {
 
   // Log positions and entries.
 
-  static LogPosition at(long term, long index) {
-    return LogPosition.of(term, index);
+  static Term term(long value) {
+    return Term.of(value);
+  }
+
+  static LogIndex index(long value) {
+    return LogIndex.of(value);
+  }
+
+  static LogPosition at(Term term, LogIndex index) {
+    return new LogPosition(term, index);
   }
 
   static LogEntry entry(long term, String command) {

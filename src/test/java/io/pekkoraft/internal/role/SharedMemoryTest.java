@@ -5,6 +5,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.withLease;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,7 +35,9 @@ class SharedMemoryTest {
 
   /** Sends the peer one large entry, and commits it. */
   private static void receivesLargeEntry(PeerUnderTest peer, long index) {
-    peer.receives(append(1, P2, at(index == 1 ? 0 : 1, index - 1), index, entry(1, LARGE_COMMAND)));
+    peer.receives(
+        append(
+            1, P2, at(term(index == 1 ? 0 : 1), index(index - 1)), index, entry(1, LARGE_COMMAND)));
   }
 
   /**
@@ -63,7 +67,7 @@ class SharedMemoryTest {
     otherPeers.finishedFreeing();
     receivesLargeEntry(peer, 3);
     assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
-    peer.receives(new Taken(snapshot(at(1, 3), "state")));
+    peer.receives(new Taken(snapshot(at(term(1), index(3)), "state")));
     assertThat(peer.status().firstIndex()).isEqualTo(LogIndex.of(4));
     assertThat(budget.used()).isLessThan(1000 * KIB);
   }
@@ -104,7 +108,7 @@ class SharedMemoryTest {
         .extracting(AppendRejected::previous)
         .containsExactly(LogIndex.ZERO);
 
-    peer.receives(new Taken(snapshot(at(1, 1), "state")));
+    peer.receives(new Taken(snapshot(at(term(1), index(1)), "state")));
     otherPeers.setUsedBytes(0);
     receivesLargeEntry(peer, last + 1);
     assertThat(peer.lastIndex()).isEqualTo(last + 1);
@@ -114,7 +118,7 @@ class SharedMemoryTest {
   @DisplayName("a follower that can't apply entries leaves memory for the other groups")
   void followerThatCannotApply() {
     var peer = given().inTerm(1).sharing(budget).follower();
-    peer.receives(append(1, P2, at(0, 0), 1, entry(1, "unreadable")));
+    peer.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "unreadable")));
     for (var index = 2; index < 40; index++) {
       receivesLargeEntry(peer, index);
     }
@@ -129,7 +133,7 @@ class SharedMemoryTest {
     var givenPeer =
         given()
             .inTerm(1)
-            .withSnapshot(snapshot(at(1, 1), "state"), unusable, at(1, 1))
+            .withSnapshot(snapshot(at(term(1), index(1)), "state"), unusable, at(term(1), index(1)))
             .withEntries(entry(1, LARGE_COMMAND))
             .sharing(budget);
     assertThatThrownBy(givenPeer::follower).hasMessageContaining("session table");
@@ -148,7 +152,8 @@ class SharedMemoryTest {
     peer.clearOutput();
 
     peer.receives(
-        withLease(Duration.ofMillis(100), append(1, P2, at(1, last), last, entry(1, "a"))));
+        withLease(
+            Duration.ofMillis(100), append(1, P2, at(term(1), index(last)), last, entry(1, "a"))));
     assertThat(peer.lastIndex()).isEqualTo(last);
     peer.sendsNothing();
     peer.diskRecovers();

@@ -5,6 +5,8 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,9 +35,10 @@ class SkippedEntryTest {
   @Test
   @DisplayName("a command is not applied while an uncommitted entry skips it")
   void waitsUntilTheSkipIsCommitted() {
-    follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b"), SKIP_INDEX_2));
+    follower.receives(
+        append(1, P2, at(term(0), index(0)), 2, entry(1, "a"), entry(1, "b"), SKIP_INDEX_2));
     assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(1));
-    follower.receives(append(1, P2, at(1, 3), 3));
+    follower.receives(append(1, P2, at(term(1), index(3)), 3));
     assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(3));
   }
 
@@ -49,11 +52,11 @@ class SkippedEntryTest {
             .inTerm(1)
             .withSettings("snapshots { max-size = 60, max-log-size = 60, retry-after = 1h }")
             .follower();
-    stuck.receives(append(1, P2, at(0, 0), 1, entry(1, "unreadable")));
+    stuck.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "unreadable")));
     assertThat(stuck.status().lastApplied()).isEqualTo(LogIndex.ZERO);
 
     for (var index = 1; index < 20; index++) {
-      stuck.receives(append(1, P2, at(1, index), index, entry(1, "next")));
+      stuck.receives(append(1, P2, at(term(1), index(index)), index, entry(1, "next")));
     }
     assertThat(stuck.status().lastIndex().value()).isLessThan(10);
 
@@ -66,8 +69,8 @@ class SkippedEntryTest {
       "a peer that can't apply a command tries again while the entry that skips it is uncommitted")
   void skipNotCommitted() {
     var stuck = given().inTerm(1).follower();
-    stuck.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "unreadable")));
-    stuck.receives(append(1, P2, at(1, 2), 2, SKIP_INDEX_2));
+    stuck.receives(append(1, P2, at(term(0), index(0)), 2, entry(1, "a"), entry(1, "unreadable")));
+    stuck.receives(append(1, P2, at(term(1), index(2)), 2, SKIP_INDEX_2));
     stuck.kit().getAllEffects();
     stuck.receives(new RetryApply());
     assertThat(stuck.kit().getAllEffects())
@@ -81,8 +84,9 @@ class SkippedEntryTest {
       "a peer that has already applied a skipped command fails, so that its restart restores the"
           + " state without the command")
   void alreadyApplied() {
-    follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
-    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP_INDEX_2)))
+    follower.receives(append(1, P2, at(term(0), index(0)), 2, entry(1, "a"), entry(1, "b")));
+    assertThatThrownBy(
+            () -> follower.receives(append(1, P2, at(term(1), index(2)), 3, SKIP_INDEX_2)))
         .isInstanceOf(IllegalStateException.class)
         .isNotInstanceOf(SafetyViolation.class)
         .hasMessageContaining("index 2")
@@ -93,10 +97,10 @@ class SkippedEntryTest {
   @DisplayName(
       "a snapshot that includes a command is rejected while an uncommitted entry skips the command")
   void snapshotUnderWay() {
-    follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
-    follower.receives(append(1, P2, at(1, 2), 2, SKIP_INDEX_2));
-    follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
-    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 3), 3)))
+    follower.receives(append(1, P2, at(term(0), index(0)), 2, entry(1, "a"), entry(1, "b")));
+    follower.receives(append(1, P2, at(term(1), index(2)), 2, SKIP_INDEX_2));
+    follower.receives(new Taken(snapshot(at(term(1), index(2)), "a,b")));
+    assertThatThrownBy(() -> follower.receives(append(1, P2, at(term(1), index(3)), 3)))
         .isInstanceOf(IllegalStateException.class)
         .isNotInstanceOf(SafetyViolation.class)
         .hasMessageContaining("without the entry");
@@ -106,9 +110,10 @@ class SkippedEntryTest {
   @DisplayName(
       "a peer whose snapshot includes a skipped command reports that it has to be replaced")
   void includedInSnapshot() {
-    follower.receives(append(1, P2, at(0, 0), 2, entry(1, "a"), entry(1, "b")));
-    follower.receives(new Taken(snapshot(at(1, 2), "a,b")));
-    assertThatThrownBy(() -> follower.receives(append(1, P2, at(1, 2), 3, SKIP_INDEX_2)))
+    follower.receives(append(1, P2, at(term(0), index(0)), 2, entry(1, "a"), entry(1, "b")));
+    follower.receives(new Taken(snapshot(at(term(1), index(2)), "a,b")));
+    assertThatThrownBy(
+            () -> follower.receives(append(1, P2, at(term(1), index(2)), 3, SKIP_INDEX_2)))
         .isInstanceOf(SafetyViolation.class)
         .hasMessageContaining("Replace the peer");
   }

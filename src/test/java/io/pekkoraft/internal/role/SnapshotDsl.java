@@ -8,7 +8,6 @@ import static io.pekkoraft.internal.role.SampleGroup.withIncarnations;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.Configuration;
-import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
 import io.pekkoraft.VersionedConfiguration;
@@ -87,9 +86,5 @@ final class SnapshotDsl {
    */
   static SnapshotAck ack(SnapshotTransfer transfer, long written, Decision decision) {
     return new SnapshotAck(transfer, 0, written, written, decision);
-  }
-
-  static LogIndex index(long value) {
-    return LogIndex.of(value);
   }
 }

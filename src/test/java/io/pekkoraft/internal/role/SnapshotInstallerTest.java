@@ -8,10 +8,11 @@ import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.entries;
 import static io.pekkoraft.internal.role.SampleGroup.entry;
 import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.ack;
 import static io.pekkoraft.internal.role.SnapshotDsl.bytes;
 import static io.pekkoraft.internal.role.SnapshotDsl.chunk;
-import static io.pekkoraft.internal.role.SnapshotDsl.index;
 import static io.pekkoraft.internal.role.SnapshotDsl.probe;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
 import static io.pekkoraft.internal.role.SnapshotDsl.state;
@@ -55,7 +56,7 @@ import org.junit.jupiter.api.Test;
 /** Receiving and installing a snapshot (§7). The leader is p2 in term 2. */
 class SnapshotInstallerTest {
   private static final String CONTENT = "a,b,c,d";
-  private static final SnapshotMeta META = snapshot(at(2, 5), CONTENT);
+  private static final SnapshotMeta META = snapshot(at(term(2), index(5)), CONTENT);
 
   private static InstallSnapshotReply reply(SnapshotAck ack) {
     return new InstallSnapshotReply(P1, Term.of(2), ack, incarnationOf(P1));
@@ -163,7 +164,7 @@ class SnapshotInstallerTest {
       var follower = given().inTerm(2).follower();
       follower.receives(chunk(transfer(2), META, 0, ""));
       follower.snapshotWrites();
-      follower.receives(chunk(transfer(1), snapshot(at(2, 4), "old"), 0, ""));
+      follower.receives(chunk(transfer(1), snapshot(at(term(2), index(4)), "old"), 0, ""));
       assertThat(follower.snapshotWrites()).isEmpty();
     }
 
@@ -172,7 +173,7 @@ class SnapshotInstallerTest {
     void cancelledAttempt() {
       var follower = given().inTerm(2).follower();
       var attempt = receivesAllChunks(follower);
-      var newer = snapshot(at(2, 9), "newer");
+      var newer = snapshot(at(term(2), index(9)), "newer");
       follower.receives(chunk(transfer(2), newer, 0, ""));
       follower.snapshotWrites();
       follower.receives(snapshotReceived(attempt));
@@ -201,7 +202,7 @@ class SnapshotInstallerTest {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       var first = follower.snapshotWrites(Open.class).get(0).attempt();
-      follower.receives(probe(snapshot(at(2, 6), "another")));
+      follower.receives(probe(snapshot(at(term(2), index(6)), "another")));
       follower.receives(new NotReceived(first, "on purpose"));
       assertThat(follower.events()).noneMatch(RaftEvent.SnapshotFailed.class::isInstance);
     }
@@ -213,8 +214,8 @@ class SnapshotInstallerTest {
     void entriesArriveThroughTheLog() {
       var follower = given().inTerm(2).withSettings("quiescence.after = 1s").follower();
       var all = entries(2, 2, 2, 2, 2).toArray(LogEntry[]::new);
-      follower.receives(probe(META), append(2, P2, at(0, 0), 5, all));
-      follower.receives(new Quiesce(P2, Term.of(2), at(2, 5), 1, 0));
+      follower.receives(probe(META), append(2, P2, at(term(0), index(0)), 5, all));
+      follower.receives(new Quiesce(P2, Term.of(2), at(term(2), index(5)), 1, 0));
       assertThat(follower.sentTo(P2, QuiesceAck.class)).hasSize(1);
     }
 
@@ -238,7 +239,7 @@ class SnapshotInstallerTest {
         "until the whole snapshot has been read, the follower's state and log are unchanged")
     void unchangedUntilComplete() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1).follower();
-      follower.receives(append(2, P2, at(1, 2), 2));
+      follower.receives(append(2, P2, at(term(1), index(2)), 2));
       var attempt = receivesAllChunks(follower);
       assertThat(follower.snapshotWrites(Finish.class)).containsExactly(new Finish(attempt));
       assertThat(follower.status().lastApplied()).isEqualTo(index(2));
@@ -250,7 +251,7 @@ class SnapshotInstallerTest {
     @DisplayName("state, log, commit index and configuration change in one step")
     void installsAtomically() {
       var configuration = new VersionedConfiguration(index(4), Configuration.of(List.of(P1, P2)));
-      var meta = snapshot(at(2, 5), CONTENT, configuration);
+      var meta = snapshot(at(term(2), index(5)), CONTENT, configuration);
       var follower = given().inTerm(2).follower();
       follower.receives(probe(meta));
       var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
@@ -268,7 +269,7 @@ class SnapshotInstallerTest {
           .containsExactly(meta);
       assertThat(follower.written(Compacted.class))
           .extracting(Compacted::base)
-          .containsExactly(at(2, 5));
+          .containsExactly(at(term(2), index(5)));
 
       var read = follower.receivesRead("?", ReadConsistency.atLeast(index(5)));
       assertThat(read.receiveMessage().getValue()).isEqualTo(CONTENT);
@@ -296,7 +297,8 @@ class SnapshotInstallerTest {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 1, 1).follower();
       var attempt = receivesAllChunks(follower);
       follower.diskStalls();
-      follower.receives(snapshotReceived(attempt), append(2, P2, at(2, 5), 5, entry(2, "e")));
+      follower.receives(
+          snapshotReceived(attempt), append(2, P2, at(term(2), index(5)), 5, entry(2, "e")));
       follower.sendsNothing();
       follower.diskRecovers();
       assertThat(follower.sent()).hasSize(2);
@@ -331,7 +333,7 @@ class SnapshotInstallerTest {
     void appliesLaterEntries() {
       var follower = installsSnapshot(given().inTerm(2).follower());
       follower.clearOutput();
-      follower.receives(append(2, P2, at(2, 5), 6, entry(2, "e")));
+      follower.receives(append(2, P2, at(term(2), index(5)), 6, entry(2, "e")));
       assertThat(follower.status().lastApplied()).isEqualTo(index(6));
       var read = follower.receivesRead("?", ReadConsistency.atLeast(index(6)));
       assertThat(read.receiveMessage().getValue()).isEqualTo(CONTENT + ",e");
@@ -341,7 +343,7 @@ class SnapshotInstallerTest {
     @DisplayName("reads that waited for entries of the snapshot are answered")
     void answersReads() {
       var follower = given().inTerm(2).follower();
-      follower.receives(append(2, P2, at(0, 0)));
+      follower.receives(append(2, P2, at(term(0), index(0))));
       var read = follower.receivesRead("?", ReadConsistency.follower());
       var request = follower.sent(ReadIndexRequest.class).get(0);
       follower.receives(new ReadIndexReply(P2, Term.of(2), request.number(), index(5)));
@@ -370,7 +372,7 @@ class SnapshotInstallerTest {
     @DisplayName("a follower that has all entries of the snapshot acknowledges it without writing")
     void hasAllEntries() {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1, 1, 1, 2).follower();
-      follower.receives(append(2, P2, at(2, 5), 5));
+      follower.receives(append(2, P2, at(term(2), index(5)), 5));
       follower.clearOutput();
       follower.receives(probe(META));
       follower.sends(P2, installedReply());
@@ -384,7 +386,8 @@ class SnapshotInstallerTest {
       var follower = given().inTerm(2).follower();
       var attempt = receivesAllChunks(follower);
       follower.receives(
-          append(2, P2, at(0, 0), 6, entries(1, 1, 1, 1, 2, 2).toArray(LogEntry[]::new)));
+          append(
+              2, P2, at(term(0), index(0)), 6, entries(1, 1, 1, 1, 2, 2).toArray(LogEntry[]::new)));
       follower.clearOutput();
       follower.receives(snapshotReceived(attempt));
       assertThat(follower.status().lastApplied()).isEqualTo(index(6));

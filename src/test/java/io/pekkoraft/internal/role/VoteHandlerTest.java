@@ -6,9 +6,11 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.preVoteReply;
 import static io.pekkoraft.internal.role.SampleGroup.refusal;
 import static io.pekkoraft.internal.role.SampleGroup.requestVote;
+import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SampleGroup.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,7 +36,7 @@ class VoteHandlerTest {
     @DisplayName("1. a request of an older term is refused, and the reply contains the newer term")
     void refusesAnOlderTerm() {
       var voter = given().inTerm(3).follower();
-      voter.receives(requestVote(P2, 2, at(2, 9)));
+      voter.receives(requestVote(P2, 2, at(term(2), index(9))));
       voter.sends(P2, refusal(P1, 3));
       assertThat(voter.written()).isEmpty();
     }
@@ -44,7 +46,7 @@ class VoteHandlerTest {
         "2. a peer that has not voted votes for a candidate whose log is at least as up to date")
     void votesForAnUpToDateLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 2).follower();
-      voter.receives(requestVote(P2, 3, at(2, 2)));
+      voter.receives(requestVote(P2, 3, at(term(2), index(2))));
       voter.sends(P2, vote(P1, 3));
       assertThat(voter.written()).containsExactly(new VoteCast(Term.of(3), P2));
     }
@@ -55,10 +57,11 @@ class VoteHandlerTest {
             + " request")
     void votesOnce() {
       var voter = given().inTerm(3).follower();
-      voter.receives(requestVote(P2, 3, at(0, 0)), requestVote(P3, 3, at(0, 0)));
+      voter.receives(
+          requestVote(P2, 3, at(term(0), index(0))), requestVote(P3, 3, at(term(0), index(0))));
       voter.sends(P2, vote(P1, 3));
       voter.sends(P3, refusal(P1, 3));
-      voter.receives(requestVote(P2, 3, at(0, 0)));
+      voter.receives(requestVote(P2, 3, at(term(0), index(0))));
       voter.sends(P2, vote(P1, 3));
     }
 
@@ -66,7 +69,7 @@ class VoteHandlerTest {
     @DisplayName("§5.2 a vote is kept after a restart")
     void keepsItsVoteAfterARestart() {
       var voter = given().inTerm(3).havingVotedFor(P3).follower();
-      voter.receives(requestVote(P2, 3, at(9, 9)));
+      voter.receives(requestVote(P2, 3, at(term(9), index(9))));
       voter.sends(P2, refusal(P1, 3));
     }
 
@@ -76,7 +79,7 @@ class VoteHandlerTest {
             + " is")
     void refusesAnOlderLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
-      voter.receives(requestVote(P2, 4, at(1, 9)));
+      voter.receives(requestVote(P2, 4, at(term(1), index(9))));
       voter.sends(P2, refusal(P1, 4));
       assertThat(voter.written()).containsExactly(new TermStarted(Term.of(4)));
     }
@@ -86,7 +89,7 @@ class VoteHandlerTest {
         "§5.4.1 a voter refuses a candidate whose log ends in the same term but is shorter")
     void refusesAShorterLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
-      voter.receives(requestVote(P2, 4, at(2, 2)));
+      voter.receives(requestVote(P2, 4, at(term(2), index(2))));
       voter.sends(P2, refusal(P1, 4));
     }
 
@@ -96,7 +99,7 @@ class VoteHandlerTest {
             + " shorter")
     void grantsALaterLog() {
       var voter = given().inTerm(3).withEntriesOfTerms(1, 1, 2).follower();
-      voter.receives(requestVote(P2, 4, at(3, 1)));
+      voter.receives(requestVote(P2, 4, at(term(3), index(1))));
       voter.sends(P2, vote(P1, 4));
       assertThat(voter.written()).containsExactly(new VoteCast(Term.of(4), P2));
     }
@@ -114,9 +117,9 @@ class VoteHandlerTest {
         "a voter grants a pre-vote if it would vote for the sender, and does not change its state")
     void grantsWithoutChangingState() {
       var voter = given().inTerm(3).havingVotedFor(P3).withEntriesOfTerms(1).follower();
-      voter.receives(preVote(3, at(1, 1)));
+      voter.receives(preVote(3, at(term(1), index(1))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), true));
-      voter.receives(preVote(8, at(1, 1)));
+      voter.receives(preVote(8, at(term(1), index(1))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(8), true));
       assertThat(voter.term()).isEqualTo(Term.of(3));
       assertThat(voter.status().votedFor()).contains(P3);
@@ -127,9 +130,9 @@ class VoteHandlerTest {
     @DisplayName("a voter refuses a pre-vote if the sender's log or term is behind its own")
     void refusesAnOutdatedSender() {
       var voter = given().inTerm(3).withEntriesOfTerms(2).follower();
-      voter.receives(preVote(3, at(1, 5)));
+      voter.receives(preVote(3, at(term(1), index(5))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
-      voter.receives(preVote(2, at(2, 1)));
+      voter.receives(preVote(2, at(term(2), index(1))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(2), false));
     }
 
@@ -137,12 +140,12 @@ class VoteHandlerTest {
     @DisplayName("a voter refuses pre-votes while it has contact with a leader")
     void refusesWithALeader() {
       var voter = given().inTerm(3).follower();
-      voter.receives(append(3, P3, at(0, 0)));
+      voter.receives(append(3, P3, at(term(0), index(0))));
       voter.advanceTime(Duration.ofMillis(149));
-      voter.receives(preVote(3, at(9, 9)));
+      voter.receives(preVote(3, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
       voter.advanceTime(Duration.ofMillis(2));
-      voter.receives(preVote(3, at(9, 9)));
+      voter.receives(preVote(3, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), true));
     }
 
@@ -152,12 +155,12 @@ class VoteHandlerTest {
             + " winner has time to send a heartbeat")
     void refusesAfterAVote() {
       var voter = given().inTerm(3).follower();
-      voter.receives(requestVote(P3, 4, at(0, 0)));
+      voter.receives(requestVote(P3, 4, at(term(0), index(0))));
       voter.advanceTime(Duration.ofMillis(149));
-      voter.receives(preVote(4, at(9, 9)));
+      voter.receives(preVote(4, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(4), Term.of(4), false));
       voter.advanceTime(Duration.ofMillis(2));
-      voter.receives(preVote(4, at(9, 9)));
+      voter.receives(preVote(4, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(4), Term.of(4), true));
     }
 
@@ -168,9 +171,9 @@ class VoteHandlerTest {
     void refusesAfterAPause() {
       var voter = given().inTerm(3).follower();
       voter.receivesNothingFor(Duration.ofMillis(140));
-      voter.receives(append(3, P3, at(0, 0)));
+      voter.receives(append(3, P3, at(term(0), index(0))));
       voter.advanceTime(Duration.ofSeconds(1));
-      voter.receives(preVote(3, at(9, 9)));
+      voter.receives(preVote(3, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
     }
   }

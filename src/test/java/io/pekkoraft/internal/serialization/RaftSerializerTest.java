@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RaftSerializerTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final Term TERM = Term.of(300);
-  private static final LogPosition LAST = LogPosition.of(299, 70_000);
+  private static final LogPosition LAST = new LogPosition(Term.of(299), LogIndex.of(70_000));
   private static final EntryBatch BATCH =
       EntryBatch.of(
           LogEntry.noOp(Term.of(299)),
@@ -85,7 +85,12 @@ class RaftSerializerTest {
         new StoreEvent.EntriesAppended(LogIndex.of(70_001), BATCH),
         new StoreEvent.LogTruncated(LogIndex.of(70_001)),
         new StoreEvent.Compacted(
-            IDENTITY, TERM, Optional.of(P1), 150_000_000, META, LogPosition.of(299, 69_000)),
+            IDENTITY,
+            TERM,
+            Optional.of(P1),
+            150_000_000,
+            META,
+            new LogPosition(Term.of(299), LogIndex.of(69_000))),
         new PeerMessage.InstallSnapshot(
             P1,
             TERM,
@@ -121,7 +126,12 @@ class RaftSerializerTest {
         new PeerMessage.AppendEntries(P1, TERM, LAST, BATCH, LogIndex.of(69_999), 300, 150_000_000),
         new PeerMessage.AppendAccepted(P1, TERM, LogIndex.of(70_002), 300, Incarnation.of(-3)),
         new PeerMessage.AppendRejected(
-            P1, TERM, LogIndex.of(70_000), LogPosition.of(2, 5), 300, Incarnation.of(-3)));
+            P1,
+            TERM,
+            LogIndex.of(70_000),
+            new LogPosition(Term.of(2), LogIndex.of(5)),
+            300,
+            Incarnation.of(-3)));
   }
 
   private RaftSerializer serializerOf(Object record) {

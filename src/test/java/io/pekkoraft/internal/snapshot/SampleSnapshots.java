@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.snapshot;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,10 @@ public final class SampleSnapshots {
 
   public static SnapshotMeta meta(long index, byte[] content) {
     return new SnapshotMeta(
-        LogPosition.of(3, index), CONFIGURATION, content.length, Checksum.of(Bytes.wrap(content)));
+        new LogPosition(Term.of(3), LogIndex.of(index)),
+        CONFIGURATION,
+        content.length,
+        Checksum.of(Bytes.wrap(content)));
   }
 
   public static Bytes piece(byte[] content, long from, int size) {

@@ -212,10 +212,17 @@ class RaftStoreTest {
   }
 
   private static Compacted compacted(long snapshotIndex, long baseIndex) {
-    var meta = new SnapshotMeta(LogPosition.of(1, snapshotIndex), Bytes.EMPTY, 0, 0);
+    var meta =
+        new SnapshotMeta(
+            new LogPosition(Term.of(1), LogIndex.of(snapshotIndex)), Bytes.EMPTY, 0, 0);
     var identity = new PeerIdentity(Incarnation.of(7), GroupId.of(8), Configuration.NONE);
     return new Compacted(
-        identity, Term.of(1), Optional.of(P2), 0, meta, LogPosition.of(1, baseIndex));
+        identity,
+        Term.of(1),
+        Optional.of(P2),
+        0,
+        meta,
+        new LogPosition(Term.of(1), LogIndex.of(baseIndex)));
   }
 
   private void expectStored(int writes) {
@@ -250,7 +257,7 @@ class RaftStoreTest {
 
     assertThat(recovered.term()).isEqualTo(Term.of(1));
     assertThat(recovered.votedFor()).contains(P2);
-    assertThat(recovered.base()).isEqualTo(LogPosition.of(1, 2));
+    assertThat(recovered.base()).isEqualTo(new LogPosition(Term.of(1), LogIndex.of(2)));
     assertThat(recovered.entries()).hasSize(2);
   }
 
@@ -267,7 +274,7 @@ class RaftStoreTest {
     start();
     var recovered = expectRecovered();
 
-    assertThat(recovered.base()).isEqualTo(LogPosition.of(1, 2));
+    assertThat(recovered.base()).isEqualTo(new LogPosition(Term.of(1), LogIndex.of(2)));
     assertThat(recovered.entries()).hasSize(1);
   }
 
@@ -285,7 +292,7 @@ class RaftStoreTest {
     start();
     var recovered = expectRecovered();
 
-    assertThat(recovered.base()).isEqualTo(LogPosition.of(1, 9));
+    assertThat(recovered.base()).isEqualTo(new LogPosition(Term.of(1), LogIndex.of(9)));
     assertThat(recovered.entries()).hasSize(1);
   }
 

@@ -70,8 +70,16 @@ class RecoveredStateTest {
     void compact(long through) {
       base = through;
       lastIndex = Math.max(lastIndex, through);
-      var meta = new SnapshotMeta(LogPosition.of(1, through), Bytes.EMPTY, 0, 0);
-      persist(new Compacted(IDENTITY, TERM, Optional.empty(), 0, meta, LogPosition.of(1, through)));
+      var meta =
+          new SnapshotMeta(new LogPosition(Term.of(1), LogIndex.of(through)), Bytes.EMPTY, 0, 0);
+      persist(
+          new Compacted(
+              IDENTITY,
+              TERM,
+              Optional.empty(),
+              0,
+              meta,
+              new LogPosition(Term.of(1), LogIndex.of(through))));
     }
 
     /**

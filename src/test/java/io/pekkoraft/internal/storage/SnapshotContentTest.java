@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier.CapturedState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -37,7 +39,9 @@ class SnapshotContentTest {
   private static byte[] validContent() throws IOException {
     var out = new ByteArrayOutputStream();
     SnapshotContent.write(
-        new CapturedState(LogPosition.of(1, 5), "the state", SESSIONS), FORMAT, out);
+        new CapturedState(new LogPosition(Term.of(1), LogIndex.of(5)), "the state", SESSIONS),
+        FORMAT,
+        out);
     return out.toByteArray();
   }
 

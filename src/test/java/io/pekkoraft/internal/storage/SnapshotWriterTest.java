@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier.CapturedState;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Appended;
@@ -97,7 +99,8 @@ class SnapshotWriterTest {
 
   private static SnapshotWriter.Take takeRequest(long index, String state) {
     return new SnapshotWriter.Take(
-        new CapturedState(LogPosition.of(1, index), state, new SessionTable().encode()),
+        new CapturedState(
+            new LogPosition(Term.of(1), LogIndex.of(index)), state, new SessionTable().encode()),
         Bytes.EMPTY);
   }
 
@@ -114,7 +117,10 @@ class SnapshotWriterTest {
 
   private static SnapshotMeta meta(long index, byte[] content) {
     return new SnapshotMeta(
-        LogPosition.of(1, index), Bytes.EMPTY, content.length, Checksum.of(Bytes.wrap(content)));
+        new LogPosition(Term.of(1), LogIndex.of(index)),
+        Bytes.EMPTY,
+        content.length,
+        Checksum.of(Bytes.wrap(content)));
   }
 
   private List<Long> committedIndexes() throws IOException {
@@ -162,7 +168,9 @@ class SnapshotWriterTest {
     assertThat(peer.receiveMessage())
         .isInstanceOfSatisfying(
             NotTaken.class,
-            failed -> assertThat(failed.position()).isEqualTo(LogPosition.of(1, 5)));
+            failed ->
+                assertThat(failed.position())
+                    .isEqualTo(new LogPosition(Term.of(1), LogIndex.of(5))));
     assertNoSnapshotFile();
   }
 

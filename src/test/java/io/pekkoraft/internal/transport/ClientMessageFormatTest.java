@@ -147,7 +147,7 @@ class ClientMessageFormatTest {
             new IndexedResult<>("result", LogIndex.of(3)),
             SessionId.of(9),
             P2,
-            LogPosition.of(3, 8),
+            new LogPosition(Term.of(3), LogIndex.of(8)),
             MEMBERS)) {
       var read = (StatusReply<?>) format.readReply(format.writeReply(StatusReply.success(value)));
       assertThat(read.getValue()).isEqualTo(value);
@@ -196,7 +196,7 @@ class ClientMessageFormatTest {
             new Diagnostic.ApplyingBacklog(5),
             new Diagnostic.NoLeader(duration),
             new Diagnostic.ElectionUndecided(PeerId.setOf("p2")),
-            new Diagnostic.ReceivingSnapshot(LogPosition.of(1, 2)),
+            new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(1), LogIndex.of(2))),
             new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, duration))),
             new Diagnostic.NothingCommitted(),
             new Diagnostic.TooManyPending(8),

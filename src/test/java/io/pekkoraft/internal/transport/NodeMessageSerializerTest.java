@@ -88,7 +88,7 @@ class NodeMessageSerializerTest {
     return new AppendEntries(
         from,
         Term.of(number),
-        LogPosition.of(number, number),
+        new LogPosition(Term.of(number), LogIndex.of(number)),
         EntryBatch.EMPTY,
         LogIndex.of(number),
         number,

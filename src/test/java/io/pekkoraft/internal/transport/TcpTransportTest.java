@@ -162,9 +162,22 @@ class TcpTransportTest {
         EntryBatch.of(LogEntry.noOp(Term.of(3)), LogEntry.skip(Term.of(4), LogIndex.of(1)));
     var heartbeat =
         new AppendEntries(
-            P1, Term.of(5), LogPosition.of(2, 9), EntryBatch.EMPTY, LogIndex.of(8), 10, 11);
+            P1,
+            Term.of(5),
+            new LogPosition(Term.of(2), LogIndex.of(9)),
+            EntryBatch.EMPTY,
+            LogIndex.of(8),
+            10,
+            11);
     var append =
-        new AppendEntries(P1, Term.of(5), LogPosition.of(2, 9), entries, LogIndex.of(8), 10, 11);
+        new AppendEntries(
+            P1,
+            Term.of(5),
+            new LogPosition(Term.of(2), LogIndex.of(9)),
+            entries,
+            LogIndex.of(8),
+            10,
+            11);
     var accepted = new AppendAccepted(P1, Term.of(5), LogIndex.of(9), 10, Incarnation.of(12));
     var all =
         List.of(

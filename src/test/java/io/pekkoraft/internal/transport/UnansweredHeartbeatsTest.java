@@ -29,7 +29,7 @@ class UnansweredHeartbeatsTest {
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
   private static final Term TERM = Term.of(3);
-  private static final LogPosition LAST = LogPosition.of(2, 9);
+  private static final LogPosition LAST = new LogPosition(Term.of(2), LogIndex.of(9));
 
   private final UnansweredHeartbeats unanswered = new UnansweredHeartbeats();
 
@@ -84,7 +84,12 @@ class UnansweredHeartbeatsTest {
         .isFalse();
     var rejection =
         new AppendRejected(
-            P2, TERM, LAST.index(), LogPosition.of(1, 4), 5, Incarnation.of(P2.hashCode()));
+            P2,
+            TERM,
+            LAST.index(),
+            new LogPosition(Term.of(1), LogIndex.of(4)),
+            5,
+            Incarnation.of(P2.hashCode()));
     assertThat(unanswered.removeIfAnsweredBy(delivery("kv", P2, P1, rejection)))
         .as("a rejection")
         .isFalse();

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.snapshot.file;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.Checksum;
 import io.pekkoraft.internal.snapshot.SnapshotException;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
@@ -120,7 +122,7 @@ final class SnapshotFileFormat {
     header.position(MAGIC.length + 1);
     var meta =
         new SnapshotMeta(
-            LogPosition.of(header.getLong(), header.getLong()),
+            new LogPosition(Term.of(header.getLong()), LogIndex.of(header.getLong())),
             new Bytes(header.array(), FIXED_HEADER_BYTES, size),
             header.getLong(),
             header.getInt());

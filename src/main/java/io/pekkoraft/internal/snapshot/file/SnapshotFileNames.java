@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.snapshot.file;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotId;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -64,7 +66,9 @@ final class SnapshotFileNames {
     }
     try {
       var position =
-          LogPosition.of(Long.parseLong(matcher.group(2)), Long.parseLong(matcher.group(1)));
+          new LogPosition(
+              Term.of(Long.parseLong(matcher.group(2))),
+              LogIndex.of(Long.parseLong(matcher.group(1))));
       return Optional.of(new SnapshotId(position, Integer.parseUnsignedInt(matcher.group(3), 16)));
     } catch (NumberFormatException tooLarge) {
       return Optional.empty();

@@ -10,7 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.snapshot.SnapshotException;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
@@ -74,7 +76,7 @@ class FileSnapshotStoreTest {
   @DisplayName(
       "a snapshot is not available before it is committed, and an aborted one leaves no file")
   void abortedSnapshotLeavesNoFile() throws IOException {
-    try (var writing = store.write(LogPosition.of(3, 9), Bytes.EMPTY)) {
+    try (var writing = store.write(new LogPosition(Term.of(3), LogIndex.of(9)), Bytes.EMPTY)) {
       writing.write(new byte[100], 0, 100);
       assertThat(SnapshotFiles.committed(directory)).isEmpty();
     }
@@ -102,7 +104,7 @@ class FileSnapshotStoreTest {
   void resumesReceivingAfterCrash() throws IOException {
     var content = content(150_000);
     var meta = meta(9, content);
-    var writing = store.write(LogPosition.of(3, 8), Bytes.EMPTY);
+    var writing = store.write(new LogPosition(Term.of(3), LogIndex.of(8)), Bytes.EMPTY);
     writing.write(content, 0, content.length);
     var receiving = store.receive(meta);
     receive(receiving, content, 140_000);
@@ -196,7 +198,8 @@ class FileSnapshotStoreTest {
     files.fail(kind);
     assertThatThrownBy(() -> write(store, 9, content(150_000)))
         .isInstanceOf(SnapshotException.class)
-        .hasMessageContaining(SnapshotFileNames.writing(LogPosition.of(3, 9)))
+        .hasMessageContaining(
+            SnapshotFileNames.writing(new LogPosition(Term.of(3), LogIndex.of(9))))
         .hasMessageContaining("No space left on device")
         .hasMessageContaining("bytes are free")
         .hasMessageContaining("Free up space");

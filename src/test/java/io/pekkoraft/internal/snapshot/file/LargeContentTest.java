@@ -4,7 +4,9 @@ import static io.pekkoraft.internal.snapshot.SampleSnapshots.CONFIGURATION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.io.DataInputStream;
@@ -46,7 +48,7 @@ class LargeContentTest {
   }
 
   private static SnapshotMeta write(SnapshotStore store) throws IOException {
-    try (var writing = store.write(LogPosition.of(1, 1), CONFIGURATION)) {
+    try (var writing = store.write(new LogPosition(Term.of(1), LogIndex.of(1)), CONFIGURATION)) {
       var out = new DataOutputStream(new SnapshotOutputStream(writing));
       for (var i = 0; i < LONG_COUNT; i++) {
         out.writeLong(i);

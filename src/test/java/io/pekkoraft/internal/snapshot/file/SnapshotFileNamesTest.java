@@ -2,7 +2,9 @@ package io.pekkoraft.internal.snapshot.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotId;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -24,7 +26,7 @@ class SnapshotFileNamesTest {
   @ValueSource(strings = {"en-US", "ar-EG", "fa-IR", "tr-TR"})
   void nameIsIndependentOfLocale(String locale) {
     Locale.setDefault(Locale.forLanguageTag(locale));
-    var id = new SnapshotId(LogPosition.of(3, 42), 0xCAFE);
+    var id = new SnapshotId(new LogPosition(Term.of(3), LogIndex.of(42)), 0xCAFE);
     assertThat(id).hasToString(id.position() + "#0000cafe");
 
     var name = SnapshotFileNames.committed(id);

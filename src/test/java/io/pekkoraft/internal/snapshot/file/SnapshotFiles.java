@@ -3,7 +3,9 @@ package io.pekkoraft.internal.snapshot.file;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.CONFIGURATION;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.files.DirectoryLock;
 import io.pekkoraft.internal.snapshot.SnapshotId;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
@@ -28,7 +30,8 @@ final class SnapshotFiles {
 
   /** Writes and commits a snapshot whose last entry has this index and term 3. */
   static SnapshotMeta write(SnapshotStore store, long index, byte[] content) {
-    try (var writing = store.write(LogPosition.of(3, index), CONFIGURATION)) {
+    try (var writing =
+        store.write(new LogPosition(Term.of(3), LogIndex.of(index)), CONFIGURATION)) {
       writing.write(content, 0, content.length);
       return writing.commit();
     }
