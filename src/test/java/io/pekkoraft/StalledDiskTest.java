@@ -9,6 +9,7 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.journal.JournalMetrics;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -37,7 +38,7 @@ class StalledDiskTest {
     public JournalMetrics of(ClassicActorSystemProvider system) {
       return new JournalMetrics() {
         @Override
-        public void synced(int writes, long bytes, long nanos) {
+        public void synced(int writes, long bytes, Duration duration) {
           try {
             assertThat(stallEnded.await(60, TimeUnit.SECONDS))
                 .as("stall ended within 60 s")

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import picocli.CommandLine.Command;
@@ -166,10 +167,10 @@ final class CtlCommand implements Runnable {
   }
 
   /**
-   * @param requiredField a field that the JSON of a node's response must contain
+   * @param isFromNode tests whether a successful response comes from a Pekko Raft node
    */
-  JsonNode get(String path, String requiredField) {
-    return Endpoints.requireOk(endpoints().get(path, requiredField)).json();
+  JsonNode get(String path, Predicate<Endpoints.Response> isFromNode) {
+    return Endpoints.requireOk(endpoints().get(path, isFromNode)).json();
   }
 
   /**

@@ -92,13 +92,10 @@ final class Endpoints {
   }
 
   /**
-   * @param requiredField a JSON field that a successful response must contain to count as coming
-   *     from a Pekko Raft node
+   * @param isFromNode tests whether a successful response comes from a Pekko Raft node
    */
-  Response get(String path, String requiredField) {
-    return ask(
-        new EndpointRequest(
-            Method.GET, path, new byte[0], Map.of(), response -> response.has(requiredField)));
+  Response get(String path, Predicate<Response> isFromNode) {
+    return ask(new EndpointRequest(Method.GET, path, new byte[0], Map.of(), isFromNode));
   }
 
   /**

@@ -32,7 +32,7 @@ final class EntityCommands {
   static final class SetAside extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var response = ctl.get(PATH, "setAside");
+      var response = ctl.get(PATH, reply -> reply.has("setAside"));
       var table = new Table("ENTITY", "REASON");
       response
           .path("setAside")

@@ -36,7 +36,7 @@ final class MembershipCommands {
   }
 
   private static JsonNode members(CtlCommand ctl) {
-    return ctl.get("/raft/members", "voters");
+    return ctl.get("/raft/members", reply -> reply.has("voters"));
   }
 
   private static boolean contains(JsonNode ids, String id) {

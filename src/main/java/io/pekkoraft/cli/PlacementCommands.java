@@ -42,7 +42,7 @@ final class PlacementCommands {
   }
 
   private static JsonNode get(CtlCommand ctl) {
-    return placementOf(ctl.endpoints().get(PATH, STORES));
+    return placementOf(ctl.endpoints().get(PATH, reply -> reply.has(STORES)));
   }
 
   private static JsonNode post(CtlCommand ctl, String action, JsonNode body) {

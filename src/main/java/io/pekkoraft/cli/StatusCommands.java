@@ -30,7 +30,9 @@ final class StatusCommands {
      * Fetches the status of each member. The status of a member that does not answer is JSON null.
      */
     static ObjectNode fetch(Endpoints endpoints) {
-      var leader = Endpoints.requireOk(endpoints.get("/raft/status", "configuration")).json();
+      var leader =
+          Endpoints.requireOk(endpoints.get("/raft/status", reply -> reply.has("configuration")))
+              .json();
       var report =
           JsonNodeFactory.instance
               .objectNode()
@@ -52,7 +54,9 @@ final class StatusCommands {
         return leader;
       }
       var response =
-          endpoints.get("/raft/status?peer=" + KeyValueCommands.urlEncoded(id), "configuration");
+          endpoints.get(
+              "/raft/status?peer=" + KeyValueCommands.urlEncoded(id),
+              reply -> reply.has("configuration"));
       var peerStatus = response.isOk() ? response.json() : JsonNodeFactory.instance.nullNode();
       var progress = leader.path("peers").path(id);
       if (peerStatus instanceof ObjectNode object && progress.isObject()) {
@@ -100,7 +104,7 @@ final class StatusCommands {
   static final class Members extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      return show(ctl, ctl.get("/raft/members", "voters"));
+      return show(ctl, ctl.get("/raft/members", reply -> reply.has("voters")));
     }
 
     static int show(CtlCommand ctl, JsonNode members) {
@@ -130,7 +134,7 @@ final class StatusCommands {
   static final class Explain extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var report = ctl.get("/raft/explain", "progressing");
+      var report = ctl.get("/raft/explain", reply -> reply.has("progressing"));
       ctl.show(
           report,
           () ->

@@ -52,8 +52,8 @@ final class Table {
 
   void print(PrintWriter out) {
     var columns = IntStream.range(0, headings.size()).mapToObj(this::column).toList();
-    out.println(applyStyle("bold", line(headings, columns)));
-    rows.forEach(row -> out.println(applyStyle(row.style(), line(row.cells(), columns))));
+    out.println(styledLine(new Row(headings, "bold"), columns));
+    rows.forEach(row -> out.println(styledLine(row, columns)));
   }
 
   private Column column(int index) {
@@ -64,7 +64,9 @@ final class Table {
         cells.stream().allMatch(cell -> cell.equals(EMPTY_CELL) || isNumber(cell)));
   }
 
-  private static String applyStyle(String style, String text) {
+  private static String styledLine(Row row, List<Column> columns) {
+    var style = row.style();
+    var text = line(row.cells(), columns);
     return style.isEmpty() || !Ansi.AUTO.enabled()
         ? text
         : Ansi.Style.on(Ansi.Style.parse(style)) + text + Ansi.Style.off(Ansi.Style.parse(style));

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.runtime.FaultInjection;
 import io.pekkoraft.javadsl.RaftAdmin;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -36,11 +36,11 @@ final class PeersRoute extends AdminDirectives {
         PathMatchers.segment("demo").slash("peers").slash(PathMatchers.segment()),
         peer ->
             concat(
-                actionRoute("stop", peer, id -> admin.stopPeer(requireLocal(id))),
-                actionRoute("start", peer, this::start),
-                actionRoute("restart", peer, id -> admin.restartPeer(requireLocal(id))),
-                actionRoute("isolate", peer, id -> isolate(requireLocal(id))),
-                actionRoute("heal", peer, id -> heal(requireLocal(id)))));
+                actionRoute("stop", () -> admin.stopPeer(localPeer(peer))),
+                actionRoute("start", () -> start(parsePeerId(peer))),
+                actionRoute("restart", () -> admin.restartPeer(localPeer(peer))),
+                actionRoute("isolate", () -> isolate(localPeer(peer))),
+                actionRoute("heal", () -> heal(localPeer(peer)))));
   }
 
   private CompletionStage<Done> start(PeerId peer) {
@@ -57,8 +57,7 @@ final class PeersRoute extends AdminDirectives {
     return CompletableFuture.completedStage(Done.done());
   }
 
-  private Route actionRoute(
-      String actionName, String peer, Function<PeerId, CompletionStage<Done>> action) {
+  private Route actionRoute(String actionName, Supplier<CompletionStage<Done>> action) {
     return path(
         actionName,
         () ->
@@ -66,7 +65,7 @@ final class PeersRoute extends AdminDirectives {
                 () ->
                     completeWithFuture(
                         action
-                            .apply(parsePeerId(peer))
+                            .get()
                             .thenApply(
                                 done ->
                                     HttpResponse.create().withStatus(StatusCodes.NO_CONTENT)))));
@@ -80,7 +79,8 @@ final class PeersRoute extends AdminDirectives {
     }
   }
 
-  private PeerId requireLocal(PeerId peer) {
+  private PeerId localPeer(String name) {
+    var peer = parsePeerId(name);
     if (!admin.peers().contains(peer)) {
       throw new ProblemException(
           StatusCodes.NOT_FOUND,

@@ -18,6 +18,7 @@ import io.pekkoraft.http.ServerSentEvents;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.PrintableText;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -50,6 +51,11 @@ final class ShowsRoute extends AllDirectives {
   private static final ServerSentEvent UNCHANGED = ServerSentEvent.heartbeat();
   private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "no-reply");
 
+  private enum NameKind {
+    SHOW,
+    CUSTOMER
+  }
+
   private final Shows shows;
 
   private ShowsRoute(Shows shows) {
@@ -73,7 +79,9 @@ final class ShowsRoute extends AllDirectives {
                     "customer",
                     customer ->
                         onSeat(
-                            name, seatName, requireValidName("customer", customer.orElse(""))))));
+                            name,
+                            seatName,
+                            requireValidName(NameKind.CUSTOMER, customer.orElse(""))))));
   }
 
   private Route onSeat(String show, String seat, String customer) {
@@ -92,20 +100,20 @@ final class ShowsRoute extends AllDirectives {
   private CompletionStage<HttpResponse> ask(
       String show, Function<ActorRef<Reply>, Command> command) {
     return shows
-        .ask(requireValidName("show", show), command, ASK_TIMEOUT)
+        .ask(requireValidName(NameKind.SHOW, show), command, ASK_TIMEOUT)
         .handle(ShowsRoute::replyOrThrow)
         .thenApply(ShowsRoute::response);
   }
 
   private CompletionStage<HttpResponse> view(String name) {
     return shows
-        .ask(requireValidName("show", name), View::new, ASK_TIMEOUT)
+        .ask(requireValidName(NameKind.SHOW, name), View::new, ASK_TIMEOUT)
         .handle(ShowsRoute::replyOrThrow)
         .thenApply(show -> RaftJson.ok(json(name, show)));
   }
 
   private Route events(String name) {
-    var show = requireValidName("show", name);
+    var show = requireValidName(NameKind.SHOW, name);
     var changes =
         Source.tick(Duration.ZERO, POLL_INTERVAL, show)
             .mapMaterializedValue(ticking -> NotUsed.getInstance())
@@ -129,12 +137,12 @@ final class ShowsRoute extends AllDirectives {
         .exceptionally(noReply -> NO_REPLY);
   }
 
-  private static String requireValidName(String kind, String name) {
+  private static String requireValidName(NameKind kind, String name) {
     if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !PrintableText.isPrintable(name)) {
       throw new ProblemException(
           StatusCodes.BAD_REQUEST,
           "The name of the "
-              + kind
+              + kind.name().toLowerCase(Locale.ROOT)
               + " must have 1 to "
               + MAX_NAME_LENGTH
               + " printable characters, and not only spaces, but was \""

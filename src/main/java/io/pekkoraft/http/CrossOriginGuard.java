@@ -28,9 +28,7 @@ final class CrossOriginGuard extends AllDirectives {
 
   static boolean isCrossOriginChange(HttpRequest request) {
     return !SAFE.contains(request.method())
-        && header(request, "Origin")
-            .filter(origin -> !isSameHost(origin, header(request, "Host").orElse("")))
-            .isPresent();
+        && header(request, "Origin").filter(origin -> !isSameHost(origin, request)).isPresent();
   }
 
   private static Optional<String> header(HttpRequest request, String name) {
@@ -40,7 +38,8 @@ final class CrossOriginGuard extends AllDirectives {
   /**
    * Compares host and port. The scheme of the origin is ignored, because a proxy may terminate TLS.
    */
-  private static boolean isSameHost(String origin, String host) {
+  private static boolean isSameHost(String origin, HttpRequest request) {
+    var host = header(request, "Host").orElse("");
     var schemeEnd = origin.indexOf("://");
     return schemeEnd > 0 && origin.substring(schemeEnd + 3).equalsIgnoreCase(host);
   }

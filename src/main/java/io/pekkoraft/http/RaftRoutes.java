@@ -143,7 +143,13 @@ public final class RaftRoutes extends AdminDirectives {
    */
   private CompletionStage<ObjectNode> changeMembers(HttpRequest request) {
     var body = JsonBody.of(request, "add", "remove", "learners", "from");
-    var from = index(body, "from", "It must be the version that GET /raft/members returns.");
+    var from =
+        index(body, "from")
+            .orElseThrow(
+                () ->
+                    badRequest(
+                        "\"from\" is missing. It must be the version that GET /raft/members"
+                            + " returns."));
     var change =
         new MembershipChange(body.peers("add"), body.peers("remove"), body.peers("learners"), from);
     return admin
@@ -222,16 +228,17 @@ public final class RaftRoutes extends AdminDirectives {
               + group
               + ".");
     }
-    var index = index(body, "index", "GET /raft/explain returns it.");
+    var index =
+        index(body, "index")
+            .orElseThrow(() -> badRequest("\"index\" is missing. GET /raft/explain returns it."));
     return admin.skipEntry(index, body.peers("without")).thenApply(RaftJson::of);
   }
 
-  private static LogIndex index(JsonBody body, String field, String hint) {
-    return LogIndex.of(
-        body.optionalNumber(field)
-            .orElseThrow(
-                () ->
-                    new ProblemException(
-                        StatusCodes.BAD_REQUEST, "\"" + field + "\" is missing. " + hint)));
+  private static Optional<LogIndex> index(JsonBody body, String field) {
+    return body.optionalNumber(field).stream().mapToObj(LogIndex::of).findFirst();
+  }
+
+  private static ProblemException badRequest(String detail) {
+    return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 }

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.transport.NodeCounters;
 import io.pekkoraft.internal.transport.RaftNode;
@@ -129,9 +130,9 @@ final class MeterRegistration implements Extension {
     return groupLimit.admit(group);
   }
 
-  Tags tags(String group, String peer) {
+  Tags tags(String group, PeerId peer) {
     return admit(group)
-        ? Tags.of("group", group, "peer", peer)
+        ? Tags.of("group", group, "peer", peer.value())
         : Tags.of("group", OTHER_GROUPS_TAG, "peer", OTHER_GROUPS_TAG);
   }
 

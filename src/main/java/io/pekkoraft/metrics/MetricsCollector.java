@@ -82,7 +82,7 @@ final class MetricsCollector {
 
   private Behavior<Message> count(RaftEvent event) {
     var registry = meterRegistration.registry();
-    var tags = meterRegistration.tags(event.group(), event.peer().value());
+    var tags = meterRegistration.tags(event.group(), event.peer());
     if (event.isWarning()) {
       var name = event.getClass().getSimpleName();
       RaftMeter.WARNINGS.counter(registry, tags.and("event", name)).increment();

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.pekkoraft.journal.JournalMetrics;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -44,8 +44,8 @@ public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
     }
 
     @Override
-    public void synced(int writeCount, long bytes, long nanos) {
-      syncTime.record(nanos, TimeUnit.NANOSECONDS);
+    public void synced(int writeCount, long bytes, Duration duration) {
+      syncTime.record(duration);
       writes.increment(writeCount);
       syncedBytes.increment(bytes);
     }
@@ -56,8 +56,12 @@ public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
     }
 
     @Override
-    public void queue(LongSupplier queuedWrites, LongSupplier bytes) {
-      RaftMeter.JOURNAL_QUEUE.gauge(registry, queuedWrites::getAsLong);
+    public void queuedWrites(LongSupplier writeCount) {
+      RaftMeter.JOURNAL_QUEUE.gauge(registry, writeCount::getAsLong);
+    }
+
+    @Override
+    public void queuedBytes(LongSupplier bytes) {
       RaftMeter.JOURNAL_QUEUE_SIZE.gauge(registry, bytes::getAsLong);
     }
 

@@ -36,8 +36,7 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   @Override
   public RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
     var meterRegistration = MeterRegistration.get(system);
-    return new PeerMeters(
-        meterRegistration.registry(), meterRegistration.tags(group, peer.value()));
+    return new PeerMeters(meterRegistration.registry(), meterRegistration.tags(group, peer));
   }
 
   /**

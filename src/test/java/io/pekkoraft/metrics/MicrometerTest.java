@@ -88,8 +88,10 @@ class MicrometerTest {
     try (var node = new ScrapedNode(directory, "pekko-raft.metrics.max-groups = 2")) {
       var meters = MeterRegistration.get(node.kit().system());
       meters.admit("kv");
-      assertThat(meters.tags("other", "p1")).isEqualTo(Tags.of("group", "other", "peer", "p1"));
-      assertThat(meters.tags("third", "p1")).doesNotContainAnyElementsOf(Tags.of("group", "other"));
+      assertThat(meters.tags("other", PeerId.of("p1")))
+          .isEqualTo(Tags.of("group", "other", "peer", "p1"));
+      assertThat(meters.tags("third", PeerId.of("p1")))
+          .doesNotContainAnyElementsOf(Tags.of("group", "other"));
     }
   }
 

@@ -48,8 +48,7 @@ final class SessionApplier {
       return succeeded(open.session());
     }
     if (decoded instanceof SessionEntry.KeepAlive keepAlive) {
-      return sessions.keepAlive(
-              keepAlive.session(), keepAlive.lowestUnanswered(), keepAlive.timestampMillis())
+      return sessions.keepAlive(keepAlive)
           ? succeeded(keepAlive.session())
           : failed(expired(keepAlive.session()));
     }

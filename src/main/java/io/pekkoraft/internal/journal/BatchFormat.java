@@ -45,13 +45,13 @@ final class BatchFormat {
   /**
    * Encodes the header of a batch.
    *
-   * @param journalId the random number that identifies the journal
+   * @param segment the header of the segment that the batch is written to
    * @param position the byte position of the batch in the journal's log
    * @param recordBytes the total size of {@code records}, in bytes
    */
   static ByteBuffer header(
-      long journalId, long position, int recordBytes, List<LogRecord> records) {
-    var crc = checksum(journalId, position, recordBytes);
+      Segment.Header segment, long position, int recordBytes, List<LogRecord> records) {
+    var crc = checksum(segment, position, recordBytes);
     records.forEach(record -> crc.update(record.bytes().slice()));
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(position)
@@ -70,7 +70,7 @@ final class BatchFormat {
     if (recordBytes < 0 || recordBytes > content.limit() - offset - HEADER_BYTES) {
       return false;
     }
-    var crc = checksum(segment.header().journalId(), segment.start() + offset, recordBytes);
+    var crc = checksum(segment.header(), segment.start() + offset, recordBytes);
     crc.update(content.slice(offset + HEADER_BYTES, recordBytes));
     return (int) crc.getValue() == content.getInt(offset + CHECKSUM_OFFSET);
   }
@@ -100,11 +100,11 @@ final class BatchFormat {
     void visit(LogRecord record, long position);
   }
 
-  private static CRC32C checksum(long journalId, long position, int recordBytes) {
+  private static CRC32C checksum(Segment.Header segment, long position, int recordBytes) {
     var crc = new CRC32C();
     crc.update(
         ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES)
-            .putLong(journalId)
+            .putLong(segment.journalId())
             .putLong(position)
             .putInt(recordBytes)
             .flip());

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.journal;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -316,7 +317,7 @@ final class GroupCommit implements AutoCloseable {
       syncedBatches.incrementAndGet();
       int written = count;
       long total = size;
-      measure(to -> to.synced(written, total, nanos));
+      measure(to -> to.synced(written, total, Duration.ofNanos(nanos)));
     }
   }
 

@@ -64,7 +64,8 @@ public final class JournalExtension implements Extension {
                       error.getMessage()));
       opened = reopening;
       metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
-      metrics.queue(() -> reopening.queued().writes(), () -> reopening.queued().bytes());
+      metrics.queuedWrites(() -> reopening.queued().writes());
+      metrics.queuedBytes(() -> reopening.queued().bytes());
       system.registerOnTermination(opened::close);
     } catch (RuntimeException e) {
       if (opened != null) {

@@ -145,7 +145,7 @@ public final class ReadOnlyJournal implements AutoCloseable {
           listener.damage("the events " + next + " to " + end + " are lost");
           next = end + 1;
         } else {
-          read(records, persistenceId, next, events.of(next), listener);
+          read(records, persistenceId, events, next, listener);
           next++;
         }
       }
@@ -155,11 +155,11 @@ public final class ReadOnlyJournal implements AutoCloseable {
   }
 
   private static void read(
-      RecordReader records, String id, long sequenceNr, long position, Listener listener)
+      RecordReader records, String id, EventPositions events, long sequenceNr, Listener listener)
       throws IOException {
     try {
       records
-          .readEvent(id, sequenceNr, position)
+          .readEvent(id, sequenceNr, events.of(sequenceNr))
           .map(StoredEvent::event)
           .ifPresent(
               event -> listener.event(new Event(id, sequenceNr, event.manifest(), event.bytes())));

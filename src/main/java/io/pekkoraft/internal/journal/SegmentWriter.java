@@ -74,7 +74,7 @@ final class SegmentWriter implements AutoCloseable {
     long position = segment.start() + end;
     bufferStart = end;
     buffer.clear();
-    put(BatchFormat.header(segment.header().journalId(), position, recordBytes, records));
+    put(BatchFormat.header(segment.header(), position, recordBytes, records));
     for (LogRecord record : records) {
       put(record.bytes());
     }

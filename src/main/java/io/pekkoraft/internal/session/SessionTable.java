@@ -140,14 +140,13 @@ public final class SessionTable {
   }
 
   /**
-   * Keeps a session open while its client sends no commands.
+   * Keeps a session open while its client sends no commands, and discards the cached replies below
+   * {@code entry.lowestUnanswered()}.
    *
-   * @param lowestUnanswered the cached replies below this sequence number are discarded
-   * @param timestampMillis the leader's timestamp
    * @return whether the session is open
    */
-  public boolean keepAlive(SessionId id, long lowestUnanswered, long timestampMillis) {
-    return touch(id, lowestUnanswered, timestampMillis) != null;
+  public boolean keepAlive(SessionEntry.KeepAlive entry) {
+    return touch(entry.session(), entry.lowestUnanswered(), entry.timestampMillis()) != null;
   }
 
   /** Closes a session. Closing it again has no effect. */

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.storage;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.LogEntry;
-import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
@@ -66,7 +65,7 @@ public final class JournalVerifier {
     for (var entry : recovered.entries()) {
       index = index.next();
       if (term.isNewerThan(entry.term())) {
-        throw termDecreases(index, term, entry.term());
+        throw termDecreases(term, new LogPosition(entry.term(), index));
       }
       term = entry.term();
     }
@@ -83,8 +82,13 @@ public final class JournalVerifier {
         new LogPosition(term, index));
   }
 
-  private static IllegalStateException termDecreases(LogIndex at, Term from, Term to) {
+  private static IllegalStateException termDecreases(Term previous, LogPosition entry) {
     return new IllegalStateException(
-        "The term of the log's entries decreases from " + from + " to " + to + " at index " + at);
+        "The term of the log's entries decreases from "
+            + previous
+            + " to "
+            + entry.term()
+            + " at index "
+            + entry.index());
   }
 }

@@ -82,11 +82,12 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
         onFatalError.uncaughtException(Thread.currentThread(), fatal);
       }
       if (task instanceof Mailbox mailbox) {
-        warnIfSlow(mailbox, startNanos, System.nanoTime());
+        warnIfSlow(mailbox, startNanos);
       }
     }
 
-    private void warnIfSlow(Mailbox mailbox, long startNanos, long endNanos) {
+    private void warnIfSlow(Mailbox mailbox, long startNanos) {
+      var endNanos = System.nanoTime();
       var last = lastWarningNanos.get();
       if (endNanos - startNanos > MAX_RUN_NANOS
           && endNanos - last > WARNING_INTERVAL_NANOS

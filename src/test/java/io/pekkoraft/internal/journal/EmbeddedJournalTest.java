@@ -243,7 +243,7 @@ class EmbeddedJournalTest {
     }
 
     @Override
-    public void synced(int writes, long bytes, long nanos) {
+    public void synced(int writes, long bytes, Duration duration) {
       SYNC_REACHED.release();
       SYNC_PERMITS.acquireUninterruptibly();
     }

@@ -9,6 +9,7 @@ import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -42,9 +43,9 @@ class GroupCommitTest {
     private final AtomicInteger failed = new AtomicInteger();
 
     @Override
-    public void synced(int writes, long bytes, long nanos) {
+    public void synced(int writes, long bytes, Duration duration) {
       assertThat(bytes).isPositive();
-      assertThat(nanos).isPositive();
+      assertThat(duration).isPositive();
       synced.add(writes);
     }
 
@@ -192,7 +193,7 @@ class GroupCommitTest {
     var faulty =
         new JournalMetrics() {
           @Override
-          public void synced(int writes, long bytes, long nanos) {
+          public void synced(int writes, long bytes, Duration duration) {
             throw new IllegalStateException("on purpose");
           }
         };

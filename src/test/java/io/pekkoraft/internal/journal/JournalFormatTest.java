@@ -70,7 +70,10 @@ class JournalFormatTest {
                 + "1f72424d" // checksum
                 + "00000000");
     List<LogRecord> records = List.of(RecordFormat.rejected("a", 2));
-    assertThat(hex(BatchFormat.header(1, 2, records.get(0).size(), records)))
+    assertThat(
+            hex(
+                BatchFormat.header(
+                    new Segment.Header(1, 1, 0, 1), 2, records.get(0).size(), records)))
         .isEqualTo("0000000000000002" + "00000014" + "4a38624f");
   }
 

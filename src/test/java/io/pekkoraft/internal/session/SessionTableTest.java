@@ -12,6 +12,7 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.SerialNumber;
 import io.pekkoraft.SessionId;
 import io.pekkoraft.SessionLimits;
+import io.pekkoraft.internal.session.SessionEntry.KeepAlive;
 import io.pekkoraft.internal.session.SessionTable.SessionDecision;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.DisplayName;
@@ -63,7 +64,7 @@ class SessionTableTest {
   @DisplayName("a command that its client has cancelled can't take effect any more")
   void cancelledCommand() {
     var a = open(1, 0);
-    sessions.keepAlive(a, 6, 0);
+    sessions.keepAlive(new KeepAlive(a, 6, 0));
 
     assertThat(send(a, 5, 1, 0).kind()).isEqualTo(STALE);
     assertThat(send(a, 6, 1, 0).kind()).isEqualTo(APPLY);
@@ -124,10 +125,10 @@ class SessionTableTest {
     var a = open(1, 0);
     var b = open(2, 0);
 
-    assertThat(sessions.keepAlive(a, 1, 900)).isTrue();
-    assertThat(sessions.keepAlive(b, 1, 1000)).isFalse();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 900))).isTrue();
+    assertThat(sessions.keepAlive(new KeepAlive(b, 1, 1000))).isFalse();
     assertThat(send(a, 1, 1, 1899).kind()).isEqualTo(APPLY);
-    assertThat(sessions.keepAlive(a, 1, 2898)).isTrue();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 2898))).isTrue();
   }
 
   @Test
@@ -156,7 +157,7 @@ class SessionTableTest {
     send(b, 1, 1, 0);
     send(b, 2, 1, 0);
 
-    assertThat(sessions.keepAlive(a, 1, 0)).isFalse();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isFalse();
     assertThat(sessions.replyBytes()).isEqualTo(2 * 67);
   }
 
@@ -170,8 +171,8 @@ class SessionTableTest {
     send(b, 2, 1, 0);
 
     assertThat(send(b, 3, 1, 0).kind()).isEqualTo(APPLY);
-    assertThat(sessions.keepAlive(a, 1, 0)).isTrue();
-    assertThat(sessions.keepAlive(b, 1, 0)).isFalse();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isTrue();
+    assertThat(sessions.keepAlive(new KeepAlive(b, 1, 0))).isFalse();
     assertThat(sessions.replyBytes()).isZero();
   }
 

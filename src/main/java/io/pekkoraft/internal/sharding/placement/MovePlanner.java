@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
@@ -188,13 +189,13 @@ final class MovePlanner {
   /**
    * The stores for the groups of a new type.
    *
-   * @return empty while fewer than {@code replicas} stores can receive replicas
+   * @return empty while fewer than {@code type.replicas()} stores can receive replicas
    */
-  Optional<List<SortedSet<Integer>>> membersOfNewGroups(String type, int groups, int replicas) {
+  Optional<List<SortedSet<Integer>>> membersOfNewGroups(String typeName, EntityType type) {
     var all = new ArrayList<SortedSet<Integer>>();
-    for (var number = 0; number < groups; number++) {
-      var group = PlacementTable.groupName(type, number);
-      for (var replica = 0; replica < replicas; replica++) {
+    for (var number = 0; number < type.groups(); number++) {
+      var group = PlacementTable.groupName(typeName, number);
+      for (var replica = 0; replica < type.replicas(); replica++) {
         var next = bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()));
         if (next.isEmpty()) {
           return Optional.empty();

@@ -136,7 +136,7 @@ public final class PlacementOperations {
     return new PlacementStatus.Store(
         store.node(),
         PlacementTable.peerOn(number).value(),
-        stateOf(store, groups.isEmpty(), leaderCounts.containsKey(store.id())),
+        stateOf(store, groups, leaderCounts),
         Optional.of(store.zone()).filter(zone -> !zone.isEmpty()),
         entityGroups(groups).size(),
         leaderCounts.getOrDefault(store.id(), 0));
@@ -149,11 +149,12 @@ public final class PlacementOperations {
     return entityGroups;
   }
 
-  private static State stateOf(Store store, boolean isEmpty, boolean hasReported) {
+  private static State stateOf(
+      Store store, SortedSet<String> groups, Map<String, Integer> leaderCounts) {
     return switch (store.state()) {
       case LOST, LOST_WHILE_DRAINING -> State.LOST;
-      case DRAINING -> isEmpty ? State.DRAINED : State.DRAINING;
-      case UP -> hasReported ? State.UP : State.AWAY;
+      case DRAINING -> groups.isEmpty() ? State.DRAINED : State.DRAINING;
+      case UP -> leaderCounts.containsKey(store.id()) ? State.UP : State.AWAY;
     };
   }
 

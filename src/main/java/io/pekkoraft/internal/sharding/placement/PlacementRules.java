@@ -52,7 +52,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     }
     var members =
         new MovePlanner(table, table.stores().keySet(), 1)
-            .membersOfNewGroups(PlacementTable.GROUP, 1, replicas)
+            .membersOfNewGroups(PlacementTable.GROUP, new EntityType(1, replicas))
             .orElseThrow();
     return table.withGroup(PlacementTable.GROUP, members.get(0));
   }
@@ -168,9 +168,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     for (var added : missing.entrySet()) {
       var name = added.getKey();
       var type = added.getValue();
-      var members =
-          new MovePlanner(next, present, 1)
-              .membersOfNewGroups(name, type.groups(), type.replicas());
+      var members = new MovePlanner(next, present, 1).membersOfNewGroups(name, type);
       if (members.isPresent()) {
         next = next.withType(name, type, members.get());
       }

@@ -35,7 +35,9 @@ class MovePlannerTest {
     return table.withType(
         "Show",
         new EntityType(groups, 3),
-        new MovePlanner(table, first, 1).membersOfNewGroups("Show", groups, 3).orElseThrow());
+        new MovePlanner(table, first, 1)
+            .membersOfNewGroups("Show", new EntityType(groups, 3))
+            .orElseThrow());
   }
 
   private static List<Move> moves(PlacementTable table) {
@@ -85,7 +87,7 @@ class MovePlannerTest {
                 "Show",
                 new EntityType(10, 1),
                 new MovePlanner(first, Set.of(1), 1)
-                    .membersOfNewGroups("Show", 10, 1)
+                    .membersOfNewGroups("Show", new EntityType(10, 1))
                     .orElseThrow())
             .withNewStore(new Store("b", "n2", "", 10, StoreState.UP))
             .withNewStore(new Store("c", "n3", "", 1, StoreState.UP));
@@ -264,6 +266,7 @@ class MovePlannerTest {
   void needsEnoughStores() {
     var table = table(4, 3, "", "", "");
     var present = new TreeSet<>(Set.of(1, 2));
-    assertThat(new MovePlanner(table, present, 1).membersOfNewGroups("Other", 4, 3)).isEmpty();
+    assertThat(new MovePlanner(table, present, 1).membersOfNewGroups("Other", new EntityType(4, 3)))
+        .isEmpty();
   }
 }
