@@ -21,7 +21,7 @@ final class ClientStories {
   static void sessions(long seed) {
     var random = new SplittableRandom(seed);
     PaperStories.registers(seed)
-        .settings(elections(10, 30, 60))
+        .settings(elections(Duration.ofMillis(10), 30, 60))
         .settings(
             """
             sessions { expire-after = %d ms, max-in-flight = 64 }
@@ -44,7 +44,7 @@ final class ClientStories {
   /** Clients without a session send commands. No command may take effect twice. */
   static void proposals(long seed) {
     PaperStories.registers(seed)
-        .settings(elections(10, 30, 60))
+        .settings(elections(Duration.ofMillis(10), 30, 60))
         .run(
             cluster ->
                 Chaos.run(
@@ -54,7 +54,7 @@ final class ClientStories {
   /** Duplicates of a command arrive after its reply. The command must take effect only once. */
   static void lateDuplicates(long seed) {
     PaperStories.registers(seed)
-        .settings(elections(50, 500, 1000))
+        .settings(elections(Duration.ofMillis(50), 500, 1000))
         .settings("client { max-in-flight = 2, resend-after = 20 ms }")
         .run(
             cluster -> {
@@ -71,7 +71,7 @@ final class ClientStories {
   /** A client's read must not return an older state than the client's previous read. */
   static void monotonicReads(long seed) {
     PaperStories.registers(seed)
-        .settings(elections(50, 500, 1000))
+        .settings(elections(Duration.ofMillis(50), 500, 1000))
         .run(
             cluster -> {
               var leader = cluster.awaitLeader();
@@ -90,7 +90,7 @@ final class ClientStories {
   /** A client's reads must include its own writes. */
   static void readsOwnWrites(long seed) {
     PaperStories.registers(seed)
-        .settings(elections(50, 500, 1000))
+        .settings(elections(Duration.ofMillis(50), 500, 1000))
         .run(
             cluster -> {
               cluster.awaitLeader();
@@ -129,6 +129,7 @@ final class ClientStories {
 
   /** Delays replies, and loses or duplicates some messages. */
   private static void makeNetworkUnreliable(Cluster cluster) {
-    cluster.network().delayReplies(Duration.ofMillis(100), Duration.ofMillis(100));
+    cluster.network().varyLatency(Duration.ofMillis(100));
+    cluster.network().delayReplies(Duration.ofMillis(100));
   }
 }

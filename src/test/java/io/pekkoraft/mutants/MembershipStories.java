@@ -14,7 +14,6 @@ import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
 import java.util.Set;
-import java.util.SortedSet;
 
 /**
  * Stories (simulated test scenarios) of peers that are added, removed, or lose their disks (§6,
@@ -22,7 +21,6 @@ import java.util.SortedSet;
  */
 final class MembershipStories {
   private static final PeerId NEW_PEER = PeerId.of("new");
-  private static final SortedSet<PeerId> NO_PEERS = PeerId.setOf();
 
   private MembershipStories() {}
 
@@ -34,9 +32,9 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               cluster.join(NEW_PEER);
               cluster.join(PeerId.of("newer"));
-              cluster.admin().changeMembership(PeerId.setOf("new", "newer"), NO_PEERS, NO_PEERS);
+              cluster.admin().addVoters(PeerId.setOf("new", "newer"));
               propose(cluster, cluster.awaitLeader(), 5);
-              cluster.admin().changeMembership(NO_PEERS, PeerId.setOf("p1", "p2"), NO_PEERS);
+              cluster.admin().removePeers(PeerId.setOf("p1", "p2"));
               cluster.replicate(new Mark("after"), 3);
             });
   }
@@ -69,7 +67,7 @@ final class MembershipStories {
               cluster.replicate(new Mark("meanwhile"), 3);
               cluster.heal();
               cluster.replicate(new Mark("after"), 5);
-              cluster.admin().changeMembership(NO_PEERS, Set.of(oldLeader), NO_PEERS);
+              cluster.admin().removePeers(Set.of(oldLeader));
               cluster.replicate(new Mark("without it"), 4);
             });
   }
@@ -112,7 +110,7 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               cluster.join(NEW_PEER);
               cluster.join(PeerId.of("newer"));
-              cluster.admin().changeMembership(NO_PEERS, NO_PEERS, PeerId.setOf("new", "newer"));
+              cluster.admin().addLearners(PeerId.setOf("new", "newer"));
               var leader = cluster.awaitLeader();
               others(cluster, leader, NEW_PEER, PeerId.of("newer")).forEach(cluster::isolate);
               propose(cluster, leader, 2);
@@ -156,7 +154,7 @@ final class MembershipStories {
               var third = others(cluster, leader, lagging).get(0);
               cluster.join(NEW_PEER);
               cluster.isolate(lagging);
-              cluster.admin().changeMembership(Set.of(NEW_PEER), Set.of(leader), NO_PEERS);
+              cluster.admin().changeMembership(change -> change.add(NEW_PEER).remove(leader));
               cluster.crash(leader);
               cluster.crash(third);
               cluster.restart(NEW_PEER);
@@ -213,7 +211,7 @@ final class MembershipStories {
             cluster -> {
               cluster.replicate(new Mark("before"), 4);
               var removed = others(cluster, cluster.awaitLeader()).get(0);
-              cluster.admin().changeMembership(NO_PEERS, Set.of(removed), NO_PEERS);
+              cluster.admin().removePeers(Set.of(removed));
               pass(cluster, 500);
               require(
                   cluster.status(removed).map(MembershipStories::knowsOfRemoval).orElse(false),
@@ -235,7 +233,7 @@ final class MembershipStories {
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
               cluster.join(NEW_PEER);
-              cluster.admin().changeMembership(NO_PEERS, NO_PEERS, Set.of(NEW_PEER));
+              cluster.admin().addLearners(Set.of(NEW_PEER));
               pass(cluster, 500);
               var leader = cluster.awaitLeader();
               cluster.loseDisk(others(cluster, leader, NEW_PEER).get(0));

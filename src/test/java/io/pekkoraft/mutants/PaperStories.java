@@ -64,7 +64,7 @@ final class PaperStories {
    */
   static void minority(long seed) {
     simulation(5, seed)
-        .settings(elections(5, 15, 30))
+        .settings(elections(Duration.ofMillis(5), 15, 30))
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 5);
@@ -74,7 +74,8 @@ final class PaperStories {
                   .network()
                   .partition(minority, others(cluster, minority.get(0), minority.get(1)));
               propose(cluster, leader, 1);
-              cluster.network().delayReplies(Duration.ofMillis(1), Duration.ofMillis(10));
+              cluster.network().varyLatency(Duration.ofMillis(1));
+              cluster.network().delayReplies(Duration.ofMillis(10));
               pass(cluster, 3_000);
             });
   }
@@ -102,7 +103,9 @@ final class PaperStories {
    * (§5.3).
    */
   static void lateAcknowledgement(long seed) {
-    simulation(5, seed).settings(elections(10, 30, 60)).run(PaperStories::lateAcknowledgement);
+    simulation(5, seed)
+        .settings(elections(Duration.ofMillis(10), 30, 60))
+        .run(PaperStories::lateAcknowledgement);
   }
 
   private static void lateAcknowledgement(Cluster cluster) {
@@ -110,7 +113,8 @@ final class PaperStories {
     var leader = cluster.awaitLeader();
     var follower = others(cluster, leader).get(0);
     // One follower acknowledges the leader's entries, and the reply is delayed for a long time.
-    cluster.network().delayReplies(Duration.ofMillis(1), Duration.ofSeconds(2));
+    cluster.network().varyLatency(Duration.ofMillis(1));
+    cluster.network().delayReplies(Duration.ofSeconds(2));
     cluster.network().partition(List.of(leader, follower), others(cluster, leader, follower));
     propose(cluster, leader, 20);
     // Another leader replaces these entries on both peers.
@@ -191,7 +195,7 @@ final class PaperStories {
   static void figure8(long seed) {
     simulation(5, seed)
         .settings(LOW_LIMITS)
-        .settings(elections(10, 30, 60))
+        .settings(elections(Duration.ofMillis(10), 30, 60))
         .run(PaperStories::figure8);
   }
 

@@ -238,7 +238,7 @@ final class QuiescenceStories {
             cluster -> {
               cluster.awaitLeader();
               cluster.join(NEW_PEER);
-              cluster.admin().changeMembership(Set.of(), Set.of(), Set.of(NEW_PEER));
+              cluster.admin().addLearners(Set.of(NEW_PEER));
               var leader = awaitQuiescentLeader(cluster);
               requireSameLeader(
                   cluster,
@@ -270,7 +270,7 @@ final class QuiescenceStories {
               var leader = cluster.awaitLeader();
               var removed = others(cluster, leader).get(0);
               cluster.isolate(removed);
-              cluster.admin().changeMembership(Set.of(), Set.of(removed), Set.of());
+              cluster.admin().removePeers(Set.of(removed));
               pass(cluster, 500);
               cluster.heal(removed);
               awaitQuiescent(cluster);
@@ -321,7 +321,7 @@ final class QuiescenceStories {
               cluster.awaitLeader();
               var follower = NEW_PEER;
               cluster.join(follower);
-              cluster.admin().changeMembership(Set.of(follower), Set.of(), Set.of());
+              cluster.admin().addVoters(Set.of(follower));
               var leader = awaitQuiescentLeader(cluster);
               requireSameLeader(
                   cluster,

@@ -32,7 +32,7 @@ final class SnapshotStories {
     var minEntries = 1 + random.nextInt(8);
     simulation(random.nextBoolean() ? 3 : 5, seed)
         .settings(random.nextBoolean() ? StoryDsl.LOW_LIMITS : "")
-        .settings(elections(10, 30, 60))
+        .settings(elections(Duration.ofMillis(10), 30, 60))
         .settings(
             """
             snapshots { min-entries = %d, max-entries = %d, keep-entries = %d }

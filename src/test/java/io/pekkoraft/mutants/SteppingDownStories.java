@@ -92,13 +92,14 @@ final class SteppingDownStories {
    */
   static void lateReplies(long seed) {
     registers(seed)
-        .settings(elections(20, 60, 600))
+        .settings(elections(Duration.ofMillis(20), 60, 600))
         .run(
             cluster -> {
               var old = cluster.awaitLeader();
               var next = others(cluster, old).get(0);
               var late = others(cluster, old).get(1);
-              cluster.network().delayReplies(Duration.ofMillis(1), Duration.ofMillis(800));
+              cluster.network().varyLatency(Duration.ofMillis(1));
+              cluster.network().delayReplies(Duration.ofMillis(800));
               for (var i = 0; i < 30; i++) {
                 cluster.propose(old, new Registers.Put("k", "sent " + i));
               }
@@ -121,7 +122,8 @@ final class SteppingDownStories {
             cluster -> {
               var leader = cluster.awaitLeader();
               var follower = others(cluster, leader).get(0);
-              cluster.network().delayReplies(Duration.ofMillis(1), Duration.ofMillis(60));
+              cluster.network().varyLatency(Duration.ofMillis(1));
+              cluster.network().delayReplies(Duration.ofMillis(60));
               for (var i = 0; i < 40; i++) {
                 awaitReply(cluster, cluster.read(follower, GET, ReadConsistency.follower()));
                 awaitReply(cluster, cluster.propose(leader, new Registers.Put("k", "v" + i)));
@@ -140,7 +142,7 @@ final class SteppingDownStories {
    */
   static void lease(long seed) {
     registers(seed)
-        .settings(LEASES + elections(10, 30, 200))
+        .settings(LEASES + elections(Duration.ofMillis(10), 30, 200))
         .run(
             cluster -> {
               cluster.replicate(new Registers.Put("k", "before"), 3);
@@ -157,7 +159,7 @@ final class SteppingDownStories {
    */
   static void renewedLease(long seed) {
     registers(seed)
-        .settings(LEASES + elections(10, 30, 60))
+        .settings(LEASES + elections(Duration.ofMillis(10), 30, 60))
         .run(
             cluster -> {
               cluster.replicate(new Registers.Put("k", "before"), 3);
@@ -184,7 +186,7 @@ final class SteppingDownStories {
    */
   static void leaseDuringTransfer(long seed) {
     registers(seed)
-        .settings(LEASES + elections(10, 30, 200))
+        .settings(LEASES + elections(Duration.ofMillis(10), 30, 200))
         .run(
             cluster -> {
               cluster.replicate(new Registers.Put("k", "before"), 3);

@@ -38,19 +38,20 @@ final class Stories {
     var heartbeat = 2 + random.nextInt(8);
     simulation(random.nextBoolean() ? 3 : 5, seed)
         .settings(random.nextBoolean() ? LOW_LIMITS : "")
-        .settings(elections(heartbeat, 3 * heartbeat, 6 * heartbeat))
+        .settings(elections(Duration.ofMillis(heartbeat), 3 * heartbeat, 6 * heartbeat))
         .run(cluster -> chaos(cluster, 3));
   }
 
   /** Elections overlap, and voters crash. No term may have two leaders (§5.2). */
   static void overlappingElections(long seed) {
     simulation(3, seed)
-        .settings(elections(4, 12, 20))
+        .settings(elections(Duration.ofMillis(4), 12, 20))
         .run(
             cluster -> {
               var random = new SplittableRandom(seed);
               cluster.slowDisks(Duration.ofMillis(2));
-              cluster.network().delayReplies(Duration.ofMillis(10), Duration.ofMillis(40));
+              cluster.network().varyLatency(Duration.ofMillis(10));
+              cluster.network().delayReplies(Duration.ofMillis(40));
               for (var i = 0; i < 60; i++) {
                 pass(cluster, 10 + random.nextInt(60));
                 cluster.restart(PeerId.of("p" + (1 + random.nextInt(3))));
@@ -65,7 +66,7 @@ final class Stories {
   /** Each read must be as consistent as requested, whatever faults occur. */
   static void reads(long seed) {
     PaperStories.registers(seed)
-        .settings(elections(10, 30, 60))
+        .settings(elections(Duration.ofMillis(10), 30, 60))
         .settings("reads.lease = on")
         .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(10), new Registers.Workload()));
   }
@@ -180,7 +181,8 @@ final class Stories {
         .run(
             cluster -> {
               var leader = cluster.awaitLeader();
-              cluster.network().delayReplies(Duration.ofMillis(100), Duration.ofMillis(100));
+              cluster.network().varyLatency(Duration.ofMillis(100));
+              cluster.network().delayReplies(Duration.ofMillis(100));
               var before = cluster.network().messages();
               propose(cluster, leader, 200);
               for (var i = 0; i < 10; i++) {

@@ -31,9 +31,9 @@ final class StoryDsl {
    * Settings for the heartbeat interval and the range of the election timeout. The extension of the
    * timeout on busy machines is turned off, because stories depend on the exact values.
    */
-  static String elections(int heartbeatMillis, int minTimeoutMillis, int maxTimeoutMillis) {
+  static String elections(Duration heartbeat, int minTimeoutMillis, int maxTimeoutMillis) {
     return "heartbeat-interval = %d ms, election-timeout { min = %d ms, max = %d ms, max-extension-factor = 1 }"
-        .formatted(heartbeatMillis, minTimeoutMillis, maxTimeoutMillis);
+        .formatted(heartbeat.toMillis(), minTimeoutMillis, maxTimeoutMillis);
   }
 
   /**

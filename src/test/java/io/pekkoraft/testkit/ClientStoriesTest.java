@@ -65,7 +65,8 @@ class ClientStoriesTest {
               awaitOutcome(cluster, client.propose(new Put("k", "0")));
               var maxDelay = Duration.ofMillis(80);
               // Late replies cause requests to be sent again.
-              cluster.network().delayReplies(maxDelay, maxDelay);
+              cluster.network().varyLatency(maxDelay);
+              cluster.network().delayReplies(maxDelay);
               var requests = new ArrayList<Request<String>>();
               for (var i = 1; i <= 12; i++) {
                 requests.add(client.propose(new Put("k", "" + i)));

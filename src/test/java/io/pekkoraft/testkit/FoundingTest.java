@@ -73,8 +73,8 @@ class FoundingTest {
             cluster -> {
               var newPeers = Set.of(PeerId.of("n1"), PeerId.of("n2"), PeerId.of("n3"));
               newPeers.forEach(cluster::join);
-              cluster.admin().changeMembership(newPeers, Set.of(), Set.of());
-              cluster.admin().changeMembership(Set.of(), Set.of(P1, P2, P3), Set.of());
+              cluster.admin().addVoters(newPeers);
+              cluster.admin().removePeers(Set.of(P1, P2, P3));
               cluster.replicate(new Put("k", "v"), 3);
               for (var id : List.of(P1, P2, P3)) {
                 cluster.loseDisk(id);
@@ -86,7 +86,7 @@ class FoundingTest {
               for (var id : List.of(P1, P2, P3)) {
                 assertThat(status(cluster, id).role()).isEqualTo(Role.JOINING);
               }
-              cluster.admin().changeMembership(Set.of(P1, P2, P3), Set.of(), Set.of());
+              cluster.admin().addVoters(Set.of(P1, P2, P3));
               cluster.replicate(new Put("after", "v"), 6);
             });
   }
@@ -118,7 +118,7 @@ class FoundingTest {
                 assertThat(status(cluster, P1).groupProblem()).isEmpty();
                 for (var id : List.of(P2, P3)) {
                   cluster.start(id);
-                  cluster.admin().changeMembership(Set.of(id), Set.of(), Set.of());
+                  cluster.admin().addVoters(Set.of(id));
                 }
                 cluster.replicate(new Put("after", "v"), 3);
                 assertThat(cluster.applied(P3)).contains(new Put("k3", "v"));

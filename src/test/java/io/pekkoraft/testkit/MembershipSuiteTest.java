@@ -25,7 +25,6 @@ class MembershipSuiteTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P4 = PeerId.of("p4");
   private static final PeerId P5 = PeerId.of("p5");
-  private static final Set<PeerId> NONE = PeerId.setOf();
 
   private static void overSeeds(int peers, Consumer<Cluster> story) {
     Simulation.of(CountingStateMachine::new).peers(peers).overSeeds(SEEDS, story);
@@ -87,10 +86,10 @@ class MembershipSuiteTest {
           cluster.join(P4);
           cluster.join(P5);
           crashLeaders(cluster, 5);
-          cluster.admin().changeMembership(PeerId.setOf("p4", "p5"), NONE, NONE);
+          cluster.admin().addVoters(PeerId.setOf("p4", "p5"));
           assertThat(voters(cluster)).hasSize(5);
           crashLeaders(cluster, 5);
-          cluster.admin().changeMembership(NONE, PeerId.setOf("p1", "p4"), NONE);
+          cluster.admin().removePeers(PeerId.setOf("p1", "p4"));
           assertThat(voters(cluster)).isEqualTo(PeerId.setOf("p2", "p3", "p5"));
           cluster.replicate(new Mark("after"), 3);
         });
@@ -129,7 +128,7 @@ class MembershipSuiteTest {
           for (var old : PeerId.setOf("p1", "p2", "p3")) {
             var fresh = PeerId.of("p" + next++);
             cluster.join(fresh);
-            cluster.admin().changeMembership(Set.of(fresh), Set.of(old), NONE);
+            cluster.admin().changeMembership(change -> change.add(fresh).remove(old));
             cluster.crash(old);
           }
           assertThat(voters(cluster)).isEqualTo(PeerId.setOf("p4", "p5", "p6"));
@@ -146,7 +145,7 @@ class MembershipSuiteTest {
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
           var old = cluster.awaitLeader();
-          cluster.admin().changeMembership(NONE, Set.of(old), NONE);
+          cluster.admin().removePeers(Set.of(old));
           cluster.replicate(new Mark("after"), 2);
           var next = cluster.awaitLeader();
           assertThat(next).isNotEqualTo(old);
@@ -169,7 +168,7 @@ class MembershipSuiteTest {
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
           cluster.join(P4);
-          cluster.admin().changeMembership(NONE, NONE, Set.of(P4));
+          cluster.admin().addLearners(Set.of(P4));
           cluster.replicate(new Mark("learned"), 4);
           var leader = cluster.awaitLeader();
           cluster.others(leader, P4).forEach(cluster::isolate);
@@ -178,7 +177,7 @@ class MembershipSuiteTest {
           assertThat(cluster.appliedBy(new Mark("uncommitted"))).isZero();
           assertThat(status(cluster, P4).role()).isEqualTo(RaftStatus.Role.FOLLOWER);
           cluster.heal();
-          cluster.admin().changeMembership(Set.of(P4), NONE, NONE);
+          cluster.admin().addVoters(Set.of(P4));
           assertThat(status(cluster, P4).isVoter()).isTrue();
           cluster.isolate(cluster.others(P4).get(0));
           cluster.replicate(new Mark("with its vote"), 3);
@@ -195,7 +194,7 @@ class MembershipSuiteTest {
           var leader = cluster.awaitLeader();
           var away = cluster.others(leader).get(0);
           cluster.isolate(away);
-          cluster.admin().changeMembership(NONE, Set.of(away), NONE);
+          cluster.admin().removePeers(Set.of(away));
           runMillis(cluster, 3_000);
           var currentLeader = cluster.awaitLeader();
           var term = status(cluster, currentLeader).term();
@@ -282,9 +281,9 @@ class MembershipSuiteTest {
           cluster.start(cluster.others(leader, lost).get(0));
 
           cluster.awaitLeader();
-          cluster.admin().changeMembership(NONE, Set.of(lost), NONE);
-          cluster.admin().changeMembership(NONE, NONE, Set.of(lost));
-          cluster.admin().changeMembership(Set.of(lost), NONE, NONE);
+          cluster.admin().removePeers(Set.of(lost));
+          cluster.admin().addLearners(Set.of(lost));
+          cluster.admin().addVoters(Set.of(lost));
           cluster.await(
               "the peer is a member again", () -> !status(cluster, lost).incarnationMismatch());
           cluster.replicate(new Mark("after"), 3);
@@ -347,7 +346,7 @@ class MembershipSuiteTest {
           cluster.loseDisk(P4);
           cluster.start(P4);
           cluster.await("the change is refused", Duration.ofSeconds(1), () -> isRefused(change));
-          cluster.admin().changeMembership(PeerId.setOf("p4"), NONE, NONE);
+          cluster.admin().addVoters(PeerId.setOf("p4"));
         });
   }
 
@@ -355,7 +354,7 @@ class MembershipSuiteTest {
   private static void addLearnerAndCrashIt(Cluster cluster) {
     cluster.replicate(new Mark("before"), 3);
     cluster.join(P4);
-    cluster.admin().changeMembership(NONE, NONE, PeerId.setOf("p4"));
+    cluster.admin().addLearners(PeerId.setOf("p4"));
     cluster.replicate(new Mark("learned"), 4);
     cluster.crash(P4);
   }
@@ -378,7 +377,7 @@ class MembershipSuiteTest {
           cluster.replicate(new Mark("before"), 1);
           cluster.join(P4);
           cluster.join(P5);
-          cluster.admin().changeMembership(NONE, NONE, Set.of(P4, P5));
+          cluster.admin().addLearners(Set.of(P4, P5));
           cluster.replicate(new Mark("learned"), 3);
           cluster.admin().change(P1, cluster.members().orElseThrow().change().add(P4).add(P5));
           // Only one learner receives the new configuration before the leader crashes.

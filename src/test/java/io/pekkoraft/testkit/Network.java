@@ -122,21 +122,32 @@ public final class Network {
 
   // Faults.
 
+  /** From now on, each message has a random latency of up to {@code maxLatency}. */
+  public void varyLatency(Duration maxLatency) {
+    conditions(
+        new Conditions(
+            1,
+            maxLatency.toNanos(),
+            conditions.lossProbability(),
+            conditions.duplicationProbability(),
+            conditions.replyDelayProbability(),
+            conditions.maxReplyDelayNanos()));
+  }
+
   /**
    * From now on, delays half of the replies about entries, votes and reads. Also loses 2% of all
    * messages and duplicates 20%.
    *
-   * @param maxLatency the longest latency of any message
    * @param maxDelay the longest additional delay of a reply
    */
-  public void delayReplies(Duration maxLatency, Duration maxDelay) {
+  public void delayReplies(Duration maxDelay) {
     var lossProbability = 0.02;
     var duplicationProbability = 0.2;
     var replyDelayProbability = 0.5;
     conditions(
         new Conditions(
-            1,
-            maxLatency.toNanos(),
+            conditions.minLatencyNanos(),
+            conditions.maxLatencyNanos(),
             lossProbability,
             duplicationProbability,
             replyDelayProbability,

@@ -215,8 +215,8 @@ final class OracleTrials {
         "terms, commit index and applied index never decrease",
         trial(
             oracles -> {
-              oracles.reported(status(2, 2));
-              oracles.reported(status(2, 1));
+              oracles.reported(status(Term.of(2), LogIndex.of(2)));
+              oracles.reported(status(Term.of(2), LogIndex.of(1)));
             }));
     trials.put(
         "State Machine Safety",
@@ -415,11 +415,11 @@ final class OracleTrials {
     return new AppendEntries(from, Term.of(term), previous, EntryBatch.EMPTY, LogIndex.ZERO, 0, 0);
   }
 
-  private static RaftStatus status(long term, long commit) {
+  private static RaftStatus status(Term term, LogIndex commit) {
     return RaftStatus.recovering(P1, "trial")
         .withRole(RaftStatus.Role.FOLLOWER)
-        .withTerm(Term.of(term))
-        .withCommitIndex(LogIndex.of(commit))
+        .withTerm(term)
+        .withCommitIndex(commit)
         .withLastIndex(LogIndex.of(9));
   }
 

@@ -4,6 +4,7 @@ import io.pekkoraft.ClientMessage.ChangeMembership;
 import io.pekkoraft.ClientMessage.GetStatus;
 import io.pekkoraft.ClientMessage.SkipEntry;
 import io.pekkoraft.ClientMessage.TransferLeadership;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
@@ -16,7 +17,9 @@ import java.util.ArrayList;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.pattern.StatusReply;
 
 /** Sends the requests of an operator to a simulated group. */
@@ -92,24 +95,54 @@ public final class SimulatedAdmin {
             : replies.stream().findFirst();
   }
 
+  /** Makes the peers voters, and waits like {@link #changeMembership}. */
+  public void addVoters(Set<PeerId> peers) {
+    changeEach(peers, MembershipChange::add);
+  }
+
+  /** Makes the peers learners, and waits like {@link #changeMembership}. */
+  public void addLearners(Set<PeerId> peers) {
+    changeEach(peers, MembershipChange::addLearner);
+  }
+
+  /** Removes the peers from the group, and waits like {@link #changeMembership}. */
+  public void removePeers(Set<PeerId> peers) {
+    changeEach(peers, MembershipChange::remove);
+  }
+
+  /** Requests one change that applies {@code step} to all the peers. */
+  private void changeEach(
+      Set<PeerId> peers, BiFunction<MembershipChange, PeerId, MembershipChange> step) {
+    changeMembership(
+        empty -> {
+          var change = empty;
+          for (var peer : peers) {
+            change = step.apply(change, peer);
+          }
+          return change;
+        });
+  }
+
   /**
    * Changes the membership and waits until the change is committed, for up to a minute of virtual
    * time. The request is repeated after a refusal or a change of leader.
    *
-   * @param add the peers that become voters
-   * @param remove the peers that leave the group
-   * @param learners the peers that become learners
+   * @param build builds the change from an empty one, for example {@code change ->
+   *     change.add(fresh).remove(old)}
    */
-  public void changeMembership(Set<PeerId> add, Set<PeerId> remove, Set<PeerId> learners) {
+  public void changeMembership(UnaryOperator<MembershipChange> build) {
+    var wanted =
+        build.apply(
+            new MembershipChange(PeerId.setOf(), PeerId.setOf(), PeerId.setOf(), LogIndex.ZERO));
     var requestsByTerm =
         new TreeMap<Term, Supplier<Optional<StatusReply<VersionedConfiguration>>>>();
     cluster.await(
-        "the change is committed (add %s, remove %s, learners %s)".formatted(add, remove, learners),
+        "the change is committed (add %s, remove %s, learners %s)"
+            .formatted(wanted.addedVoters(), wanted.removed(), wanted.addedLearners()),
         Duration.ofMinutes(1),
         () -> {
           var leader = cluster.leaderStatus();
-          var isDone =
-              leader.filter(status -> isChanged(status, add, remove, learners)).isPresent();
+          var isDone = leader.filter(status -> isChanged(status, wanted)).isPresent();
           if (leader.isPresent() && !isDone) {
             var status = leader.get();
             var last = requestsByTerm.get(status.term());
@@ -117,7 +150,7 @@ public final class SimulatedAdmin {
               var version = status.configuration().version();
               var change =
                   new MembershipChange(
-                      PeerId.sorted(add), PeerId.sorted(remove), PeerId.sorted(learners), version);
+                      wanted.addedVoters(), wanted.removed(), wanted.addedLearners(), version);
               requestsByTerm.put(status.term(), change(status.id(), change));
             }
           }
@@ -125,13 +158,12 @@ public final class SimulatedAdmin {
         });
   }
 
-  private static boolean isChanged(
-      RaftStatus leader, Set<PeerId> add, Set<PeerId> remove, Set<PeerId> learners) {
+  private static boolean isChanged(RaftStatus leader, MembershipChange change) {
     var configuration = leader.configuration().configuration();
     return leader.commitIndex().isAtLeast(leader.configuration().version())
         && !configuration.isJoint()
-        && configuration.voters().containsAll(add)
-        && remove.stream().noneMatch(configuration::contains)
-        && configuration.learners().containsAll(learners);
+        && configuration.voters().containsAll(change.addedVoters())
+        && change.removed().stream().noneMatch(configuration::contains)
+        && configuration.learners().containsAll(change.addedLearners());
   }
 }

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.apply;
 
+import static io.pekkoraft.internal.session.SerialNumberBuilder.serial;
+import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,6 +27,7 @@ import io.pekkoraft.internal.apply.TextCodec.Text;
 import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.log.RaftLog;
 import io.pekkoraft.internal.session.SessionEntry;
+import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -82,15 +85,14 @@ class SessionApplierTest {
     return new SessionEntry.Open(SESSION, LIMITS, timestampMillis).toLogEntry(TERM);
   }
 
-  private LogEntry command(
-      long sequence, long lowestUnanswered, long timestampMillis, String command) {
-    var number = new SerialNumber(SESSION, sequence, lowestUnanswered);
-    return new SessionEntry.Command(number, timestampMillis, codec.encode(new Text(command)))
+  private LogEntry command(SerialNumber number, Duration timestamp, String command) {
+    return new SessionEntry.Command(number, timestamp.toMillis(), codec.encode(new Text(command)))
         .toLogEntry(TERM);
   }
 
-  private static LogEntry keepAlive(long lowestUnanswered, long timestampMillis) {
-    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, timestampMillis).toLogEntry(TERM);
+  private static LogEntry keepAlive(long lowestUnanswered, Duration timestamp) {
+    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, timestamp.toMillis())
+        .toLogEntry(TERM);
   }
 
   private static void assertFailure(Outcome outcome, Class<? extends RaftException> type) {
@@ -101,16 +103,24 @@ class SessionApplierTest {
   @DisplayName("a repeated command is applied once and gets the same reply")
   void once() {
     assertThat(peer.apply(open(0)).result()).isEqualTo(SESSION);
-    assertThat(peer.apply(command(1, 1, 1, "a")).result()).isEqualTo("a");
-    assertThat(peer.apply(command(2, 1, 2, "b")).result()).isEqualTo("ab");
-    assertThat(peer.apply(command(1, 1, 3, "a")).result()).isEqualTo("a");
+    assertThat(
+            peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(1), "a")).result())
+        .isEqualTo("a");
+    assertThat(
+            peer.apply(command(serial(SESSION, 2).lowestUnanswered(1), ofMillis(2), "b")).result())
+        .isEqualTo("ab");
+    assertThat(
+            peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(3), "a")).result())
+        .isEqualTo("a");
     assertThat(peer.state()).isEqualTo("ab");
   }
 
   @Test
   @DisplayName("a command of a session that was never opened is not applied")
   void neverOpened() {
-    assertFailure(peer.apply(command(1, 1, 0, "a")), SessionExpired.class);
+    assertFailure(
+        peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "a")),
+        SessionExpired.class);
     assertThat(peer.state()).isEqualTo("");
   }
 
@@ -118,13 +128,20 @@ class SessionApplierTest {
   @DisplayName("neither a late copy of a command nor a command beyond max-in-flight is applied")
   void refused() {
     peer.apply(open(0));
-    peer.apply(command(2, 2, 0, "a"));
+    peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(0), "a"));
 
-    assertFailure(peer.apply(command(1, 1, 0, "late copy")), OutcomeUnknown.class);
-    assertFailure(peer.apply(command(6, 2, 0, "beyond the limit")), Overloaded.class);
+    assertFailure(
+        peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "late copy")),
+        OutcomeUnknown.class);
+    assertFailure(
+        peer.apply(
+            command(serial(SESSION, 6).lowestUnanswered(2), ofMillis(0), "beyond the limit")),
+        Overloaded.class);
 
-    peer.apply(keepAlive(3, 0));
-    assertFailure(peer.apply(command(2, 2, 0, "late copy")), OutcomeUnknown.class);
+    peer.apply(keepAlive(3, ofMillis(0)));
+    assertFailure(
+        peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(0), "late copy")),
+        OutcomeUnknown.class);
     assertThat(peer.state()).isEqualTo("a");
   }
 
@@ -133,11 +150,16 @@ class SessionApplierTest {
       "a keep-alive postpones the expiry of a session, and an expired session applies no commands")
   void expires() {
     peer.apply(open(0));
-    assertThat(peer.apply(keepAlive(1, 900)).result()).isEqualTo(SESSION);
-    assertThat(peer.apply(command(1, 1, 1800, "a")).result()).isEqualTo("a");
+    assertThat(peer.apply(keepAlive(1, ofMillis(900))).result()).isEqualTo(SESSION);
+    assertThat(
+            peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(1800), "a"))
+                .result())
+        .isEqualTo("a");
 
-    assertFailure(peer.apply(command(2, 2, 2800, "b")), SessionExpired.class);
-    assertFailure(peer.apply(keepAlive(2, 2800)), SessionExpired.class);
+    assertFailure(
+        peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(2800), "b")),
+        SessionExpired.class);
+    assertFailure(peer.apply(keepAlive(2, ofMillis(2800))), SessionExpired.class);
     assertThat(peer.state()).isEqualTo("a");
   }
 
@@ -149,7 +171,9 @@ class SessionApplierTest {
 
     assertThat(peer.apply(close).result()).isEqualTo(SESSION);
     assertThat(peer.apply(close).result()).isEqualTo(SESSION);
-    assertFailure(peer.apply(command(1, 1, 1, "a")), SessionExpired.class);
+    assertFailure(
+        peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(1), "a")),
+        SessionExpired.class);
   }
 
   @Test
@@ -157,13 +181,15 @@ class SessionApplierTest {
       "a repeated command whose handler threw gets the same error and is not applied again")
   void failure() {
     peer.apply(open(0));
-    var first = peer.apply(command(1, 1, 0, "throw")).failure();
+    var first =
+        peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "throw")).failure();
     assertThat(first).isInstanceOf(CommandFailed.class).hasMessageContaining("on purpose");
     // Changes the state, which is part of the exception's message, so that a second run of the
     // handler would produce another message.
-    peer.apply(command(2, 1, 0, "a"));
+    peer.apply(command(serial(SESSION, 2).lowestUnanswered(1), ofMillis(0), "a"));
 
-    var copy = peer.apply(command(1, 1, 0, "throw")).failure();
+    var copy =
+        peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "throw")).failure();
     assertThat(copy).isInstanceOf(CommandFailed.class).hasMessage(first.getMessage());
   }
 
@@ -171,10 +197,13 @@ class SessionApplierTest {
   @DisplayName("all cached failures have the same size, whatever their text")
   void failuresOfOneSize() {
     peer.apply(open(0));
-    peer.apply(command(1, 1, 0, "throw"));
+    peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "throw"));
     var other = new Peer();
     other.apply(open(0));
-    var truncated = other.apply(command(1, 1, 0, "long message")).failure();
+    var truncated =
+        other
+            .apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "long message"))
+            .failure();
 
     assertThat(other.applier.sessions().replyBytes())
         .isEqualTo(peer.applier.sessions().replyBytes());
@@ -187,11 +216,25 @@ class SessionApplierTest {
   void unserializable() {
     peer.apply(open(0));
 
-    assertFailure(peer.apply(command(1, 1, 0, "not serializable")), ResultLost.class);
-    assertFailure(peer.apply(command(1, 1, 0, "not serializable")), ResultLost.class);
+    assertFailure(
+        peer.apply(
+            command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "not serializable")),
+        ResultLost.class);
+    assertFailure(
+        peer.apply(
+            command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "not serializable")),
+        ResultLost.class);
     assertThat(peer.state()).isEqualTo("n");
-    assertThat(peer.apply(command(2, 1, 0, "unreadable result")).result()).isEqualTo("unreadable");
-    assertFailure(peer.apply(command(2, 1, 0, "unreadable result")), ResultLost.class);
+    assertThat(
+            peer.apply(
+                    command(
+                        serial(SESSION, 2).lowestUnanswered(1), ofMillis(0), "unreadable result"))
+                .result())
+        .isEqualTo("unreadable");
+    assertFailure(
+        peer.apply(
+            command(serial(SESSION, 2).lowestUnanswered(1), ofMillis(0), "unreadable result")),
+        ResultLost.class);
     assertThat(peer.state()).isEqualTo("nu");
   }
 
@@ -210,7 +253,7 @@ class SessionApplierTest {
   @DisplayName("a skipped command of a session fails with CommandFailed, also when it is repeated")
   void skipped() {
     peer.apply(open(0));
-    var overflow = command(1, 1, 0, "overflow");
+    var overflow = command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "overflow");
     peer.log.commitThrough(peer.log.append(overflow));
     peer.applier.applyCommitted(peer.log, applied -> false, (index, entry, outcome) -> {});
     assertThat(peer.applier.failedEntry()).isPresent();

@@ -18,8 +18,19 @@ class CatchUpMonitorTest {
 
   private final CatchUpMonitor monitor = new CatchUpMonitor(LogIndex.of(10), 0, LIMITS);
 
-  private Verdict verdictAt(long now, long matched, long last) {
-    return monitor.check(LogIndex.of(matched), 0, LogIndex.of(last), now);
+  /** The peer's match index and the leader's last index. */
+  private record Position(LogIndex matched, LogIndex last) {
+    Position outOf(long lastIndex) {
+      return new Position(matched, LogIndex.of(lastIndex));
+    }
+  }
+
+  private static Position matched(long index) {
+    return new Position(LogIndex.of(index), LogIndex.of(index));
+  }
+
+  private Verdict verdictAt(long now, Position position) {
+    return monitor.check(position.matched(), 0, position.last(), now);
   }
 
   private Verdict verdictWithSnapshot(long now, double snapshotFraction, long matched) {
@@ -29,8 +40,8 @@ class CatchUpMonitorTest {
   @Test
   @DisplayName("a peer has caught up after one fast round")
   void fastRound() {
-    assertThat(verdictAt(50, 9, 12)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(90, 10, 12)).isEqualTo(Verdict.CAUGHT_UP);
+    assertThat(verdictAt(50, matched(9).outOf(12))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(90, matched(10).outOf(12))).isEqualTo(Verdict.CAUGHT_UP);
   }
 
   @Test
@@ -38,33 +49,33 @@ class CatchUpMonitorTest {
       "a peer has not caught up after a slow round; the next round ends at the current end of the"
           + " log")
   void slowRound() {
-    assertThat(verdictAt(500, 10, 20)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(550, 19, 25)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(580, 20, 25)).isEqualTo(Verdict.CAUGHT_UP);
+    assertThat(verdictAt(500, matched(10).outOf(20))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(550, matched(19).outOf(25))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(580, matched(20).outOf(25))).isEqualTo(Verdict.CAUGHT_UP);
   }
 
   @Test
   @DisplayName("a peer that falls behind again no longer counts as caught up")
   void fallsBehind() {
-    assertThat(verdictAt(50, 10, 20)).isEqualTo(Verdict.CAUGHT_UP);
-    assertThat(verdictAt(149, 15, 30)).isEqualTo(Verdict.CAUGHT_UP);
-    assertThat(verdictAt(151, 16, 31)).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(50, matched(10).outOf(20))).isEqualTo(Verdict.CAUGHT_UP);
+    assertThat(verdictAt(149, matched(15).outOf(30))).isEqualTo(Verdict.CAUGHT_UP);
+    assertThat(verdictAt(151, matched(16).outOf(31))).isEqualTo(Verdict.NOT_YET);
   }
 
   @Test
   @DisplayName("a peer is too slow after the maximum number of slow rounds")
   void tooManyRounds() {
-    assertThat(verdictAt(200, 10, 20)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(400, 20, 30)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(600, 30, 40)).isEqualTo(Verdict.TOO_SLOW);
+    assertThat(verdictAt(200, matched(10).outOf(20))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(400, matched(20).outOf(30))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(600, matched(30).outOf(40))).isEqualTo(Verdict.TOO_SLOW);
   }
 
   @Test
   @DisplayName("a peer is too slow if it makes no progress for longer than the timeout")
   void noProgress() {
-    assertThat(verdictAt(900, 5, 20)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(1_900, 5, 20)).isEqualTo(Verdict.NOT_YET);
-    assertThat(verdictAt(1_901, 5, 20)).isEqualTo(Verdict.TOO_SLOW);
+    assertThat(verdictAt(900, matched(5).outOf(20))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(1_900, matched(5).outOf(20))).isEqualTo(Verdict.NOT_YET);
+    assertThat(verdictAt(1_901, matched(5).outOf(20))).isEqualTo(Verdict.TOO_SLOW);
   }
 
   @Test

@@ -37,10 +37,10 @@ class MembershipTest {
     return new MembershipChange(setOf(), setOf("a"), setOf(), index(baseVersion));
   }
 
-  private void assertRefused(
-      MembershipChange change, long committed, long firstOwn, Reason reason) {
+  /** Asserts that a leader whose first own entry has index 10 refuses the change. */
+  private void assertRefused(MembershipChange change, LogIndex committed, Reason reason) {
     var before = membership.at(membership.version());
-    assertThatThrownBy(() -> membership.next(change, index(committed), index(firstOwn)))
+    assertThatThrownBy(() -> membership.next(change, committed, index(10)))
         .isInstanceOfSatisfying(
             ChangeRefused.class, refused -> assertThat(refused.reason()).isEqualTo(reason));
     assertThat(membership.at(membership.version())).isEqualTo(before);
@@ -129,7 +129,7 @@ class MembershipTest {
   @Test
   @DisplayName("no change starts before the leader has committed an entry of its own term")
   void notReady() {
-    assertRefused(removeA(0), 9, 10, Reason.NOT_READY);
+    assertRefused(removeA(0), index(9), Reason.NOT_READY);
     assertThat(membership.next(removeA(0), index(10), index(10))).isEqualTo(AB_TO_B);
     assertThat(membership.current()).isEqualTo(AB);
   }
@@ -138,11 +138,11 @@ class MembershipTest {
   @DisplayName("no other change begins until the last configuration of a change is committed")
   void inProgress() {
     membership.appended(index(12), AB_TO_B);
-    assertRefused(removeA(12), 12, 10, Reason.IN_PROGRESS);
+    assertRefused(removeA(12), index(12), Reason.IN_PROGRESS);
 
     membership.appended(index(13), ONLY_B);
     var addA = new MembershipChange(setOf("a"), setOf(), setOf(), index(13));
-    assertRefused(addA, 12, 10, Reason.IN_PROGRESS);
+    assertRefused(addA, index(12), Reason.IN_PROGRESS);
     assertThat(membership.next(addA, index(13), index(10)).voters()).isEqualTo(AB.voters());
   }
 
@@ -151,8 +151,8 @@ class MembershipTest {
   void stale() {
     membership.appended(index(12), Configuration.of(AB.voters()).withLearners(setOf("c")));
 
-    assertRefused(removeA(0), 12, 10, Reason.STALE);
-    assertRefused(removeA(13), 12, 10, Reason.STALE);
+    assertRefused(removeA(0), index(12), Reason.STALE);
+    assertRefused(removeA(13), index(12), Reason.STALE);
     assertThat(membership.next(removeA(12), index(12), index(10)).isJoint()).isTrue();
   }
 

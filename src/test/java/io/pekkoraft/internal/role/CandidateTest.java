@@ -48,7 +48,7 @@ class CandidateTest {
     @DisplayName("become candidates in the next term when a majority would vote for them")
     void becomesACandidate() {
       var peer = given().inTerm(3).preCandidate();
-      peer.receives(preVoteReply(P2, Term.of(3), Term.of(3), true));
+      peer.receives(preVoteReply(P2, Term.of(3)).granting(Term.of(3)));
       assertThat(peer.role()).isEqualTo(Role.CANDIDATE);
       assertThat(peer.term()).isEqualTo(Term.of(4));
     }
@@ -57,7 +57,7 @@ class CandidateTest {
     @DisplayName("count the reply of a voter that is in an older term")
     void countsAVoterInAnOlderTerm() {
       var peer = given().inTerm(3).preCandidate();
-      peer.receives(preVoteReply(P2, Term.of(1), Term.of(3), true));
+      peer.receives(preVoteReply(P2, Term.of(1)).granting(Term.of(3)));
       assertThat(peer.role()).isEqualTo(Role.CANDIDATE);
     }
 
@@ -65,10 +65,10 @@ class CandidateTest {
     @DisplayName("do not count refusals, repeated replies and replies to an older request")
     void countsVotersOnce() {
       var peer = given().inTerm(3).ofPeers(5).preCandidate();
-      peer.receives(preVoteReply(P2, Term.of(3), Term.of(3), true));
-      peer.receives(preVoteReply(P2, Term.of(3), Term.of(3), true));
-      peer.receives(preVoteReply(P3, Term.of(3), Term.of(2), true));
-      peer.receives(preVoteReply(P4, Term.of(3), Term.of(3), false));
+      peer.receives(preVoteReply(P2, Term.of(3)).granting(Term.of(3)));
+      peer.receives(preVoteReply(P2, Term.of(3)).granting(Term.of(3)));
+      peer.receives(preVoteReply(P3, Term.of(3)).granting(Term.of(2)));
+      peer.receives(preVoteReply(P4, Term.of(3)).refusing(Term.of(3)));
       assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
     }
 
@@ -76,7 +76,7 @@ class CandidateTest {
     @DisplayName("become followers if a refusal has a newer term")
     void followsANewerTerm() {
       var peer = given().inTerm(3).preCandidate();
-      peer.receives(preVoteReply(P2, Term.of(7), Term.of(3), false));
+      peer.receives(preVoteReply(P2, Term.of(7)).refusing(Term.of(3)));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
       assertThat(peer.term()).isEqualTo(Term.of(7));
     }
@@ -87,8 +87,8 @@ class CandidateTest {
       var peer = given().inTerm(3).preCandidate();
       var nonMember = PeerId.of("non-member");
       peer.receives(
-          preVoteReply(nonMember, Term.of(99), Term.of(3), false),
-          preVoteReply(nonMember, Term.of(3), Term.of(3), true));
+          preVoteReply(nonMember, Term.of(99)).refusing(Term.of(3)),
+          preVoteReply(nonMember, Term.of(3)).granting(Term.of(3)));
       assertThat(peer.term()).isEqualTo(Term.of(3));
       assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
     }

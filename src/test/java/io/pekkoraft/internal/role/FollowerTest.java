@@ -262,7 +262,7 @@ class FollowerTest {
       var outsider = PeerId.of("outsider");
       var follower = given().inTerm(1).follower();
       follower.receives(
-          refusal(outsider, 9), preVoteReply(outsider, Term.of(9), Term.of(1), false));
+          refusal(outsider, 9), preVoteReply(outsider, Term.of(9)).refusing(Term.of(1)));
       assertThat(follower.term()).isEqualTo(Term.of(1));
       follower.sendsNothing();
     }

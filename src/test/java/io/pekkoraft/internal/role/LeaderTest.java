@@ -177,7 +177,7 @@ class LeaderTest {
       leader.receives(requestVote(P2, 1, at(term(9), index(9))));
       leader.sends(P2, refusal(P1, 1));
       leader.receives(new PreVote(P2, Term.of(1), at(term(9), index(9))));
-      leader.sends(P2, preVoteReply(P1, Term.of(1), Term.of(1), false));
+      leader.sends(P2, preVoteReply(P1, Term.of(1)).refusing(Term.of(1)));
     }
 
     @Test

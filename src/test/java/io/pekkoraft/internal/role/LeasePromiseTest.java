@@ -38,7 +38,7 @@ class LeasePromiseTest {
     voter.receives(
         requestVote(P2, 4, at(term(9), index(9))),
         new PreVote(P2, Term.of(3), at(term(9), index(9))));
-    voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
+    voter.sends(P2, preVoteReply(P1, Term.of(3)).refusing(Term.of(3)));
     voter.advanceTime(Duration.ofMillis(20));
     voter.receives(requestVote(P2, 4, at(term(9), index(9))));
     voter.sends(P2, vote(P1, 4));
@@ -86,7 +86,7 @@ class LeasePromiseTest {
   void keepsItsPromiseInANewerTerm() {
     var voter = given().inTerm(3).follower();
     voter.receives(withLease(Duration.ofMillis(150), append(3, P3, at(term(0), index(0)))));
-    voter.receives(preVoteReply(P2, Term.of(4), Term.of(3), false));
+    voter.receives(preVoteReply(P2, Term.of(4)).refusing(Term.of(3)));
     assertThat(voter.term()).isEqualTo(Term.of(4));
     voter.advanceTime(Duration.ofMillis(149));
     voter.receives(
@@ -95,6 +95,6 @@ class LeasePromiseTest {
     voter.advanceTime(Duration.ofMillis(2));
     assertThat(voter.sent(VoteReply.class)).isEmpty();
     voter.receives(requestVote(P2, 5, at(term(9), index(9))));
-    voter.sends(P2, preVoteReply(P1, Term.of(4), Term.of(5), false), vote(P1, 5));
+    voter.sends(P2, preVoteReply(P1, Term.of(4)).refusing(Term.of(5)), vote(P1, 5));
   }
 }

@@ -231,7 +231,7 @@ final class PeerUnderTest {
   void winsPreVote() {
     for (var voter : List.of(P2, P3, P4, P5)) {
       if (role() == RaftStatus.Role.PRE_CANDIDATE) {
-        receives(preVoteReply(voter, term(), term(), true));
+        receives(preVoteReply(voter, term()).granting(term()));
       }
     }
   }

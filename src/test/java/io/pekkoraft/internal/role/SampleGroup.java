@@ -187,13 +187,19 @@ final class SampleGroup {
   }
 
   /**
-   * The reply to a pre-vote request.
-   *
-   * @param voterTerm the voter's current term
-   * @param requestTerm the term of the request
+   * Starts the reply to a pre-vote request, from a voter whose current term is {@code voterTerm}.
    */
-  static PreVoteReply preVoteReply(
-      PeerId voter, Term voterTerm, Term requestTerm, boolean granted) {
-    return new PreVoteReply(voter, voterTerm, requestTerm, granted, incarnationOf(voter));
+  static PreVoteReplyBuilder preVoteReply(PeerId voter, Term voterTerm) {
+    return new PreVoteReplyBuilder(voter, voterTerm);
+  }
+
+  record PreVoteReplyBuilder(PeerId voter, Term voterTerm) {
+    PreVoteReply granting(Term requestTerm) {
+      return new PreVoteReply(voter, voterTerm, requestTerm, true, incarnationOf(voter));
+    }
+
+    PreVoteReply refusing(Term requestTerm) {
+      return new PreVoteReply(voter, voterTerm, requestTerm, false, incarnationOf(voter));
+    }
   }
 }

@@ -118,9 +118,9 @@ class VoteHandlerTest {
     void grantsWithoutChangingState() {
       var voter = given().inTerm(3).havingVotedFor(P3).withEntriesOfTerms(1).follower();
       voter.receives(preVote(3, at(term(1), index(1))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), true));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).granting(Term.of(3)));
       voter.receives(preVote(8, at(term(1), index(1))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(8), true));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).granting(Term.of(8)));
       assertThat(voter.term()).isEqualTo(Term.of(3));
       assertThat(voter.status().votedFor()).contains(P3);
       assertThat(voter.written()).isEmpty();
@@ -131,9 +131,9 @@ class VoteHandlerTest {
     void refusesAnOutdatedSender() {
       var voter = given().inTerm(3).withEntriesOfTerms(2).follower();
       voter.receives(preVote(3, at(term(1), index(5))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).refusing(Term.of(3)));
       voter.receives(preVote(2, at(term(2), index(1))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(2), false));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).refusing(Term.of(2)));
     }
 
     @Test
@@ -143,10 +143,10 @@ class VoteHandlerTest {
       voter.receives(append(3, P3, at(term(0), index(0))));
       voter.advanceTime(Duration.ofMillis(149));
       voter.receives(preVote(3, at(term(9), index(9))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).refusing(Term.of(3)));
       voter.advanceTime(Duration.ofMillis(2));
       voter.receives(preVote(3, at(term(9), index(9))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), true));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).granting(Term.of(3)));
     }
 
     @Test
@@ -158,10 +158,10 @@ class VoteHandlerTest {
       voter.receives(requestVote(P3, 4, at(term(0), index(0))));
       voter.advanceTime(Duration.ofMillis(149));
       voter.receives(preVote(4, at(term(9), index(9))));
-      voter.sends(P2, preVoteReply(P1, Term.of(4), Term.of(4), false));
+      voter.sends(P2, preVoteReply(P1, Term.of(4)).refusing(Term.of(4)));
       voter.advanceTime(Duration.ofMillis(2));
       voter.receives(preVote(4, at(term(9), index(9))));
-      voter.sends(P2, preVoteReply(P1, Term.of(4), Term.of(4), true));
+      voter.sends(P2, preVoteReply(P1, Term.of(4)).granting(Term.of(4)));
     }
 
     @Test
@@ -174,7 +174,7 @@ class VoteHandlerTest {
       voter.receives(append(3, P3, at(term(0), index(0))));
       voter.advanceTime(Duration.ofSeconds(1));
       voter.receives(preVote(3, at(term(9), index(9))));
-      voter.sends(P2, preVoteReply(P1, Term.of(3), Term.of(3), false));
+      voter.sends(P2, preVoteReply(P1, Term.of(3)).refusing(Term.of(3)));
     }
   }
 }

@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.session;
 
+import static io.pekkoraft.internal.session.SerialNumberBuilder.serial;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.ALREADY_APPLIED;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.APPLY;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.EXPIRED;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.STALE;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.TOO_FAR_AHEAD;
+import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +17,7 @@ import io.pekkoraft.SessionLimits;
 import io.pekkoraft.internal.session.SessionEntry.KeepAlive;
 import io.pekkoraft.internal.session.SessionTable.SessionDecision;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -25,90 +28,98 @@ class SessionTableTest {
   @Test
   @DisplayName("thesis §6.3 a command is applied once and then answered with the cached reply")
   void appliesOnce() {
-    var a = open(1, 0);
+    var a = open(1, ofMillis(0));
 
-    assertThat(send(a, 1, 1, 10).kind()).isEqualTo(APPLY);
-    assertThat(send(a, 1, 1, 20)).isEqualTo(SessionDecision.alreadyApplied(bytes("1/1")));
-    assertThat(send(a, 1, 1, 30).kind()).isEqualTo(ALREADY_APPLIED);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(10)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(20)))
+        .isEqualTo(SessionDecision.alreadyApplied(bytes("1/1")));
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(30)).kind())
+        .isEqualTo(ALREADY_APPLIED);
   }
 
   @Test
   @DisplayName("thesis §6.3 commands in flight are applied in any order, each once")
   void anyOrder() {
-    var a = open(1, 0);
+    var a = open(1, ofMillis(0));
     for (var sequence : new long[] {3, 1, 16, 2, 9}) {
-      assertThat(send(a, sequence, 1, 0).kind()).isEqualTo(APPLY);
+      assertThat(send(serial(a, sequence).lowestUnanswered(1), ofMillis(0)).kind())
+          .isEqualTo(APPLY);
     }
     for (var sequence : new long[] {1, 2, 3, 9, 16}) {
-      assertThat(send(a, sequence, 1, 0).reply()).isEqualTo(bytes("1/" + sequence));
+      assertThat(send(serial(a, sequence).lowestUnanswered(1), ofMillis(0)).reply())
+          .isEqualTo(bytes("1/" + sequence));
     }
 
-    assertThat(send(a, 4, 1, 0).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 4).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
   }
 
   @Test
   @DisplayName(
       "thesis §6.3 replies that the client has received are discarded, and late copies are stale")
   void discardsReceivedReplies() {
-    var a = open(1, 0);
-    send(a, 1, 1, 0);
-    send(a, 2, 1, 0);
+    var a = open(1, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
+    send(serial(a, 2).lowestUnanswered(1), ofMillis(0));
 
-    assertThat(send(a, 3, 2, 0).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 3).lowestUnanswered(2), ofMillis(0)).kind()).isEqualTo(APPLY);
     assertThat(sessions.replyBytes()).isEqualTo(2 * (64 + 3));
-    assertThat(send(a, 1, 1, 0).kind()).isEqualTo(STALE);
-    assertThat(send(a, 2, 1, 0).kind()).isEqualTo(ALREADY_APPLIED);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(STALE);
+    assertThat(send(serial(a, 2).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(ALREADY_APPLIED);
   }
 
   @Test
   @DisplayName("a command that its client has cancelled can't take effect any more")
   void cancelledCommand() {
-    var a = open(1, 0);
+    var a = open(1, ofMillis(0));
     sessions.keepAlive(new KeepAlive(a, 6, 0));
 
-    assertThat(send(a, 5, 1, 0).kind()).isEqualTo(STALE);
-    assertThat(send(a, 6, 1, 0).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 5).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(STALE);
+    assertThat(send(serial(a, 6).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
   }
 
   @Test
   @DisplayName("a command beyond max-in-flight is refused until earlier ones are answered")
   void tooFarAhead() {
-    var a = open(1, 0);
+    var a = open(1, ofMillis(0));
 
-    assertThat(send(a, 17, 1, 0).kind()).isEqualTo(TOO_FAR_AHEAD);
-    assertThat(send(a, 16, 1, 0).kind()).isEqualTo(APPLY);
-    assertThat(send(a, 17, 2, 0).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 17).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(TOO_FAR_AHEAD);
+    assertThat(send(serial(a, 16).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 17).lowestUnanswered(2), ofMillis(0)).kind()).isEqualTo(APPLY);
   }
 
   @Test
   @DisplayName(
       "a command of an expired session is refused, even if its client has opened a new session")
   void staysExpired() {
-    var a = open(1, 0);
-    send(a, 1, 1, 500);
-    assertThat(send(a, 1, 1, 1499).kind()).isEqualTo(ALREADY_APPLIED);
-    assertThat(send(a, 1, 1, 2499).kind()).isEqualTo(EXPIRED);
+    var a = open(1, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(500));
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(1499)).kind())
+        .isEqualTo(ALREADY_APPLIED);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(2499)).kind()).isEqualTo(EXPIRED);
 
-    var newSession = open(7, 2499);
+    var newSession = open(7, ofMillis(2499));
     assertThat(newSession).isNotEqualTo(a);
-    assertThat(send(a, 1, 1, 2499).kind()).isEqualTo(EXPIRED);
-    assertThat(send(a, 2, 1, 2499).kind()).isEqualTo(EXPIRED);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(2499)).kind()).isEqualTo(EXPIRED);
+    assertThat(send(serial(a, 2).lowestUnanswered(1), ofMillis(2499)).kind()).isEqualTo(EXPIRED);
   }
 
   @Test
   @DisplayName("a command of a session that never existed is refused as expired")
   void neverOpened() {
-    open(1, 0);
-    assertThat(send(SessionId.of(2), 1, 1, 0).kind()).isEqualTo(EXPIRED);
+    open(1, ofMillis(0));
+    assertThat(send(serial(SessionId.of(2), 1).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(EXPIRED);
   }
 
   @Test
   @DisplayName("thesis §6.3 the clock follows the timestamps in the log and never decreases")
   void clock() {
-    var a = open(1, 900);
+    var a = open(1, ofMillis(900));
     assertThat(sessions.clock()).isEqualTo(900);
 
-    send(a, 1, 1, 100);
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(100));
     sessions.advance(-5);
     assertThat(sessions.clock()).isEqualTo(900);
 
@@ -122,12 +133,12 @@ class SessionTableTest {
   @Test
   @DisplayName("commands and keep-alives keep a session open")
   void keepsSessionOpen() {
-    var a = open(1, 0);
-    var b = open(2, 0);
+    var a = open(1, ofMillis(0));
+    var b = open(2, ofMillis(0));
 
     assertThat(sessions.keepAlive(new KeepAlive(a, 1, 900))).isTrue();
     assertThat(sessions.keepAlive(new KeepAlive(b, 1, 1000))).isFalse();
-    assertThat(send(a, 1, 1, 1899).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(1899)).kind()).isEqualTo(APPLY);
     assertThat(sessions.keepAlive(new KeepAlive(a, 1, 2898))).isTrue();
   }
 
@@ -135,15 +146,16 @@ class SessionTableTest {
   @DisplayName("when the table is full, the least recently used session expires")
   void tooManySessions() {
     var maxThreeSessions = new SessionLimits(1000, 3, 100_000, 16);
-    var a = open(1, maxThreeSessions, 0);
-    var b = open(2, maxThreeSessions, 0);
-    open(3, maxThreeSessions, 0);
-    send(a, 1, 1, 0);
-    open(4, maxThreeSessions, 0);
+    var a = open(1, maxThreeSessions, ofMillis(0));
+    var b = open(2, maxThreeSessions, ofMillis(0));
+    open(3, maxThreeSessions, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
+    open(4, maxThreeSessions, ofMillis(0));
 
     assertThat(sessions.size()).isEqualTo(3);
-    assertThat(send(b, 1, 1, 0).kind()).isEqualTo(EXPIRED);
-    assertThat(send(a, 1, 1, 0).kind()).isEqualTo(ALREADY_APPLIED);
+    assertThat(send(serial(b, 1).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(EXPIRED);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(ALREADY_APPLIED);
   }
 
   @Test
@@ -151,11 +163,11 @@ class SessionTableTest {
       "when the cached replies exceed their limit, the least recently used sessions expire")
   void tooManyReplyBytes() {
     var max200ReplyBytes = new SessionLimits(1000, 10, 200, 16);
-    var a = open(1, max200ReplyBytes, 0);
-    var b = open(2, max200ReplyBytes, 0);
-    send(a, 1, 1, 0);
-    send(b, 1, 1, 0);
-    send(b, 2, 1, 0);
+    var a = open(1, max200ReplyBytes, ofMillis(0));
+    var b = open(2, max200ReplyBytes, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
+    send(serial(b, 1).lowestUnanswered(1), ofMillis(0));
+    send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
 
     assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isFalse();
     assertThat(sessions.replyBytes()).isEqualTo(2 * 67);
@@ -165,12 +177,12 @@ class SessionTableTest {
   @DisplayName("if the replies of one session exceed the limit, only that session expires")
   void repliesOfOneSession() {
     var max200ReplyBytes = new SessionLimits(1000, 10, 200, 16);
-    var a = open(1, max200ReplyBytes, 0);
-    var b = open(2, max200ReplyBytes, 0);
-    send(b, 1, 1, 0);
-    send(b, 2, 1, 0);
+    var a = open(1, max200ReplyBytes, ofMillis(0));
+    var b = open(2, max200ReplyBytes, ofMillis(0));
+    send(serial(b, 1).lowestUnanswered(1), ofMillis(0));
+    send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
 
-    assertThat(send(b, 3, 1, 0).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(b, 3).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
     assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isTrue();
     assertThat(sessions.keepAlive(new KeepAlive(b, 1, 0))).isFalse();
     assertThat(sessions.replyBytes()).isZero();
@@ -179,21 +191,21 @@ class SessionTableTest {
   @Test
   @DisplayName("closing a session removes it, and closing it again has no effect")
   void close() {
-    var a = open(1, 0);
-    send(a, 1, 1, 0);
+    var a = open(1, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
     sessions.close(a, 0);
     sessions.close(a, 0);
 
     assertThat(sessions.replyBytes()).isZero();
-    assertThat(send(a, 2, 1, 0).kind()).isEqualTo(EXPIRED);
+    assertThat(send(serial(a, 2).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(EXPIRED);
   }
 
   @Test
   @DisplayName("the table uses the limits of the last entry that opened a session")
   void limitsInTheLog() {
-    open(1, 0);
-    open(2, 0);
-    open(3, new SessionLimits(50, 1, 1, 1), 10);
+    open(1, ofMillis(0));
+    open(2, ofMillis(0));
+    open(3, new SessionLimits(50, 1, 1, 1), ofMillis(10));
     assertThat(sessions.size()).isEqualTo(1);
 
     sessions.advance(60);
@@ -205,7 +217,7 @@ class SessionTableTest {
       "no other call is allowed between the decision to apply a command and the recording of its"
           + " reply")
   void noCallWhileApplying() {
-    var a = open(1, 0);
+    var a = open(1, ofMillis(0));
     var number = new SerialNumber(a, 1, 1);
     assertThatThrownBy(() -> sessions.applied(number, Bytes.EMPTY))
         .isInstanceOf(IllegalStateException.class);
@@ -221,8 +233,8 @@ class SessionTableTest {
   @Test
   @DisplayName("a session can't be opened twice")
   void openedTwice() {
-    open(1, 0);
-    assertThatThrownBy(() -> open(1, 0)).hasMessageContaining("already open");
+    open(1, ofMillis(0));
+    assertThatThrownBy(() -> open(1, ofMillis(0))).hasMessageContaining("already open");
   }
 
   @Test
@@ -254,30 +266,29 @@ class SessionTableTest {
   @Test
   @DisplayName("a client may skip sequence numbers, up to the largest possible one")
   void largestNumber() {
-    var a = open(1, 0);
-    send(a, 1, 1, 0);
+    var a = open(1, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
     var last = Long.MAX_VALUE - 1;
 
-    assertThat(send(a, last, last, 0).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, last).lowestUnanswered(last), ofMillis(0)).kind()).isEqualTo(APPLY);
     assertThat(SessionTable.decode(sessions.encode()).encode()).isEqualTo(sessions.encode());
-    assertThat(send(a, last, last, 0).kind()).isEqualTo(ALREADY_APPLIED);
+    assertThat(send(serial(a, last).lowestUnanswered(last), ofMillis(0)).kind())
+        .isEqualTo(ALREADY_APPLIED);
   }
 
-  private SessionId open(long id, long timestampMillis) {
-    return open(id, GENEROUS_LIMITS, timestampMillis);
+  private SessionId open(long id, Duration timestamp) {
+    return open(id, GENEROUS_LIMITS, timestamp);
   }
 
-  private SessionId open(long id, SessionLimits limits, long timestampMillis) {
+  private SessionId open(long id, SessionLimits limits, Duration timestamp) {
     var session = SessionId.of(id);
-    sessions.open(session, limits, timestampMillis);
+    sessions.open(session, limits, timestamp.toMillis());
     return session;
   }
 
   /** Applies a command, unless the table refuses it. The reply is the command's serial number. */
-  private SessionDecision send(
-      SessionId session, long sequence, long lowestUnanswered, long timestampMillis) {
-    var number = new SerialNumber(session, sequence, lowestUnanswered);
-    var decision = sessions.decide(number, timestampMillis);
+  private SessionDecision send(SerialNumber number, Duration timestamp) {
+    var decision = sessions.decide(number, timestamp.toMillis());
     if (decision.kind() == APPLY) {
       sessions.applied(number, bytes(number.toString()));
     }

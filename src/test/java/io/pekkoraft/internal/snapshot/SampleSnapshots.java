@@ -34,7 +34,7 @@ public final class SampleSnapshots {
     return Bytes.wrap(Arrays.copyOfRange(content, (int) from, (int) from + size));
   }
 
-  static SnapshotTransfer transfer(long term, long number) {
-    return new SnapshotTransfer(Term.of(term), number);
+  static SnapshotTransfer transfer(Term term, long number) {
+    return new SnapshotTransfer(term, number);
   }
 }

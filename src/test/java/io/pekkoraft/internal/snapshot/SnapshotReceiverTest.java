@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.snapshot;
 
+import static io.pekkoraft.internal.snapshot.AckProgress.inRound;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.content;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.meta;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.piece;
@@ -8,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.SnapshotTransferLimits;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Step;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class SnapshotReceiverTest {
   private static final byte[] CONTENT = content(40);
   private static final SnapshotMeta META = meta(9, CONTENT);
-  private static final SnapshotTransfer TRANSFER = transfer(4, 1);
+  private static final SnapshotTransfer TRANSFER = transfer(Term.of(4), 1);
   private static final Attempt FIRST_ATTEMPT = new Attempt(1);
   private static final Attempt SECOND_ATTEMPT = new Attempt(2);
 
@@ -29,7 +31,8 @@ class SnapshotReceiverTest {
   void opens() {
     assertThat(receiver.onChunk(probe(TRANSFER, 0))).isEqualTo(new Step.Open(FIRST_ATTEMPT, META));
     assertThat(receiver.onChunk(probe(TRANSFER, 1))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.opened(FIRST_ATTEMPT, 20)).contains(reply(1, 20, 20, Decision.ACCEPTED));
+    assertThat(receiver.opened(FIRST_ATTEMPT, 20))
+        .contains(reply(inRound(1).accepted(20).written(20), Decision.ACCEPTED));
     assertThat(receiver.progress()).isEqualTo(0.5);
   }
 
@@ -41,7 +44,8 @@ class SnapshotReceiverTest {
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
         .isEqualTo(new Step.Write(FIRST_ATTEMPT, 0, piece(CONTENT, 0, 10)));
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Write.class);
-    assertThat(receiver.written(FIRST_ATTEMPT, 10)).contains(reply(0, 20, 10, Decision.ACCEPTED));
+    assertThat(receiver.written(FIRST_ATTEMPT, 10))
+        .contains(reply(inRound(0).accepted(20).written(10), Decision.ACCEPTED));
   }
 
   @Test
@@ -52,9 +56,9 @@ class SnapshotReceiverTest {
     receiver.onChunk(chunk(0, 0, 10));
 
     assertThat(receiver.onChunk(chunk(0, 20, 10)))
-        .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.GAP)));
+        .isEqualTo(new Step.Reply(reply(inRound(0).accepted(10).written(0), Decision.GAP)));
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
-        .isEqualTo(new Step.Reply(reply(0, 10, 0, Decision.ACCEPTED)));
+        .isEqualTo(new Step.Reply(reply(inRound(0).accepted(10).written(0), Decision.ACCEPTED)));
   }
 
   @Test
@@ -63,8 +67,8 @@ class SnapshotReceiverTest {
     openedAt(0);
     receiver.onChunk(chunk(2, 0, 10));
     assertThat(receiver.onChunk(chunk(1, 10, 10))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.onChunk(probe(transfer(4, 0), 9))).isInstanceOf(Step.Ignore.class);
-    assertThat(receiver.onChunk(probe(transfer(3, 7), 9))).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(probe(transfer(Term.of(4), 0), 9))).isInstanceOf(Step.Ignore.class);
+    assertThat(receiver.onChunk(probe(transfer(Term.of(3), 7), 9))).isInstanceOf(Step.Ignore.class);
 
     var damaged =
         new SnapshotChunk(TRANSFER, META, 2, 10, piece(CONTENT, 10, 10), Checksum.of(Bytes.EMPTY));
@@ -82,7 +86,7 @@ class SnapshotReceiverTest {
   @DisplayName("a later leader continues the same snapshot")
   void sameSnapshotOfANewLeader() {
     openedAt(20);
-    var newer = transfer(5, 1);
+    var newer = transfer(Term.of(5), 1);
     assertThat(receiver.onChunk(probe(newer, 0)))
         .isEqualTo(new Step.Reply(new SnapshotAck(newer, 0, 20, 20, Decision.ACCEPTED)));
   }
@@ -94,7 +98,7 @@ class SnapshotReceiverTest {
   void anotherSnapshot() {
     openedAt(20);
     var other = meta(11, content(60));
-    var first = SnapshotChunk.of(other, slice(transfer(4, 2), 0, 0, 0), Bytes.EMPTY);
+    var first = SnapshotChunk.of(other, slice(transfer(Term.of(4), 2), 0, 0, 0), Bytes.EMPTY);
     assertThat(receiver.onChunk(first)).isEqualTo(new Step.Open(SECOND_ATTEMPT, other));
     assertThat(receiver.written(FIRST_ATTEMPT, 30)).isEmpty();
     assertThat(receiver.opened(FIRST_ATTEMPT, 20)).isEmpty();
@@ -114,11 +118,13 @@ class SnapshotReceiverTest {
     receiver.onChunk(chunk(0, 30, 10));
 
     assertThat(receiver.isComplete()).isFalse();
-    assertThat(receiver.written(FIRST_ATTEMPT, 40)).contains(reply(0, 40, 40, Decision.ACCEPTED));
+    assertThat(receiver.written(FIRST_ATTEMPT, 40))
+        .contains(reply(inRound(0).accepted(40).written(40), Decision.ACCEPTED));
     assertThat(receiver.isComplete()).isTrue();
     assertThat(receiver.onChunk(probe(TRANSFER, 1)))
-        .isEqualTo(new Step.Reply(reply(1, 40, 40, Decision.ACCEPTED)));
-    assertThat(receiver.installed(FIRST_ATTEMPT)).contains(reply(1, 40, 40, Decision.INSTALLED));
+        .isEqualTo(new Step.Reply(reply(inRound(1).accepted(40).written(40), Decision.ACCEPTED)));
+    assertThat(receiver.installed(FIRST_ATTEMPT))
+        .contains(reply(inRound(1).accepted(40).written(40), Decision.INSTALLED));
     assertThat(receiver.receiving()).isEmpty();
   }
 
@@ -142,7 +148,8 @@ class SnapshotReceiverTest {
     assertThat(receiver.written(FIRST_ATTEMPT, 10)).isEmpty();
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Ignore.class);
     assertThat(receiver.onChunk(probe(TRANSFER, 1))).isEqualTo(new Step.Open(SECOND_ATTEMPT, META));
-    assertThat(receiver.opened(SECOND_ATTEMPT, 0)).contains(reply(1, 0, 0, Decision.ACCEPTED));
+    assertThat(receiver.opened(SECOND_ATTEMPT, 0))
+        .contains(reply(inRound(1).accepted(0).written(0), Decision.ACCEPTED));
   }
 
   @Test
@@ -169,7 +176,7 @@ class SnapshotReceiverTest {
   @DisplayName("a follower that has all entries of a snapshot acknowledges it without receiving it")
   void hasAllEntries() {
     assertThat(SnapshotReceiver.replyInstalled(probe(TRANSFER, 3)))
-        .isEqualTo(reply(3, 40, 40, Decision.INSTALLED));
+        .isEqualTo(reply(inRound(3).accepted(40).written(40), Decision.INSTALLED));
   }
 
   private void openedAt(long offset) {
@@ -191,7 +198,7 @@ class SnapshotReceiverTest {
     return new SnapshotSender.Slice(transfer, round, offset, size);
   }
 
-  private static SnapshotAck reply(long round, long accepted, long written, Decision decision) {
-    return new SnapshotAck(TRANSFER, round, accepted, written, decision);
+  private static SnapshotAck reply(AckProgress progress, Decision decision) {
+    return progress.toAck(TRANSFER, decision);
   }
 }

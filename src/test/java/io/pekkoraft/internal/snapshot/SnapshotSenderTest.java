@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.snapshot;
 
+import static io.pekkoraft.internal.snapshot.AckProgress.inRound;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.content;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.meta;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.transfer;
@@ -7,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.SnapshotTransferLimits;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
 import java.util.ArrayList;
@@ -15,7 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class SnapshotSenderTest {
-  private static final SnapshotTransfer TRANSFER = transfer(4, 1);
+  private static final SnapshotTransfer TRANSFER = transfer(Term.of(4), 1);
   private final SnapshotSender sender =
       new SnapshotSender(TRANSFER, meta(9, content(100)), new SnapshotTransferLimits(10, 30, 2));
 
@@ -32,7 +34,7 @@ class SnapshotSenderTest {
     startAt(40);
     assertThat(takeOffsets()).containsExactly(40L, 50L, 60L);
 
-    reply(0, 70, 50, Decision.ACCEPTED);
+    reply(inRound(0).accepted(70).written(50), Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(70L);
     assertThat(sender.progress()).isEqualTo(0.5);
   }
@@ -52,11 +54,11 @@ class SnapshotSenderTest {
   void gap() {
     startAt(0);
     takeSlices();
-    reply(0, 10, 0, Decision.GAP);
+    reply(inRound(0).accepted(10).written(0), Decision.GAP);
     assertThat(takeSlices())
         .containsExactly(new Slice(TRANSFER, 1, 10, 10), new Slice(TRANSFER, 1, 20, 10));
 
-    reply(0, 10, 0, Decision.GAP);
+    reply(inRound(0).accepted(10).written(0), Decision.GAP);
     assertThat(takeSlices()).isEmpty();
   }
 
@@ -74,7 +76,7 @@ class SnapshotSenderTest {
     assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 1, 0, 0));
     assertThat(read).noneMatch(sender::isCurrent);
 
-    reply(1, 20, 10, Decision.ACCEPTED);
+    reply(inRound(1).accepted(20).written(10), Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(20L, 30L);
   }
 
@@ -85,7 +87,7 @@ class SnapshotSenderTest {
     sender.tick();
     sender.tick();
     takeSlices();
-    reply(0, 0, 0, Decision.ACCEPTED);
+    reply(inRound(0).accepted(0).written(0), Decision.ACCEPTED);
 
     assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
   }
@@ -95,14 +97,14 @@ class SnapshotSenderTest {
   void startsOver() {
     startAt(50);
     takeSlices();
-    reply(0, 0, 0, Decision.GAP);
+    reply(inRound(0).accepted(0).written(0), Decision.GAP);
     assertThat(takeSlices()).isEmpty();
 
     sender.tick();
     sender.tick();
     assertThat(takeSlices()).hasSize(1);
 
-    reply(1, 0, 0, Decision.ACCEPTED);
+    reply(inRound(1).accepted(0).written(0), Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
     assertThat(sender.progress()).isZero();
   }
@@ -111,11 +113,11 @@ class SnapshotSenderTest {
   @DisplayName("replies to an earlier transfer and replies with invalid offsets are ignored")
   void ignoresInvalidReplies() {
     takeSlices();
-    sender.onAck(new SnapshotAck(transfer(4, 0), 0, 100, 100, Decision.INSTALLED));
-    sender.onAck(new SnapshotAck(transfer(3, 1), 0, 10, 10, Decision.ACCEPTED));
-    reply(0, 101, 0, Decision.ACCEPTED);
-    reply(0, 10, 20, Decision.ACCEPTED);
-    reply(0, 10, -1, Decision.ACCEPTED);
+    sender.onAck(new SnapshotAck(transfer(Term.of(4), 0), 0, 100, 100, Decision.INSTALLED));
+    sender.onAck(new SnapshotAck(transfer(Term.of(3), 1), 0, 10, 10, Decision.ACCEPTED));
+    reply(inRound(0).accepted(101).written(0), Decision.ACCEPTED);
+    reply(inRound(0).accepted(10).written(20), Decision.ACCEPTED);
+    reply(inRound(0).accepted(10).written(-1), Decision.ACCEPTED);
 
     assertThat(takeSlices()).isEmpty();
     assertThat(sender.isInstalled()).isFalse();
@@ -132,7 +134,7 @@ class SnapshotSenderTest {
     sender.tick();
     sender.tick();
     takeSlices();
-    reply(0, 100, 100, Decision.INSTALLED);
+    reply(inRound(0).accepted(100).written(100), Decision.INSTALLED);
     assertThat(sender.isInstalled()).isTrue();
     assertThat(sender.progress()).isEqualTo(1);
 
@@ -150,11 +152,11 @@ class SnapshotSenderTest {
 
   private void startAt(long offset) {
     takeSlices();
-    reply(0, offset, offset, Decision.ACCEPTED);
+    reply(inRound(0).accepted(offset).written(offset), Decision.ACCEPTED);
   }
 
-  private void reply(long round, long accepted, long written, Decision decision) {
-    sender.onAck(new SnapshotAck(TRANSFER, round, accepted, written, decision));
+  private void reply(AckProgress progress, Decision decision) {
+    sender.onAck(progress.toAck(TRANSFER, decision));
   }
 
   private List<Long> takeOffsets() {

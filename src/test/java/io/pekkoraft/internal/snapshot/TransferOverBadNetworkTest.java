@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.SnapshotTransferLimits;
+import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Step;
 import java.io.ByteArrayOutputStream;
@@ -72,7 +73,9 @@ class TransferOverBadNetworkTest {
       var meta = meta(10 + content.length, content);
       sender =
           new SnapshotSender(
-              transfer(2, ++transfers), meta, new SnapshotTransferLimits(10, WINDOW_BYTES, 3));
+              transfer(Term.of(2), ++transfers),
+              meta,
+              new SnapshotTransferLimits(10, WINDOW_BYTES, 3));
       pendingReads.clear();
     }
 

@@ -211,10 +211,13 @@ class RaftStoreTest {
     expectFailure();
   }
 
-  private static Compacted compacted(long snapshotIndex, long baseIndex) {
-    var meta =
-        new SnapshotMeta(
-            new LogPosition(Term.of(1), LogIndex.of(snapshotIndex)), Bytes.EMPTY, 0, 0);
+  private static Compacted compacted(LogIndex snapshotIndex) {
+    return compactedKeeping(0, snapshotIndex);
+  }
+
+  /** A compaction that keeps the last {@code entries} entries that the snapshot covers. */
+  private static Compacted compactedKeeping(int entries, LogIndex snapshotIndex) {
+    var meta = new SnapshotMeta(new LogPosition(Term.of(1), snapshotIndex), Bytes.EMPTY, 0, 0);
     var identity = new PeerIdentity(Incarnation.of(7), GroupId.of(8), Configuration.NONE);
     return new Compacted(
         identity,
@@ -222,7 +225,7 @@ class RaftStoreTest {
         Optional.of(P2),
         0,
         meta,
-        new LogPosition(Term.of(1), LogIndex.of(baseIndex)));
+        new LogPosition(Term.of(1), LogIndex.of(snapshotIndex.value() - entries)));
   }
 
   private void expectStored(int writes) {
@@ -247,7 +250,7 @@ class RaftStoreTest {
     write(2, entries(1, 1));
     write(3, entries(2, 1));
     write(4, entries(3, 1));
-    write(5, compacted(2, 2));
+    write(5, compacted(LogIndex.of(2)));
     awaitEventsInJournal(2);
     write(6, entries(4, 1));
     expectStored(6);
@@ -267,7 +270,7 @@ class RaftStoreTest {
     expectRecovered();
     write(1, entries(1, 1));
     write(2, entries(2, 1, 1));
-    write(3, compacted(3, 2));
+    write(3, compactedKeeping(1, LogIndex.of(3)));
     awaitEventsInJournal(2);
     expectStored(3);
     kit.stop(parent);
@@ -284,7 +287,7 @@ class RaftStoreTest {
   void snapshotBeyondEndOfLog() {
     expectRecovered();
     write(1, entries(1, 1));
-    write(2, compacted(9, 9));
+    write(2, compacted(LogIndex.of(9)));
     awaitEventsInJournal(1);
     write(3, entries(10, 1));
     expectStored(3);
@@ -308,12 +311,12 @@ class RaftStoreTest {
         .expect(
             kit.system(),
             () -> {
-              write(3, compacted(1, 1));
+              write(3, compacted(LogIndex.of(1)));
               return null;
             });
     assertThat(journal.persistedInStorage(persistenceId)).hasSize(3);
 
-    write(4, compacted(2, 2));
+    write(4, compacted(LogIndex.of(2)));
     awaitEventsInJournal(1);
     expectStored(4);
   }
