@@ -62,7 +62,7 @@ public final class CommandHandlerBuilder<State> {
    *     the type of a command. The caller then gets {@link RaftException.CommandFailed}
    */
   public CommandHandler<State> build() {
-    var built = handlers.copy();
-    return (context, state, command) -> built.of(command).handle(context, state, command);
+    var handlersCopy = handlers.copy();
+    return (context, state, command) -> handlersCopy.of(command).handle(context, state, command);
   }
 }

@@ -205,12 +205,12 @@ public record Configuration(
    * The highest index that a majority of the voters has stored; in a joint configuration, a
    * majority of the old and of the new voters (§6).
    *
-   * @param matched returns the match index of a voter
+   * @param matchIndexOf returns the match index of a voter
    */
   @InternalApi
-  public LogIndex majorityMatch(Function<PeerId, LogIndex> matched) {
-    var match = Majority.match(voters, matched);
-    return isJoint() ? match.min(Majority.match(outgoing, matched)) : match;
+  public LogIndex majorityMatch(Function<PeerId, LogIndex> matchIndexOf) {
+    var match = Majority.match(voters, matchIndexOf);
+    return isJoint() ? match.min(Majority.match(outgoing, matchIndexOf)) : match;
   }
 
   // Changes.
@@ -349,11 +349,11 @@ public record Configuration(
     }
 
     /** The highest index that a majority of {@code peers} has reached. */
-    static LogIndex match(Set<PeerId> peers, Function<PeerId, LogIndex> matched) {
+    static LogIndex match(Set<PeerId> peers, Function<PeerId, LogIndex> matchIndexOf) {
       var indexes = new long[peers.size()];
       var next = 0;
       for (var peer : peers) {
-        indexes[next++] = matched.apply(peer).value();
+        indexes[next++] = matchIndexOf.apply(peer).value();
       }
       Arrays.sort(indexes);
       return LogIndex.of(indexes[indexes.length - size(peers)]);

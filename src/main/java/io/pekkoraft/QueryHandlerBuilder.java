@@ -34,7 +34,7 @@ public final class QueryHandlerBuilder<State> {
    *     the type of a query. The caller then gets {@link RaftException.CommandFailed}
    */
   public QueryHandler<State> build() {
-    var built = handlers.copy();
-    return (state, query) -> built.of(query).answer(state, query);
+    var handlersCopy = handlers.copy();
+    return (state, query) -> handlersCopy.of(query).answer(state, query);
   }
 }

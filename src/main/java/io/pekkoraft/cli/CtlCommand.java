@@ -179,7 +179,7 @@ final class CtlCommand implements Runnable {
    */
   JsonNode post(Duration defaultTimeout, String path, JsonNode body, String requiredField) {
     return Endpoints.requireOk(
-            endpoints(defaultTimeout).post(path, body, done -> done.has(requiredField)))
+            endpoints(defaultTimeout).post(path, body, response -> response.has(requiredField)))
         .json();
   }
 
@@ -223,8 +223,8 @@ final class CtlCommand implements Runnable {
 
   /** An empty environment variable counts as unset. */
   private List<URI> uris() {
-    var given = endpoints.stream().filter(text -> !text.isBlank()).map(this::uri).toList();
-    return given.isEmpty() ? List.of(URI.create(DEFAULT_ENDPOINT)) : given;
+    var uris = endpoints.stream().filter(text -> !text.isBlank()).map(this::uri).toList();
+    return uris.isEmpty() ? List.of(URI.create(DEFAULT_ENDPOINT)) : uris;
   }
 
   private URI uri(String text) {

@@ -165,14 +165,14 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   }
 
   private static GroupId forceNewGroup(ActorSystem<?> system, Peer peer) {
-    var forced = new CompletableFuture<GroupId>();
+    var newGroupId = new CompletableFuture<GroupId>();
     system.systemActorOf(
-        groupForcedWriter(peer.name(), forced), "force-" + peer.name().group(), Props.empty());
-    return forced.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+        groupForcedWriter(peer.name(), newGroupId), "force-" + peer.name().group(), Props.empty());
+    return newGroupId.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private static Behavior<SelfMessage> groupForcedWriter(
-      PeerName peer, CompletableFuture<GroupId> forced) {
+      PeerName peer, CompletableFuture<GroupId> newGroupId) {
     return Behaviors.setup(
         context -> {
           // Setting the lowest bit avoids 0, which is GroupId.NONE.
@@ -194,13 +194,13 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
               .onMessage(
                   Stored.class,
                   stored -> {
-                    forced.complete(group);
+                    newGroupId.complete(group);
                     return Behaviors.stopped();
                   })
               .onMessage(
                   StoreFailed.class,
                   failure -> {
-                    forced.completeExceptionally(failure.cause());
+                    newGroupId.completeExceptionally(failure.cause());
                     return Behaviors.stopped();
                   })
               .build();

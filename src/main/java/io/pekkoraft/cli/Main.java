@@ -105,12 +105,12 @@ public final class Main implements Runnable {
   }
 
   private static int printFailure(
-      Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
+      Exception failure, CommandLine commandLine, CommandLine.ParseResult parsed) {
     var message = PrintableText.lines(messageOf(failure));
     if (!message.isEmpty()) {
-      command.getErr().println(command.getColorScheme().errorText(message));
+      commandLine.getErr().println(commandLine.getColorScheme().errorText(message));
     }
-    return failure instanceof CommandException known ? known.exitCode() : ExitCode.FAILED;
+    return failure instanceof CommandException commandException ? commandException.exitCode() : ExitCode.FAILED;
   }
 
   private static String messageOf(Exception failure) {
@@ -159,13 +159,13 @@ public final class Main implements Runnable {
      *     NUL
      */
     static String[] restore(String[] arguments, Path commandLine) {
-      var typed = arguments.clone();
-      for (var i = 0; i < typed.length; i++) {
-        if (typed[i].indexOf(REPLACEMENT) >= 0) {
-          typed[i] = decoded(read(commandLine), arguments.length - i);
+      var restoredArguments = arguments.clone();
+      for (var i = 0; i < restoredArguments.length; i++) {
+        if (restoredArguments[i].indexOf(REPLACEMENT) >= 0) {
+          restoredArguments[i] = decoded(read(commandLine), arguments.length - i);
         }
       }
-      return typed;
+      return restoredArguments;
     }
 
     /**

@@ -27,7 +27,7 @@ final class MembershipCommands {
     var body = JsonNodeFactory.instance.objectNode().put("from", current.path("version").asLong());
     var ids = body.putArray(field);
     peers.forEach(ids::add);
-    var response = ctl.endpoints(TIMEOUT).post("/raft/members", body, done -> done.has("voters"));
+    var response = ctl.endpoints(TIMEOUT).post("/raft/members", body, each -> each.has("voters"));
     if (response.status() == CONFLICT) {
       throw new CommandException(
           ExitCode.FAILED, response.detail() + "\n`ctl members` prints the current members.");

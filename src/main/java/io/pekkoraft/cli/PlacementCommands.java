@@ -47,7 +47,7 @@ final class PlacementCommands {
 
   private static JsonNode post(CtlCommand ctl, String action, JsonNode body) {
     return placementOf(
-        ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, done -> done.has(STORES)));
+        ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, response -> response.has(STORES)));
   }
 
   private static JsonNode bodyWithNode(String name) {
@@ -100,10 +100,10 @@ final class PlacementCommands {
    * @param countLeft counts the replicas that are left to move
    */
   private static JsonNode awaitMoves(
-      CtlCommand ctl, JsonNode first, ToIntFunction<JsonNode> countLeft)
+      CtlCommand ctl, JsonNode initialPlacement, ToIntFunction<JsonNode> countLeft)
       throws InterruptedException {
     var bar = new ProgressBar(ctl);
-    var placement = first;
+    var placement = initialPlacement;
     var idlePolls = 0;
     for (var left = countLeft.applyAsInt(placement);
         left > 0;
@@ -152,12 +152,8 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      var placement = get(ctl);
-      if (waits) {
-        placement = awaitMoves(ctl, placement, Placement::surplus);
-      }
-      var found = placement;
-      return ctl.show(found, () -> print(ctl, found));
+      var placement = waits ? awaitMoves(ctl, get(ctl), Placement::surplus) : get(ctl);
+      return ctl.show(placement, () -> print(ctl, placement));
     }
 
     /** An estimate of the number of replicas that still have to be moved. */
@@ -165,13 +161,13 @@ final class PlacementCommands {
       if (placement.path("balanced").asBoolean()) {
         return 0;
       }
-      var up =
+      var replicaCounts =
           StreamSupport.stream(placement.path(STORES).spliterator(), false)
               .filter(store -> store.path("state").asText().equals("up"))
               .mapToInt(store -> store.path("replicas").asInt())
               .toArray();
-      var share = up.length == 0 ? 0 : (int) Math.ceil(IntStream.of(up).average().orElse(0));
-      var surplus = IntStream.of(up).map(replicas -> Math.max(0, replicas - share)).sum();
+      var share = replicaCounts.length == 0 ? 0 : (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
+      var surplus = IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - share)).sum();
       return Math.max(1, surplus);
     }
   }
@@ -194,7 +190,7 @@ final class PlacementCommands {
   abstract static class PlacementAction implements Callable<Integer> {
     private final String action;
 
-    @ParentCommand private Placement placement;
+    @ParentCommand private Placement parent;
 
     private PlacementAction(String action) {
       this.action = action;
@@ -202,9 +198,9 @@ final class PlacementCommands {
 
     @Override
     public Integer call() {
-      var ctl = placement.ctl;
-      var found = post(ctl, action, JsonNodeFactory.instance.objectNode());
-      return ctl.show(found, () -> print(ctl, found));
+      var ctl = parent.ctl;
+      var placement = post(ctl, action, JsonNodeFactory.instance.objectNode());
+      return ctl.show(placement, () -> print(ctl, placement));
     }
   }
 
@@ -230,8 +226,8 @@ final class PlacementCommands {
             placement,
             () -> ctl.println(name + " is draining. `ctl placement` shows the progress."));
       }
-      var last = awaitMoves(ctl, placement, this::replicasLeft);
-      return ctl.show(last, () -> ctl.println(name + " can be stopped permanently."));
+      var finalPlacement = awaitMoves(ctl, placement, this::replicasLeft);
+      return ctl.show(finalPlacement, () -> ctl.println(name + " can be stopped permanently."));
     }
 
     /** The number of replicas left on the node; at least 1 until the node can be stopped. */

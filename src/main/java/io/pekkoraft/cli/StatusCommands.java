@@ -30,35 +30,35 @@ final class StatusCommands {
      * Fetches the status of each member. The status of a member that does not answer is JSON null.
      */
     static ObjectNode fetch(Endpoints endpoints) {
-      var leader =
+      var leaderStatus =
           Endpoints.requireOk(endpoints.get("/raft/status", reply -> reply.has("configuration")))
               .json();
       var report =
           JsonNodeFactory.instance
               .objectNode()
-              .put("group", leader.path("group").asText())
-              .put("leader", leader.path("leader").asText(null))
-              .put("term", leader.path("term").asLong());
-      report.set("configuration", leader.path("configuration"));
+              .put("group", leaderStatus.path("group").asText())
+              .put("leader", leaderStatus.path("leader").asText(null))
+              .put("term", leaderStatus.path("term").asLong());
+      report.set("configuration", leaderStatus.path("configuration"));
       var peers = report.putObject("peers");
       for (var memberType : new String[] {"voters", "outgoing", "learners"}) {
-        for (var id : leader.path("configuration").path(memberType)) {
-          peers.set(id.asText(), fetchPeerStatus(endpoints, leader, id.asText()));
+        for (var id : leaderStatus.path("configuration").path(memberType)) {
+          peers.set(id.asText(), fetchPeerStatus(endpoints, leaderStatus, id.asText()));
         }
       }
       return report;
     }
 
-    private static JsonNode fetchPeerStatus(Endpoints endpoints, JsonNode leader, String id) {
-      if (leader.path("id").asText().equals(id)) {
-        return leader;
+    private static JsonNode fetchPeerStatus(Endpoints endpoints, JsonNode leaderStatus, String id) {
+      if (leaderStatus.path("id").asText().equals(id)) {
+        return leaderStatus;
       }
       var response =
           endpoints.get(
               "/raft/status?peer=" + KeyValueCommands.urlEncoded(id),
               reply -> reply.has("configuration"));
       var peerStatus = response.isOk() ? response.json() : JsonNodeFactory.instance.nullNode();
-      var progress = leader.path("peers").path(id);
+      var progress = leaderStatus.path("peers").path(id);
       if (peerStatus instanceof ObjectNode object && progress.isObject()) {
         object.set("progress", progress);
       }

@@ -66,16 +66,16 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
   }
 
   private static void addRow(Table table, Peer peer) {
-    var recovered = peer.recovered();
+    var summary = peer.recovered();
     table.styledRow(
         peer.damages().isEmpty() ? "" : "red",
         peer.name().group(),
         peer.name().peer(),
-        recovered.map(each -> each.term().toString()).orElse(null),
-        recovered.flatMap(Summary::votedFor).map(PeerId::value).orElse(null),
-        recovered.map(each -> each.base().index().next().toString()).orElse(null),
-        recovered.map(each -> each.last().index().toString()).orElse(null),
-        recovered.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
+        summary.map(each -> each.term().toString()).orElse(null),
+        summary.flatMap(Summary::votedFor).map(PeerId::value).orElse(null),
+        summary.map(each -> each.base().index().next().toString()).orElse(null),
+        summary.map(each -> each.last().index().toString()).orElse(null),
+        summary.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
         peer.events(),
         peer.journalBytes() + peer.snapshotBytes(),
         peer.damages().isEmpty() ? "sound" : "damaged");
@@ -85,7 +85,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     var json = JsonNodeFactory.instance.objectNode().put("sound", report.isSound());
     var peers = json.putArray("peers");
     for (var peer : report.peers()) {
-      var each =
+      var peerJson =
           peers
               .addObject()
               .put("group", peer.name().group())
@@ -93,8 +93,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
               .put("events", peer.events())
               .put("journalBytes", peer.journalBytes())
               .put("snapshotBytes", peer.snapshotBytes());
-      peer.recovered().ifPresent(recovered -> putRecoveredState(each, recovered));
-      var damages = each.putArray("damages");
+      peer.recovered().ifPresent(summary -> putRecoveredState(peerJson, summary));
+      var damages = peerJson.putArray("damages");
       peer.damages().forEach(damages::add);
     }
     var damages = json.putArray("damages");
@@ -104,13 +104,13 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     return json;
   }
 
-  private static void putRecoveredState(ObjectNode json, Summary recovered) {
-    json.put("term", recovered.term().value())
-        .put("votedFor", recovered.votedFor().map(PeerId::value).orElse(null))
-        .put("firstIndex", recovered.base().index().next().value())
-        .put("lastIndex", recovered.last().index().value())
-        .put("lastTerm", recovered.last().term().value());
-    recovered
+  private static void putRecoveredState(ObjectNode json, Summary summary) {
+    json.put("term", summary.term().value())
+        .put("votedFor", summary.votedFor().map(PeerId::value).orElse(null))
+        .put("firstIndex", summary.base().index().next().value())
+        .put("lastIndex", summary.last().index().value())
+        .put("lastTerm", summary.last().term().value());
+    summary
         .snapshot()
         .ifPresent(
             meta ->

@@ -47,7 +47,7 @@ record GroupStateJson(
     var json = JSON.objectNode().put("group", group).put("at", timestampMillis);
     var leader = leader();
     json.put("leader", leader.map(status -> status.id().value()).orElse(null));
-    var added = new HashSet<LogPosition>();
+    var addedPositions = new HashSet<LogPosition>();
     var peers = json.putArray("peers");
     var entries = JSON.arrayNode();
     for (var peerView : peerViews) {
@@ -59,12 +59,12 @@ record GroupStateJson(
           .ifPresent(
               details -> {
                 putDetails(peer, details);
-                addEntries(entries, details, labels, added);
+                addEntries(entries, details, labels, addedPositions);
               });
     }
     json.set("entries", entries);
     leader.ifPresent(status -> putFollowers(json, status));
-    configuration().ifPresent(known -> json.set("members", RaftJson.of(known)));
+    configuration().ifPresent(configuration -> json.set("members", RaftJson.of(configuration)));
     json.putObject("batches")
         .put("count", batchLatencies.batches())
         .put("median", batchLatencies.medianMicros())
@@ -117,10 +117,10 @@ record GroupStateJson(
    * once.
    */
   private static void addEntries(
-      ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> added) {
+      ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> addedPositions) {
     var index = details.first();
     for (var entry : details.tail()) {
-      if (added.add(new LogPosition(entry.term(), index))) {
+      if (addedPositions.add(new LogPosition(entry.term(), index))) {
         entries.add(json(index, entry, labels));
       }
       index = index.next();

@@ -41,7 +41,7 @@ final class GroupsRoute extends AllDirectives {
       Pattern.compile("(?i)\\bgzip\\b(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
   private final ActorSystem<?> system;
-  private final AtomicReference<CachedResponse> latest = new AtomicReference<>();
+  private final AtomicReference<CachedResponse> cache = new AtomicReference<>();
 
   /**
    * @param askedAtNanos the time at which the peers were asked, by {@link System#nanoTime}
@@ -67,10 +67,10 @@ final class GroupsRoute extends AllDirectives {
    * itself, because {@code RaftHttp} turns off the parsing of headers.
    */
   private Route answer(Optional<String> acceptEncoding) {
-    Supplier<Route> plain = () -> completeWithFuture(groupsJson().thenApply(GroupsRoute::ok));
+    Supplier<Route> uncompressedRoute = () -> completeWithFuture(groupsJson().thenApply(GroupsRoute::ok));
     return acceptEncoding.filter(GZIP.asPredicate()).isPresent()
-        ? encodeResponseWith(List.of(Coder.Gzip), plain)
-        : plain.get();
+        ? encodeResponseWith(List.of(Coder.Gzip), uncompressedRoute)
+        : uncompressedRoute.get();
   }
 
   private static HttpResponse ok(String json) {
@@ -81,14 +81,14 @@ final class GroupsRoute extends AllDirectives {
 
   /** Asks the peers, unless the cached response is younger than {@link #MAX_CACHE_AGE}. */
   private CompletionStage<String> groupsJson() {
-    var cached = latest.get();
+    var cachedResponse = cache.get();
     var now = System.nanoTime();
-    if (cached == null || now - cached.askedAtNanos() > MAX_CACHE_AGE.toNanos()) {
-      var fresh = LocalPeerStatus.ask(system, PEER_TIMEOUT).thenApply(GroupsRoute::json);
-      var refreshed = new CachedResponse(now, fresh);
-      return latest.compareAndSet(cached, refreshed) ? fresh : latest.get().json();
+    if (cachedResponse == null || now - cachedResponse.askedAtNanos() > MAX_CACHE_AGE.toNanos()) {
+      var json = LocalPeerStatus.ask(system, PEER_TIMEOUT).thenApply(GroupsRoute::json);
+      var newResponse = new CachedResponse(now, json);
+      return cache.compareAndSet(cachedResponse, newResponse) ? json : cache.get().json();
     }
-    return cached.json();
+    return cachedResponse.json();
   }
 
   private static String json(List<LocalPeerStatus.PeerReport> reports) {

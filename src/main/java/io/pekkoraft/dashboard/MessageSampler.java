@@ -36,7 +36,7 @@ final class MessageSampler implements MessageListeners.Listener {
   private final int maxSamples;
   private final AtomicIntegerArray counts =
       new AtomicIntegerArray(MessageSample.Kind.values().length);
-  private final Queue<MessageSample> sampled = new ConcurrentLinkedQueue<>();
+  private final Queue<MessageSample> samples = new ConcurrentLinkedQueue<>();
   private final AtomicInteger batches = new AtomicInteger();
   private final AtomicIntegerArray latencyMicros = new AtomicIntegerArray(MAX_LATENCIES);
 
@@ -53,7 +53,7 @@ final class MessageSampler implements MessageListeners.Listener {
   public void sent(String group, PeerId from, PeerId to, PeerMessage message) {
     if (this.group.equals(group)
         && counts.incrementAndGet(MessageSample.Kind.of(message).ordinal()) <= maxSamples) {
-      sampled.add(new MessageSample(from, to, message));
+      samples.add(new MessageSample(from, to, message));
     }
   }
 
@@ -75,9 +75,9 @@ final class MessageSampler implements MessageListeners.Listener {
   /** Returns and removes the samples since the last call. */
   Samples takeSamples() {
     var messageSamples = new ArrayList<MessageSample>();
-    for (var messageSample = sampled.poll();
+    for (var messageSample = samples.poll();
         messageSample != null;
-        messageSample = sampled.poll()) {
+        messageSample = samples.poll()) {
       messageSamples.add(messageSample);
     }
     var total = 0;

@@ -67,13 +67,13 @@ record IdempotencyCache(
   }
 
   static IdempotencyCache read(DataInputStream in) throws IOException {
-    var results = EMPTY;
+    var cache = EMPTY;
     for (var left = in.readInt(); left > 0; left--) {
       var index = in.readLong();
       var key = in.readUTF();
-      results = results.plus(key, new CachedResult(in.readUTF(), readResult(in)), index);
+      cache = cache.plus(key, new CachedResult(in.readUTF(), readResult(in)), index);
     }
-    return results;
+    return cache;
   }
 
   private static void write(Result result, DataOutputStream out) throws IOException {

@@ -72,15 +72,15 @@ public final class IdempotentKeyValue extends StateMachine<State> {
 
   private Effect<Result, State> applyIdempotentWrite(
       CommandContext context, State state, IdempotentWrite idempotentWrite) {
-    var earlier = state.results().get(idempotentWrite.idempotencyKey());
-    if (earlier.isPresent()) {
-      var isSameRequest = earlier.get().fingerprint().equals(idempotentWrite.fingerprint());
-      return Effect().reply(isSameRequest ? earlier.get().result() : new KeyReused());
+    var earlierResult = state.results().get(idempotentWrite.idempotencyKey());
+    if (earlierResult.isPresent()) {
+      var isSameRequest = earlierResult.get().fingerprint().equals(idempotentWrite.fingerprint());
+      return Effect().reply(isSameRequest ? earlierResult.get().result() : new KeyReused());
     }
     var effect = apply(context, state, idempotentWrite.command());
-    var cached = new IdempotencyCache.CachedResult(idempotentWrite.fingerprint(), effect.result());
+    var newResult = new IdempotencyCache.CachedResult(idempotentWrite.fingerprint(), effect.result());
     var results =
-        state.results().plus(idempotentWrite.idempotencyKey(), cached, context.index().value());
+        state.results().plus(idempotentWrite.idempotencyKey(), newResult, context.index().value());
     return toEffect(state, results, effect);
   }
 

@@ -151,13 +151,13 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
   }
 
   static Result get(TreePMap<String, Versioned> state, Get get) {
-    var found = state.get(get.key());
-    return found == null ? new Missing() : new Found(found.value(), found.version());
+    var versioned = state.get(get.key());
+    return versioned == null ? new Missing() : new Found(versioned.value(), versioned.version());
   }
 
   private static OptionalLong versionOf(TreePMap<String, Versioned> state, String key) {
-    var found = state.get(key);
-    return found == null ? OptionalLong.empty() : OptionalLong.of(found.version());
+    var versioned = state.get(key);
+    return versioned == null ? OptionalLong.empty() : OptionalLong.of(versioned.version());
   }
 
   @Override

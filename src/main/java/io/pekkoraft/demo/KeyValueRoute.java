@@ -110,7 +110,7 @@ public final class KeyValueRoute extends AllDirectives {
                       var get = new Get(requireValidKey(key));
                       var preconditions = Preconditions.of(request);
                       return read.apply(get, ConsistencyParameters.of(request))
-                          .thenApply(found -> KeyValueResponses.forRead(preconditions, found));
+                          .thenApply(result -> KeyValueResponses.forRead(preconditions, result));
                     })),
         put(
             () ->
@@ -130,11 +130,11 @@ public final class KeyValueRoute extends AllDirectives {
   }
 
   private CompletionStage<HttpResponse> write(HttpRequest request, Write command) {
-    var proposed =
+    var proposal =
         IdempotencyKey.of(request)
             .<Write>map(key -> new IdempotentWrite(key, RequestFingerprint.of(command), command))
             .orElse(command);
-    return propose.apply(proposed).thenApply(KeyValueResponses::forWrite);
+    return propose.apply(proposal).thenApply(KeyValueResponses::forWrite);
   }
 
   private Route respond(Function<HttpRequest, CompletionStage<HttpResponse>> handler) {

@@ -74,7 +74,7 @@ final class NodesRoute extends AdminDirectives {
     return nodes
         .add()
         .thenCompose(slot -> node(slot, observer()))
-        .thenApply(added -> RaftJson.ok(added).withStatus(StatusCodes.CREATED));
+        .thenApply(nodeJson -> RaftJson.ok(nodeJson).withStatus(StatusCodes.CREATED));
   }
 
   private CompletionStage<HttpResponse> kill(String id) {
@@ -82,11 +82,11 @@ final class NodesRoute extends AdminDirectives {
     return outageMeasurements
         .kill(id)
         .thenApply(
-            killed ->
+            measurement ->
                 RaftJson.ok(
                     RaftJson.object()
                         .put("killed", id)
-                        .put("led", killed.groupsLed())
+                        .put("led", measurement.groupsLed())
                         .put("then", consequence)));
   }
 
@@ -112,17 +112,17 @@ final class NodesRoute extends AdminDirectives {
     for (var slot : nodes.all()) {
       nodeStates.add(node(slot, observer).toCompletableFuture());
     }
-    var placement = placement(observer);
+    var placementRequest = placement(observer);
     return CompletableFuture.allOf(nodeStates.toArray(CompletableFuture<?>[]::new))
         .thenCombine(
-            placement,
-            (done, replicas) -> {
+            placementRequest,
+            (done, placement) -> {
               var json = RaftJson.object();
               var list = json.putArray("nodes");
               nodeStates.forEach(node -> list.add(node.join()));
-              replicas.ifPresent(
-                  known ->
-                      json.put("moving", known.moves().size()).put("balanced", known.balanced()));
+              placement.ifPresent(
+                  status ->
+                      json.put("moving", status.moves().size()).put("balanced", status.balanced()));
               return RaftJson.ok(json);
             });
   }
@@ -221,13 +221,13 @@ final class NodesRoute extends AdminDirectives {
             .put("killed", measurement.killedAt().toString())
             .put("led", measurement.groupsLed())
             .put("down", measurement.nodesDown());
-    var now = measurement.sinceKill();
+    var sinceKill = measurement.sinceKill();
     measurement
         .outages()
         .forEach(
             (variant, outage) ->
                 json.putObject(variant.httpName())
-                    .put("seconds", outage.duration(now).toMillis() / 1000.0)
+                    .put("seconds", outage.duration(sinceKill).toMillis() / 1000.0)
                     .put("state", outage.state().name().toLowerCase(Locale.ROOT))
                     .put("shows", outage.probed())
                     .put("waiting", outage.waiting().size())

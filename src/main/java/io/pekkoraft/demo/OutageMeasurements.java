@@ -81,8 +81,8 @@ final class OutageMeasurements {
       writableBeforeKill.put(variant, writableShows(variant, TIMEOUT));
     }
     return CompletableFuture.allOf(writableBeforeKill.values().toArray(CompletableFuture<?>[]::new))
-        .thenCombine(groupsLed, (ready, groups) -> groups)
-        .thenApply(groups -> kill(id, groups, writableBeforeKill));
+        .thenCombine(groupsLed, (ready, count) -> count)
+        .thenApply(count -> kill(id, count, writableBeforeKill));
   }
 
   private Measurement kill(
@@ -117,7 +117,7 @@ final class OutageMeasurements {
                         new RetryingShows(nodes, variant),
                         killedAtNanos,
                         outage,
-                        change -> outages.put(variant, change)),
+                        updatedOutage -> outages.put(variant, updatedOutage)),
                     "outage-" + probeCount.incrementAndGet(),
                     Props.empty())));
     return measurement;

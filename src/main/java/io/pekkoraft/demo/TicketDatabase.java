@@ -56,7 +56,7 @@ public final class TicketDatabase implements AutoCloseable {
    * @throws StartupException if the database can't be opened, or the port is invalid or in use
    */
   public static TicketDatabase serve(Path directory, int port) throws StartupException {
-    var opened = open(directory);
+    var database = open(directory);
     try {
       // Connections from other machines are rejected, and clients can't create databases.
       var server =
@@ -68,9 +68,9 @@ public final class TicketDatabase implements AutoCloseable {
               directory.toAbsolutePath().normalize().toString());
       server.start();
       var url = "jdbc:h2:tcp://127.0.0.1:" + server.getPort() + "/./" + NAME;
-      return new TicketDatabase(opened.connection, Optional.of(server), url);
+      return new TicketDatabase(database.connection, Optional.of(server), url);
     } catch (SQLException | IllegalArgumentException e) { // The port is in use or invalid.
-      opened.close();
+      database.close();
       throw new StartupException(
           "it can't listen on port "
               + port

@@ -47,7 +47,7 @@ final class TicketOfficeAdmin {
     return bind(system, host, port, route)
         .exceptionallyCompose(bindFailure -> bind(system, host, 0, route))
         .thenApply(
-            bound -> RaftHttp.scheme(system) + "://" + host + ":" + bound.localAddress().getPort());
+            binding -> RaftHttp.scheme(system) + "://" + host + ":" + binding.localAddress().getPort());
   }
 
   private static CompletionStage<ServerBinding> bind(

@@ -126,9 +126,9 @@ public final class TicketOfficeDemo {
                 Optional.of(new RetryingShows(nodes, Variant.PLAIN)),
                 TicketOfficeRoutes.WITH_NODE_CONTROL),
             new NodesRoute(nodes, outageMeasurements).route());
-    var bound = Demo.bind(httpSystem, route, TicketOfficeService.MAX_BODY_BYTES);
-    bound.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, httpSystem);
-    return bound;
+    var serverBinding = Demo.bind(httpSystem, route, TicketOfficeService.MAX_BODY_BYTES);
+    serverBinding.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, httpSystem);
+    return serverBinding;
   }
 
   private String banner() {

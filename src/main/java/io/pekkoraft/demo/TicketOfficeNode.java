@@ -106,12 +106,12 @@ final class TicketOfficeNode {
       String show,
       Function<ActorRef<Reply>, TicketOffice.Command> command,
       Duration timeout) {
-    var pending = new CompletableFuture<Reply>();
-    pendingReplies.add(pending);
-    pending.whenComplete((reply, failure) -> pendingReplies.remove(pending));
+    var pendingReply = new CompletableFuture<Reply>();
+    pendingReplies.add(pendingReply);
+    pendingReply.whenComplete((reply, failure) -> pendingReplies.remove(pendingReply));
     if (stopped) {
-      pending.completeExceptionally(outcomeUnknown());
-      return pending;
+      pendingReply.completeExceptionally(outcomeUnknown());
+      return pendingReply;
     }
     try {
       shows
@@ -120,15 +120,15 @@ final class TicketOfficeNode {
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {
-                  pending.complete(reply);
+                  pendingReply.complete(reply);
                 } else {
-                  pending.completeExceptionally(failure);
+                  pendingReply.completeExceptionally(failure);
                 }
               });
     } catch (RuntimeException e) {
-      pending.completeExceptionally(e);
+      pendingReply.completeExceptionally(e);
     }
-    return pending;
+    return pendingReply;
   }
 
   private static OutcomeUnknown outcomeUnknown() {
@@ -194,7 +194,7 @@ final class TicketOfficeNode {
     stopped = true;
     RaftNode.get(system).disconnect();
     NetworkCut.between(system, others);
-    pendingReplies.forEach(pending -> pending.completeExceptionally(outcomeUnknown()));
+    pendingReplies.forEach(pendingReply -> pendingReply.completeExceptionally(outcomeUnknown()));
     system.terminate();
   }
 

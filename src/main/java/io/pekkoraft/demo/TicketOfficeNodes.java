@@ -294,8 +294,8 @@ final class TicketOfficeNodes {
   private void restartDowned(NodeSlot slot) {
     startIfDown(slot)
         .ifPresent(
-            started ->
-                started.whenComplete(
+            restart ->
+                restart.whenComplete(
                     (done, failure) -> {
                       if (failure != null) {
                         LOG.error(
@@ -456,13 +456,13 @@ final class TicketOfficeNodes {
     /**
      * @param onDowned runs when the node has terminated because the cluster has downed it
      */
-    synchronized void markUp(TicketOfficeNode started, Runnable onDowned) {
+    synchronized void markUp(TicketOfficeNode startedNode, Runnable onDowned) {
       starting = false;
-      node = Optional.of(started);
-      systemTerminated = started.terminated();
+      node = Optional.of(startedNode);
+      systemTerminated = startedNode.terminated();
       systemTerminated.thenRun(
           () -> {
-            if (markDown(started) && !started.isStopped()) {
+            if (markDown(startedNode) && !startedNode.isStopped()) {
               onDowned.run();
             }
           });
@@ -473,17 +473,17 @@ final class TicketOfficeNodes {
      * not running.
      */
     synchronized Optional<TicketOfficeNode> takeNode() {
-      var removed = node;
-      removed.ifPresent(this::markDown);
-      return removed;
+      var takenNode = node;
+      takenNode.ifPresent(this::markDown);
+      return takenNode;
     }
 
     /**
      * Marks the node as down. Does nothing and returns false if this slot no longer holds {@code
-     * stopped}.
+     * stoppedNode}.
      */
-    private synchronized boolean markDown(TicketOfficeNode stopped) {
-      if (node.filter(stopped::equals).isEmpty()) {
+    private synchronized boolean markDown(TicketOfficeNode stoppedNode) {
+      if (node.filter(stoppedNode::equals).isEmpty()) {
         return false;
       }
       node = Optional.empty();

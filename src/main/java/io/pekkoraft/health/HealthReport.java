@@ -56,9 +56,9 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
   }
 
   private static HealthReport of(
-      List<LocalPeerStatus.PeerReport> reports, Stream<ReadinessProblem> found) {
-    var problems = found.map(ReadinessProblem::description).limit(MAX_PROBLEMS).toList();
-    return new HealthReport(problems.isEmpty(), reports.size(), problems);
+      List<LocalPeerStatus.PeerReport> reports, Stream<ReadinessProblem> problems) {
+    var descriptions = problems.map(ReadinessProblem::description).limit(MAX_PROBLEMS).toList();
+    return new HealthReport(descriptions.isEmpty(), reports.size(), descriptions);
   }
 
   private static Stream<ReadinessProblem> problems(

@@ -110,8 +110,8 @@ final class AdminGuard extends AllDirectives {
     boolean matches(Optional<String> authorization) {
       return authorization
           .map(BEARER::matcher)
-          .filter(value -> value.matches())
-          .map(value -> MessageDigest.isEqual(digest, sha256(value.group(1))))
+          .filter(matcher -> matcher.matches())
+          .map(matcher -> MessageDigest.isEqual(digest, sha256(matcher.group(1))))
           .orElse(false);
     }
 

@@ -118,10 +118,10 @@ public final class EntitiesRoute extends AdminDirectives {
     return sharding
         .setAside(type)
         .thenApply(
-            all -> {
+            reasonsByEntity -> {
               var json = RaftJson.object().put("type", type.name());
               var entities = json.putObject("setAside");
-              all.forEach(entities::put);
+              reasonsByEntity.forEach(entities::put);
               return RaftJson.ok(json);
             });
   }

@@ -88,16 +88,16 @@ record HttpSettings(
   }
 
   private static Optional<AdminToken> token(Config http) {
-    var given = http.getString("admin-token").strip();
+    var secret = http.getString("admin-token").strip();
     var file = http.getString("admin-token-file").strip();
-    if (!given.isEmpty() && !file.isEmpty()) {
+    if (!secret.isEmpty() && !file.isEmpty()) {
       throw new IllegalArgumentException(
           SECTION + " has both admin-token and admin-token-file. Set only one of them.");
     }
     if (!file.isEmpty()) {
       return Optional.of(AdminToken.of(readTokenFile(Path.of(file))));
     }
-    return given.isEmpty() ? Optional.empty() : Optional.of(AdminToken.of(given));
+    return secret.isEmpty() ? Optional.empty() : Optional.of(AdminToken.of(secret));
   }
 
   private static String readTokenFile(Path file) {
@@ -116,14 +116,14 @@ record HttpSettings(
     }
   }
 
-  private static int requireValidProbesPort(int given) {
-    if (given < 0 || given > 65_535) {
+  private static int requireValidProbesPort(int port) {
+    if (port < 0 || port > 65_535) {
       throw new IllegalArgumentException(
           SECTION
               + ".probes-port = "
-              + given
+              + port
               + ": it must be a port from 1 to 65535, or 0 for none.");
     }
-    return given;
+    return port;
   }
 }

@@ -37,11 +37,11 @@ final class MonitoringRoute extends AllDirectives {
         path("metrics", () -> get(() -> complete(metrics()))));
   }
 
-  private Route health(String check, Supplier<CompletionStage<HealthReport>> report) {
+  private Route health(String check, Supplier<CompletionStage<HealthReport>> runCheck) {
     return path(
         PathMatchers.segment("health").slash(check),
         () ->
-            get(() -> completeWithFuture(report.get().thenApply(health -> answer(check, health)))));
+            get(() -> completeWithFuture(runCheck.get().thenApply(report -> answer(check, report)))));
   }
 
   private static HttpResponse answer(String check, HealthReport report) {

@@ -98,18 +98,18 @@ public final class RaftHttp {
       ActorSystem<?> system, String host, int port, Route route, long maxBodyBytes) {
     var access = HttpSettings.of(system.settings().config()).requireTokenUnlessLoopback(host);
     var monitoring = new MonitoringRoute(system).route();
-    var all = Directives.concat(route, monitoring);
-    var guarded = new CrossOriginGuard().around(new AdminGuard(access.token()).around(all));
-    var plain = server(system, host, port);
+    var allRoutes = Directives.concat(route, monitoring);
+    var guardedRoutes = new CrossOriginGuard().around(new AdminGuard(access.token()).around(allRoutes));
+    var serverWithoutTls = server(system, host, port);
     var server =
         access
             .tls()
-            .map(tls -> plain.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
-            .orElse(plain);
-    var bound = server.bind(withErrorsAndBodyLimit(access.checkHost(host, guarded), maxBodyBytes));
+            .map(tls -> serverWithoutTls.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
+            .orElse(serverWithoutTls);
+    var mainBinding = server.bind(withErrorsAndBodyLimit(access.checkHost(host, guardedRoutes), maxBodyBytes));
     return access.probesPort() == 0
-        ? bound
-        : bound.thenCompose(
+        ? mainBinding
+        : mainBinding.thenCompose(
             binding ->
                 bindProbes(system, host, access.probesPort(), access.checkHost(host, monitoring))
                     .thenApply(probes -> binding)
@@ -146,16 +146,16 @@ public final class RaftHttp {
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));
     var timeouts = settings.getTimeouts();
-    var change = config.getDuration("pekko-raft.client.change-timeout").plus(CHANGE_MARGIN);
-    var minimum = FiniteDuration.create(change.toMillis(), TimeUnit.MILLISECONDS);
+    var changeTimeoutWithMargin = config.getDuration("pekko-raft.client.change-timeout").plus(CHANGE_MARGIN);
+    var minimum = FiniteDuration.create(changeTimeoutWithMargin.toMillis(), TimeUnit.MILLISECONDS);
     return timeouts.idleTimeout().compareTo(minimum) < 0
         ? settings.withTimeouts(timeouts.withIdleTimeout(minimum))
         : settings;
   }
 
   private static Route withErrorsAndBodyLimit(Route route, long maxBodyBytes) {
-    var body = new RequestBodyLimit(maxBodyBytes, BODY_TIMEOUT);
-    return new ProblemHandler().around(body.around(route));
+    var bodyLimit = new RequestBodyLimit(maxBodyBytes, BODY_TIMEOUT);
+    return new ProblemHandler().around(bodyLimit.around(route));
   }
 
   /** {@code https} when {@link #bind} uses TLS, else {@code http}. */

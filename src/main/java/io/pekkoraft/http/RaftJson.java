@@ -74,11 +74,11 @@ public final class RaftJson {
    * The members of a group. In a joint configuration, {@code outgoing} has the voters of the old
    * configuration, which vote as well.
    */
-  public static ObjectNode of(VersionedConfiguration latest) {
-    var json = object().put("version", latest.version().value());
-    put(json, "voters", latest.configuration().voters());
-    put(json, "outgoing", latest.configuration().outgoing());
-    put(json, "learners", latest.configuration().learners());
+  public static ObjectNode of(VersionedConfiguration versioned) {
+    var json = object().put("version", versioned.version().value());
+    put(json, "voters", versioned.configuration().voters());
+    put(json, "outgoing", versioned.configuration().outgoing());
+    put(json, "learners", versioned.configuration().learners());
     return json;
   }
 

@@ -106,17 +106,17 @@ public final class RaftRoutes extends AdminDirectives {
    * of a peer with the highest term.
    */
   private Route status(Optional<String> peer) {
-    var status =
+    var statusRequest =
         peer.map(name -> admin.status(requireKnown(name)))
             .orElseGet(
-                () -> admin.status().thenApply(all -> all.values().stream().min(LEADER_FIRST)));
+                () -> admin.status().thenApply(statuses -> statuses.values().stream().min(LEADER_FIRST)));
     var noAnswer =
         peer.map(name -> "Peer " + name + " does not answer.").orElse("No peer answers.");
     return completeWithFuture(
-        status.thenApply(
-            found ->
-                found
-                    .map(known -> RaftJson.ok(RaftJson.of(known)))
+        statusRequest.thenApply(
+            reply ->
+                reply
+                    .map(status -> RaftJson.ok(RaftJson.of(status)))
                     .orElseGet(() -> Problem.unavailable(noAnswer + " Try again.").response())));
   }
 
@@ -143,7 +143,7 @@ public final class RaftRoutes extends AdminDirectives {
    */
   private CompletionStage<ObjectNode> changeMembers(HttpRequest request) {
     var body = JsonBody.of(request, "add", "remove", "learners", "from");
-    var from =
+    var baseVersion =
         index(body, "from")
             .orElseThrow(
                 () ->
@@ -151,7 +151,7 @@ public final class RaftRoutes extends AdminDirectives {
                         "\"from\" is missing. It must be the version that GET /raft/members"
                             + " returns."));
     var change =
-        new MembershipChange(body.peers("add"), body.peers("remove"), body.peers("learners"), from);
+        new MembershipChange(body.peers("add"), body.peers("remove"), body.peers("learners"), baseVersion);
     return admin
         .members()
         .thenCompose(current -> spawnNewPeers(current, change))
@@ -196,18 +196,18 @@ public final class RaftRoutes extends AdminDirectives {
     var peer = JsonBody.of(request, "peer").peer("peer");
     return peer.isPresent()
         ? takeSnapshots(List.of(peer.get()))
-        : admin.status().thenCompose(running -> takeSnapshots(running.keySet()));
+        : admin.status().thenCompose(statuses -> takeSnapshots(statuses.keySet()));
   }
 
   private CompletionStage<ObjectNode> takeSnapshots(Collection<PeerId> peers) {
-    CompletionStage<ObjectNode> all = CompletableFuture.completedStage(RaftJson.object());
+    CompletionStage<ObjectNode> positionsJson = CompletableFuture.completedStage(RaftJson.object());
     for (var peer : peers) {
-      all =
-          all.thenCombine(
+      positionsJson =
+          positionsJson.thenCombine(
               admin.takeSnapshot(peer, SNAPSHOT_TIMEOUT),
               (json, position) -> json.set(peer.value(), RaftJson.of(position)));
     }
-    return all;
+    return positionsJson;
   }
 
   /**

@@ -79,7 +79,7 @@ final class MembershipMutants {
                 ";"),
             edit(
                 "Configuration.java",
-                "return isJoint() ? match.min(Majority.match(outgoing, matched)) : match;",
+                "return isJoint() ? match.min(Majority.match(outgoing, matchIndexOf)) : match;",
                 "return match;")));
   }
 
@@ -91,8 +91,8 @@ final class MembershipMutants {
             Story.LEARNERS,
             edit(
                 "Configuration.java",
-                "var match = Majority.match(voters, matched);",
-                "var match = Majority.match(union(voters, learners), matched);")),
+                "var match = Majority.match(voters, matchIndexOf);",
+                "var match = Majority.match(union(voters, learners), matchIndexOf);")),
         mutant(
             "a removed leader steps down before its removal is committed",
             "§6",

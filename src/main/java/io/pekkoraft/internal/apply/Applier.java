@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
 /** Applies committed entries to the state machine, in the order of the log. */
 public final class Applier<State> {
   private final StateMachine<State> machine;
-  private final CommandHandler<State> handler;
+  private final CommandHandler<State> commandHandler;
   private final QueryHandler<State> queryHandler;
   private final CommandCodec codec;
   private final SessionApplier sessions;
@@ -38,7 +38,7 @@ public final class Applier<State> {
 
   public Applier(StateMachine<State> machine, CommandCodec codec) {
     this.machine = machine;
-    this.handler = ApplicationCode.call(machine::commandHandler);
+    this.commandHandler = ApplicationCode.call(machine::commandHandler);
     this.queryHandler = ApplicationCode.call(machine::queryHandler);
     this.codec = codec;
     this.sessions = new SessionApplier(codec);
@@ -151,12 +151,12 @@ public final class Applier<State> {
       if (skipIndex.isPresent() && skipIndex.get().isAfter(log.committed())) {
         return false;
       }
-      var before = state;
+      var stateBefore = state;
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
       } catch (CannotApplyException e) {
-        state = before;
+        state = stateBefore;
         failedEntry = Optional.of(new FailedEntry(index, e.getMessage()));
         return false;
       }
@@ -193,7 +193,7 @@ public final class Applier<State> {
           ApplicationCode.call(
               () ->
                   Objects.requireNonNull(
-                      handler.handle(new CommandContext(index, term), state, command),
+                      commandHandler.handle(new CommandContext(index, term), state, command),
                       "The command handler must not return null."));
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {
@@ -205,9 +205,9 @@ public final class Applier<State> {
     return new Outcome(effect.result(), null);
   }
 
-  private static CommandFailed failed(String handler, ApplicationFailure failure) {
+  private static CommandFailed failed(String handlerKind, ApplicationFailure failure) {
     return new CommandFailed(
-        "The " + handler + " handler failed: " + failure.getMessage(), failure.getCause());
+        "The " + handlerKind + " handler failed: " + failure.getMessage(), failure.getCause());
   }
 
   private Command<?> decode(Bytes payload) {

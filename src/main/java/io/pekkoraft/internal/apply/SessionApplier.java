@@ -39,20 +39,20 @@ final class SessionApplier {
    * @param applyCommand applies a serialized command to the state machine
    */
   Outcome apply(LogEntry entry, Function<Bytes, Outcome> applyCommand) {
-    var decoded = decode(entry);
-    if (decoded instanceof SessionEntry.Command command) {
+    var sessionEntry = decode(entry);
+    if (sessionEntry instanceof SessionEntry.Command command) {
       return apply(command, applyCommand);
     }
-    if (decoded instanceof SessionEntry.Open open) {
+    if (sessionEntry instanceof SessionEntry.Open open) {
       sessions.open(open.session(), open.limits(), open.timestampMillis());
       return succeeded(open.session());
     }
-    if (decoded instanceof SessionEntry.KeepAlive keepAlive) {
+    if (sessionEntry instanceof SessionEntry.KeepAlive keepAlive) {
       return sessions.keepAlive(keepAlive)
           ? succeeded(keepAlive.session())
           : failed(expired(keepAlive.session()));
     }
-    var close = (SessionEntry.Close) decoded;
+    var close = (SessionEntry.Close) sessionEntry;
     sessions.close(close.session(), close.timestampMillis());
     return succeeded(close.session());
   }

@@ -60,23 +60,23 @@ final class ClientCommands {
       session.open(this::sendWaiting, this::failWaiting);
       return;
     }
-    var current = session.current().get();
-    while (!waiting.isEmpty() && current.hasRoom(setup.settings().client().maxInFlight())) {
-      send(current, waiting.remove(waiting.firstKey()));
+    var commandSequence = session.current().get();
+    while (!waiting.isEmpty() && commandSequence.hasRoom(setup.settings().client().maxInFlight())) {
+      send(commandSequence, waiting.remove(waiting.firstKey()));
     }
   }
 
-  private <R> void send(CommandSequence commandSequence, Submission<R> next) {
+  private <R> void send(CommandSequence commandSequence, Submission<R> submission) {
     var sequence = commandSequence.nextSequence();
     requests.add(
         new PendingRequest<IndexedResult<R>>(
             replyTo ->
                 new ProposeOnce<>(
-                    commandSequence.serialNumber(sequence), next.request().command(), replyTo),
+                    commandSequence.serialNumber(sequence), submission.request().command(), replyTo),
             PendingRequest.Target.LEADER,
             PendingRequest.Retry.UNTIL_DEADLINE,
-            next.deadline(),
-            new CommandCallback<>(commandSequence, sequence, next)));
+            submission.deadline(),
+            new CommandCallback<>(commandSequence, sequence, submission)));
   }
 
   /** Fails the commands that have timed out while they waited, and sends those that can be sent. */
@@ -89,14 +89,14 @@ final class ClientCommands {
     sendWaiting();
   }
 
-  private void failWithoutEffect(Submission<?> command) {
-    reply(command, StatusReply.error(requests.noEffectError(session.openingRefusal())));
+  private void failWithoutEffect(Submission<?> submission) {
+    reply(submission, StatusReply.error(requests.noEffectError(session.openingRefusal())));
   }
 
   private void failWaiting(Throwable failure) {
-    for (var next : List.copyOf(waiting.values())) {
-      waiting.remove(next.arrival());
-      reply(next, StatusReply.error(failure));
+    for (var submission : List.copyOf(waiting.values())) {
+      waiting.remove(submission.arrival());
+      reply(submission, StatusReply.error(failure));
     }
   }
 
@@ -106,19 +106,19 @@ final class ClientCommands {
     waiting.clear();
   }
 
-  private static <R> void reply(Submission<R> command, StatusReply<R> reply) {
-    command.request().replyTo().tell(reply);
+  private static <R> void reply(Submission<R> submission, StatusReply<R> reply) {
+    submission.request().replyTo().tell(reply);
   }
 
   private final class CommandCallback<R> implements PendingRequest.Callback<IndexedResult<R>> {
     private final CommandSequence commandSequence;
     private final long sequence;
-    private final Submission<R> command;
+    private final Submission<R> submission;
 
-    private CommandCallback(CommandSequence commandSequence, long sequence, Submission<R> command) {
+    private CommandCallback(CommandSequence commandSequence, long sequence, Submission<R> submission) {
       this.commandSequence = commandSequence;
       this.sequence = sequence;
-      this.command = command;
+      this.submission = submission;
     }
 
     @Override
@@ -138,7 +138,7 @@ final class ClientCommands {
       session.markExpired(commandSequence);
       if (hadNoEffect) {
         commandSequence.markEnded(sequence);
-        waiting.put(command.arrival(), command);
+        waiting.put(submission.arrival(), submission);
         sendWaiting();
       } else {
         complete(StatusReply.error(requests.outcomeUnknownError()));
@@ -158,7 +158,7 @@ final class ClientCommands {
      */
     private void complete(StatusReply<R> reply) {
       commandSequence.markEnded(sequence);
-      reply(command, reply);
+      reply(submission, reply);
       sendWaiting();
     }
   }

@@ -77,19 +77,19 @@ final class ClientSession {
   /**
    * Records that a peer has answered a command of this session, which also keeps the session alive.
    */
-  void commandAnswered(CommandSequence session) {
-    answeredSinceKeepAlive |= isCurrent(session);
+  void commandAnswered(CommandSequence commandSequence) {
+    answeredSinceKeepAlive |= isCurrent(commandSequence);
   }
 
   /** Records that the session has expired. */
-  void markExpired(CommandSequence session) {
-    if (isCurrent(session)) {
+  void markExpired(CommandSequence commandSequence) {
+    if (isCurrent(commandSequence)) {
       current = Optional.empty();
     }
   }
 
-  private boolean isCurrent(CommandSequence session) {
-    return current.filter(open -> open == session).isPresent();
+  private boolean isCurrent(CommandSequence commandSequence) {
+    return current.filter(open -> open == commandSequence).isPresent();
   }
 
   /**
@@ -103,15 +103,15 @@ final class ClientSession {
     answeredSinceKeepAlive = false;
   }
 
-  private void sendKeepAlive(CommandSequence session) {
+  private void sendKeepAlive(CommandSequence commandSequence) {
     keepAliveInFlight = true;
     requests.add(
         newRequest(
-            replyTo -> new KeepAlive(session.session(), session.lowestUnanswered(), replyTo),
+            replyTo -> new KeepAlive(commandSequence.session(), commandSequence.lowestUnanswered(), replyTo),
             new SessionCallback(() -> keepAliveInFlight = false) {
               @Override
               public void expired(boolean hadNoEffect) {
-                markExpired(session);
+                markExpired(commandSequence);
                 super.expired(hadNoEffect);
               }
             }));
@@ -119,13 +119,13 @@ final class ClientSession {
 
   /** Closes the session, if there is one, so that the peers need not keep it until it expires. */
   void close() {
-    var session = current;
+    var sequenceToClose = current;
     current = Optional.empty();
-    session.ifPresent(
-        last ->
+    sequenceToClose.ifPresent(
+        commandSequence ->
             requests.add(
                 newRequest(
-                    replyTo -> new CloseSession(last.session(), replyTo),
+                    replyTo -> new CloseSession(commandSequence.session(), replyTo),
                     new SessionCallback(() -> {}))));
   }
 

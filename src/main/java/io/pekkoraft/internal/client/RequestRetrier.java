@@ -145,11 +145,11 @@ public final class RequestRetrier {
   private void findLeader(long number, PendingRequest<?> request, long now) {
     if (search.isEmpty()) {
       var deadline = now + settings.timeout().toNanos();
-      var next =
+      var searchRequest =
           new PendingRequest<>(
               GetMembers::new, Target.LEADER, Retry.UNTIL_DEADLINE, deadline, new SearchCallback());
-      search = Optional.of(next);
-      add(next);
+      search = Optional.of(searchRequest);
+      add(searchRequest);
       return;
     }
     search

@@ -143,11 +143,11 @@ public final class Diagnosis {
   }
 
   private void addFollowerDiagnostics(PeerId follower, FollowerStatus status) {
-    var behind = entriesBetween(status.matchIndex(), facts.status().lastIndex());
+    var entriesBehind = entriesBetween(status.matchIndex(), facts.status().lastIndex());
     if (status.state() == State.SNAPSHOT) {
-      diagnostics.add(new Diagnostic.SendingSnapshot(follower, behind));
-    } else if (behind > settings.monitoring().lagThreshold()) {
-      diagnostics.add(new Diagnostic.FollowerLagging(follower, behind, status.state()));
+      diagnostics.add(new Diagnostic.SendingSnapshot(follower, entriesBehind));
+    } else if (entriesBehind > settings.monitoring().lagThreshold()) {
+      diagnostics.add(new Diagnostic.FollowerLagging(follower, entriesBehind, status.state()));
     }
   }
 

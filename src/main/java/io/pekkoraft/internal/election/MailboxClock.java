@@ -28,7 +28,7 @@ public final class MailboxClock {
    *     idle machine
    */
   public MailboxClock(LongSupplier nanoTime, Duration grace) {
-    this(nanoTime, grace, late -> {});
+    this(nanoTime, grace, delayNanos -> {});
   }
 
   /**
@@ -62,13 +62,13 @@ public final class MailboxClock {
    * @return the delay beyond {@code grace}; zero if the timer was on time
    */
   public Duration timerFired() {
-    var late = isTimerSet ? nanoTime.getAsLong() - stoppedNanos - stopsAt : 0;
+    var delayNanos = isTimerSet ? nanoTime.getAsLong() - stoppedNanos - stopsAt : 0;
     isTimerSet = false;
-    if (late <= 0) {
+    if (delayNanos <= 0) {
       return Duration.ZERO;
     }
-    stoppedNanos += late;
-    onLateTimer.accept(late);
-    return Duration.ofNanos(late);
+    stoppedNanos += delayNanos;
+    onLateTimer.accept(delayNanos);
+    return Duration.ofNanos(delayNanos);
   }
 }

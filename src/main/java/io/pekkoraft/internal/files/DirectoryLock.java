@@ -133,9 +133,9 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       var id = idInProcLocks(Files.readAttributes(file, "unix:dev,ino"));
       for (var line : Files.readAllLines(PROC_LOCKS)) {
-        var found = PROC_LOCKS_LINE.matcher(line);
-        if (found.matches() && found.group(2).equals(id)) {
-          return Optional.of(describeProcess(found.group(1)));
+        var matcher = PROC_LOCKS_LINE.matcher(line);
+        if (matcher.matches() && matcher.group(2).equals(id)) {
+          return Optional.of(describeProcess(matcher.group(1)));
         }
       }
       return Optional.empty();

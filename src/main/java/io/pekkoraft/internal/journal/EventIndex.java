@@ -95,16 +95,16 @@ final class EventIndex {
    */
   synchronized boolean accept(List<LogRecord> events) {
     String id = events.get(0).persistenceId();
-    Events known = eventsOf(id);
-    boolean isNew = known.accepted == 0;
-    long last = known.accepted;
+    Events indexedEvents = eventsOf(id);
+    boolean isNew = indexedEvents.accepted == 0;
+    long last = indexedEvents.accepted;
     for (LogRecord event : events) {
       if (last > 0 && event.sequenceNr() != last + 1) {
         throw new JournalException.OutOfSequence(id, last, event.sequenceNr());
       }
       last = event.sequenceNr();
     }
-    known.accepted = last;
+    indexedEvents.accepted = last;
     return isNew;
   }
 

@@ -217,14 +217,14 @@ final class EventStore implements AutoCloseable {
       String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent) {
     return CompletableFuture.runAsync(
         () -> {
-          Lock reading = log.segments().readLock();
-          reading.lock();
+          Lock readLock = log.segments().readLock();
+          readLock.lock();
           try {
             readEvents(persistenceId, from, to, max, onEvent);
           } catch (IOException e) {
             throw new JournalException.ReadFailed(directory, persistenceId, e);
           } finally {
-            reading.unlock();
+            readLock.unlock();
           }
         },
         readers);
@@ -234,16 +234,16 @@ final class EventStore implements AutoCloseable {
       String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent)
       throws IOException {
     checkOpen();
-    EventPositions events = log.index().find(persistenceId, from, to);
+    EventPositions positions = log.index().find(persistenceId, from, to);
     long left = max;
-    try (var records = new RecordReader(log.segments())) {
-      for (long next = events.first(); next <= events.last() && left > 0; next++) {
+    try (var reader = new RecordReader(log.segments())) {
+      for (long next = positions.first(); next <= positions.last() && left > 0; next++) {
         checkOpen();
-        long position = events.of(next);
+        long position = positions.of(next);
         if (position == EventPositions.MISSING) {
-          throw new JournalException.Missing(persistenceId, next, events.endOfGap(next));
+          throw new JournalException.Missing(persistenceId, next, positions.endOfGap(next));
         }
-        Optional<StoredEvent> event = records.readEvent(persistenceId, next, position);
+        Optional<StoredEvent> event = reader.readEvent(persistenceId, next, position);
         if (event.isPresent()) {
           onEvent.accept(event.get());
           left--;
@@ -282,15 +282,15 @@ final class EventStore implements AutoCloseable {
   /** Completes waiting writes, waits until all replays have ended, and unlocks the directory. */
   void closeAfterReplays() {
     commits.close();
-    Lock exclusive = log.segments().exclusiveLock();
-    exclusive.lock();
+    Lock exclusiveLock = log.segments().exclusiveLock();
+    exclusiveLock.lock();
     try {
       closed = true;
       log.close();
     } catch (IOException e) {
       // Safe to ignore: all acknowledged writes were already synced.
     } finally {
-      exclusive.unlock();
+      exclusiveLock.unlock();
       lock.close();
     }
   }

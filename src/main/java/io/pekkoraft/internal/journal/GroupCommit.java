@@ -139,7 +139,7 @@ final class GroupCommit implements AutoCloseable {
     commitWaiting(); // On this thread, because the executors may already have been shut down.
   }
 
-  private CompletableFuture<Void> enqueue(PendingWrite added) {
+  private CompletableFuture<Void> enqueue(PendingWrite pendingWrite) {
     lock.lock();
     try {
       if (failure != null) {
@@ -149,20 +149,20 @@ final class GroupCommit implements AutoCloseable {
         return CompletableFuture.failedFuture(
             new JournalException.Closed(log.directory().toString()));
       }
-      queue.add(added);
-      if (!added.isBarrier()) {
+      queue.add(pendingWrite);
+      if (!pendingWrite.isBarrier()) {
         writes++;
-        bytes += added.bytes();
+        bytes += pendingWrite.bytes();
       }
       if (isScheduled) {
-        return added.done();
+        return pendingWrite.done();
       }
       isScheduled = true;
     } finally {
       lock.unlock();
     }
     schedule();
-    return added.done();
+    return pendingWrite.done();
   }
 
   private void schedule() {
@@ -224,20 +224,20 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /** Fails {@code pending} and the writes in the queue, so that none waits forever. */
-  private void failAll(Deque<PendingWrite> pending, JournalException.Failed failed) {
-    JournalException.Failed before;
+  private void failAll(Deque<PendingWrite> pending, JournalException.Failed newFailure) {
+    JournalException.Failed earlierFailure;
     lock.lock();
     try {
-      before = failure;
-      failure = failed;
+      earlierFailure = failure;
+      failure = newFailure;
       pending.addAll(queue);
       queue.clear();
     } finally {
       lock.unlock();
     }
-    pending.forEach(waiting -> waiting.done().completeExceptionally(failed));
-    if (before == null) {
-      onFailure.accept(failed);
+    pending.forEach(pendingWrite -> pendingWrite.done().completeExceptionally(newFailure));
+    if (earlierFailure == null) {
+      onFailure.accept(newFailure);
     }
   }
 
@@ -259,17 +259,17 @@ final class GroupCommit implements AutoCloseable {
     currentBatch = new ArrayList<>();
     // Like Scala's `blocking`: lets the pool start another thread while this one waits for the
     // disk.
-    JournalException.Failed failed = BlockContext.current().blockOn(() -> tryWrite(pending), null);
-    if (failed != null) {
+    JournalException.Failed batchFailure = BlockContext.current().blockOn(() -> tryWrite(pending), null);
+    if (batchFailure != null) {
       currentBatch.addAll(pending);
       pending.clear();
     }
     subtractFromQueued(currentBatch);
-    for (PendingWrite waiting : currentBatch) {
-      if (failed == null) {
-        waiting.done().complete(null);
+    for (PendingWrite pendingWrite : currentBatch) {
+      if (batchFailure == null) {
+        pendingWrite.done().complete(null);
       } else {
-        waiting.done().completeExceptionally(failed);
+        pendingWrite.done().completeExceptionally(batchFailure);
       }
     }
   }
@@ -279,17 +279,17 @@ final class GroupCommit implements AutoCloseable {
    * null.
    */
   private JournalException.Failed tryWrite(Deque<PendingWrite> pending) {
-    JournalException.Failed failed = failure();
-    if (failed == null) {
+    JournalException.Failed batchFailure = failure();
+    if (batchFailure == null) {
       try {
         write(pending);
       } catch (IOException | RuntimeException | Error e) {
-        failed = new JournalException.Failed(log.directory().toString(), e);
-        fail(failed);
+        batchFailure = new JournalException.Failed(log.directory().toString(), e);
+        fail(batchFailure);
         measure(JournalMetrics::failed);
       }
     }
-    return failed;
+    return batchFailure;
   }
 
   private void write(Deque<PendingWrite> pending) throws IOException {
@@ -300,24 +300,24 @@ final class GroupCommit implements AutoCloseable {
       PendingWrite next = pending.remove();
       currentBatch.add(next);
       try {
-        List<LogRecord> added = next.write().records();
-        records.addAll(added);
+        List<LogRecord> recordsOfWrite = next.write().records();
+        records.addAll(recordsOfWrite);
         size += next.bytes();
-        count += added.isEmpty() ? 0 : 1;
+        count += recordsOfWrite.isEmpty() ? 0 : 1;
       } catch (JournalException refused) {
         next.done().completeExceptionally(refused);
       }
     }
     if (!records.isEmpty()) {
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       log.append(records);
-      long nanos = System.nanoTime() - began;
+      long nanos = System.nanoTime() - startNanos;
       averageNanos += (nanos - averageNanos) / 16;
       isDiskSlow = averageNanos > SLOW_SYNC_NANOS;
       syncedBatches.incrementAndGet();
-      int written = count;
-      long total = size;
-      measure(to -> to.synced(written, total, Duration.ofNanos(nanos)));
+      int batchWrites = count;
+      long batchBytes = size;
+      measure(to -> to.synced(batchWrites, batchBytes, Duration.ofNanos(nanos)));
     }
   }
 
@@ -339,13 +339,13 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private void subtractFromQueued(List<PendingWrite> done) {
+  private void subtractFromQueued(List<PendingWrite> batch) {
     lock.lock();
     try {
-      for (PendingWrite waiting : done) {
-        if (!waiting.isBarrier()) {
+      for (PendingWrite pendingWrite : batch) {
+        if (!pendingWrite.isBarrier()) {
           writes--;
-          bytes -= waiting.bytes();
+          bytes -= pendingWrite.bytes();
         }
       }
     } finally {
@@ -362,14 +362,14 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private void fail(JournalException.Failed failed) {
+  private void fail(JournalException.Failed newFailure) {
     lock.lock();
     try {
-      failure = failed;
+      failure = newFailure;
     } finally {
       lock.unlock();
     }
-    onFailure.accept(failed);
+    onFailure.accept(newFailure);
   }
 
   /** Records that are written completely or not at all. */

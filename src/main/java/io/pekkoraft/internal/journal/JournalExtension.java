@@ -41,12 +41,12 @@ public final class JournalExtension implements Extension {
             system.dispatchers().lookup(config.getString("plugin-dispatcher")),
             system.dispatchers().lookup("pekko-raft.journal-writer-dispatcher"),
             system.dispatchers().lookup("pekko-raft.journal-dispatcher"));
-    ReopeningEventStore opened = null;
-    RuntimeException reason = null;
+    ReopeningEventStore openedStore = null;
+    RuntimeException failureToOpen = null;
     try {
       JournalSettings settings = JournalSettings.of(config);
       var metrics = metrics(system);
-      ReopeningEventStore reopening =
+      ReopeningEventStore reopeningStore =
           new ReopeningEventStore(
               (first, onFailure) ->
                   first
@@ -62,21 +62,21 @@ public final class JournalExtension implements Extension {
                           + " Cause: {}",
                       settings.directory(),
                       error.getMessage()));
-      opened = reopening;
+      openedStore = reopeningStore;
       metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
-      metrics.queuedWrites(() -> reopening.queued().writes());
-      metrics.queuedBytes(() -> reopening.queued().bytes());
-      system.registerOnTermination(opened::close);
+      metrics.queuedWrites(() -> reopeningStore.queued().writes());
+      metrics.queuedBytes(() -> reopeningStore.queued().bytes());
+      system.registerOnTermination(openedStore::close);
     } catch (RuntimeException e) {
-      if (opened != null) {
+      if (openedStore != null) {
         // The store is open, but a later step has failed. For example, registerOnTermination throws
         // if the actor system has already terminated.
-        opened.close();
+        openedStore.close();
       }
-      reason = e;
+      failureToOpen = e;
     }
-    this.store = opened;
-    this.openFailure = reason;
+    this.store = openedStore;
+    this.openFailure = failureToOpen;
   }
 
   private static JournalMetrics metrics(ExtendedActorSystem system) {
@@ -94,9 +94,9 @@ public final class JournalExtension implements Extension {
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static void open(ClassicActorSystemProvider system) {
-    var opened = ID.get(system);
-    if (opened.openFailure != null) {
-      throw opened.openFailure;
+    var extension = ID.get(system);
+    if (extension.openFailure != null) {
+      throw extension.openFailure;
     }
   }
 

@@ -172,14 +172,14 @@ final class LogScan {
             ? content.limit()
             : (int) (next.start() - segment.start()) - BatchFormat.END_BYTES;
     int offset = Segment.HEADER_BYTES;
-    int last = offset;
+    int lastBatchOffset = offset;
     while (offset < limit) {
-      int found = nextBatch(segment, content, offset);
-      if (found < 0 && next == null) {
+      int batchOffset = nextBatch(segment, content, offset);
+      if (batchOffset < 0 && next == null) {
         break;
       }
-      if (found != offset) {
-        int damagedTo = found < 0 ? limit : Math.min(found, limit);
+      if (batchOffset != offset) {
+        int damagedTo = batchOffset < 0 ? limit : Math.min(batchOffset, limit);
         onDamage.accept(
             "the file ["
                 + segment
@@ -190,18 +190,18 @@ final class LogScan {
         offset = damagedTo;
         continue;
       }
-      last = offset;
+      lastBatchOffset = offset;
       offset = BatchFormat.read(segment, content, offset, index::put);
       // A batch without records ends a segment, so another segment must follow.
-      if (offset == last + BatchFormat.END_BYTES && next == null) {
+      if (offset == lastBatchOffset + BatchFormat.END_BYTES && next == null) {
         onDamage.accept("the file [" + file(directory, segment.number() + 1) + "] is missing");
         break;
       }
     }
     end = offset;
     if (next == null) {
-      int length = Math.min(end, content.limit()) - last;
-      lastBatch = ByteBuffer.allocate(end - last).put(content.slice(last, length)).clear();
+      int length = Math.min(end, content.limit()) - lastBatchOffset;
+      lastBatch = ByteBuffer.allocate(end - lastBatchOffset).put(content.slice(lastBatchOffset, length)).clear();
     }
   }
 
@@ -223,14 +223,14 @@ final class LogScan {
   static void read(Segment segment, BatchFormat.Visitor visitor) throws IOException {
     ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(segment.file()));
     int offset = Segment.HEADER_BYTES;
-    int before;
+    int batchOffset;
     do {
       if (!BatchFormat.isBatch(segment, content, offset)) {
         throw new JournalException.Damaged(
             "the file [" + segment + "] is damaged from byte offset " + offset + " on", null);
       }
-      before = offset;
+      batchOffset = offset;
       offset = BatchFormat.read(segment, content, offset, visitor);
-    } while (offset > before + BatchFormat.END_BYTES);
+    } while (offset > batchOffset + BatchFormat.END_BYTES);
   }
 }

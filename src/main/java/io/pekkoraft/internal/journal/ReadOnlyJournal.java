@@ -136,16 +136,16 @@ public final class ReadOnlyJournal implements AutoCloseable {
 
   /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
   public void read(String persistenceId, Listener listener) {
-    EventPositions events = log.index().find(persistenceId, 1, Long.MAX_VALUE);
-    try (var records = new RecordReader(log.segments())) {
-      long next = events.first();
-      while (next <= events.last()) {
-        if (events.of(next) == EventPositions.MISSING) {
-          long end = events.endOfGap(next);
+    EventPositions positions = log.index().find(persistenceId, 1, Long.MAX_VALUE);
+    try (var reader = new RecordReader(log.segments())) {
+      long next = positions.first();
+      while (next <= positions.last()) {
+        if (positions.of(next) == EventPositions.MISSING) {
+          long end = positions.endOfGap(next);
           listener.damage("the events " + next + " to " + end + " are lost");
           next = end + 1;
         } else {
-          read(records, persistenceId, events, next, listener);
+          read(reader, persistenceId, positions, next, listener);
           next++;
         }
       }
@@ -155,11 +155,11 @@ public final class ReadOnlyJournal implements AutoCloseable {
   }
 
   private static void read(
-      RecordReader records, String id, EventPositions events, long sequenceNr, Listener listener)
+      RecordReader reader, String id, EventPositions positions, long sequenceNr, Listener listener)
       throws IOException {
     try {
-      records
-          .readEvent(id, sequenceNr, events.of(sequenceNr))
+      reader
+          .readEvent(id, sequenceNr, positions.of(sequenceNr))
           .map(StoredEvent::event)
           .ifPresent(
               event -> listener.event(new Event(id, sequenceNr, event.manifest(), event.bytes())));

@@ -64,16 +64,16 @@ final class ReopeningEventStore implements AutoCloseable {
    */
   private synchronized <T> CompletableFuture<T> useWhenOpen(
       Function<EventStore, CompletableFuture<T>> operation) {
-    var started = new AtomicReference<CompletableFuture<T>>();
-    var opened =
+    var operationResult = new AtomicReference<CompletableFuture<T>>();
+    var storeAfterStart =
         reopenIfDue()
             .thenApply(
                 store -> {
-                  started.set(start(operation, store));
+                  operationResult.set(start(operation, store));
                   return store;
                 });
-    current = opened; // The next operation waits until this one has started.
-    return opened.thenCompose(store -> started.get());
+    current = storeAfterStart; // The next operation waits until this one has started.
+    return storeAfterStart.thenCompose(store -> operationResult.get());
   }
 
   private static <T> CompletableFuture<T> start(
@@ -94,17 +94,17 @@ final class ReopeningEventStore implements AutoCloseable {
   }
 
   private EventStore open(boolean first) {
-    var opened = new CompletableFuture<EventStore>();
+    var openedStore = new CompletableFuture<EventStore>();
     var store =
         open.apply(
-            first, failed -> opened.thenAccept(openStore -> onWriteFailed(openStore, failed)));
-    opened.complete(store);
+            first, failure -> openedStore.thenAccept(failingStore -> onWriteFailed(failingStore, failure)));
+    openedStore.complete(store);
     return store;
   }
 
   /** Starts reopening the store. Called on the thread whose write has failed. */
-  private synchronized void onWriteFailed(EventStore store, JournalException.Failed reason) {
-    onError.accept(reason);
+  private synchronized void onWriteFailed(EventStore store, JournalException.Failed failure) {
+    onError.accept(failure);
     if (!closed) {
       lastAttemptNanos = System.nanoTime();
       failedStore = Optional.of(store);
@@ -137,15 +137,15 @@ final class ReopeningEventStore implements AutoCloseable {
 
   @Override
   public void close() {
-    CompletableFuture<EventStore> last;
+    CompletableFuture<EventStore> lastStore;
     synchronized (this) {
       closed = true;
-      last = current;
+      lastStore = current;
       failedStore.ifPresent(
           EventStore::abortReplays); // The reopening may be waiting for these replays.
     }
     try {
-      last.join().close();
+      lastStore.join().close();
     } catch (CompletionException notOpen) {
       // The last attempt to reopen the store failed, so there is nothing to close.
     }
