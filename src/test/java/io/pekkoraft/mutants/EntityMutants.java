@@ -33,9 +33,9 @@ final class EntityMutants {
             Story.ENTITIES,
             edit(
                 "internal/sharding/EntityProcessor.java",
-                "isUnconfirmed |= i > lastCommittedWrite && next.outcome != Outcome.DONE; if"
+                "isUnconfirmed |= i > lastCommittedWrite && command.outcome != Outcome.DONE; if"
                     + " (!isUnconfirmed) {",
-                "if (i < lastCommittedWrite || next.outcome == Outcome.DONE) {")),
+                "if (i < lastCommittedWrite || command.outcome == Outcome.DONE) {")),
         mutant(
             "a command to an entity overtakes earlier ones that another node has not answered",
             COMMAND_ORDER,

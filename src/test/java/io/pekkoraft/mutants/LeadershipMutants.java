@@ -48,7 +48,7 @@ final class LeadershipMutants {
             Story.FAILED_TRANSFER,
             edit(
                 "internal/role/LeadershipTransfer.java",
-                "underWay = Optional.empty(); pendingTransfer.timedOut(limit);",
+                "currentTransfer = Optional.empty(); pendingTransfer.timedOut(limit);",
                 "")),
         mutant(
             "TimeoutNow is sent before the successor has the whole log",

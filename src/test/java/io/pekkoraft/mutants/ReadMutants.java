@@ -64,8 +64,8 @@ final class ReadMutants {
             Story.LEASE,
             edit(
                 "internal/replication/HeartbeatRounds.java",
-                "confirmedRoundStart = began.getValue();",
-                "confirmedRoundStart = began.getValue() + 50_000_000L;")),
+                "confirmedRoundStart = roundStart.getValue();",
+                "confirmedRoundStart = roundStart.getValue() + 50_000_000L;")),
         mutant(
                 "a follower grants a vote while its leader may still hold a lease",
                 "thesis §6.4.1",
@@ -79,6 +79,6 @@ final class ReadMutants {
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",
             Story.LEASE_DURING_TRANSFER,
-            edit("internal/role/LeaderReads.java", "&& !mayTransfer", "")));
+            edit("internal/role/LeaderReads.java", "&& !successorMayTakeOver", "")));
   }
 }

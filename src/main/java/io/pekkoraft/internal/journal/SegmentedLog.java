@@ -163,18 +163,18 @@ final class SegmentedLog implements AutoCloseable {
 
   private void startSegment() throws IOException {
     Segment last = newest.segment();
-    long oldest =
+    long oldestNeeded =
         segments.all().stream()
             .filter(segment -> segment.neededBytes() > 0 || segment == last)
             .findFirst()
             .orElseThrow()
             .number();
     long start = last.start() + newest.end() + BatchFormat.END_BYTES;
-    SegmentWriter next =
-        create(new Segment.Header(last.header().journalId(), last.number() + 1, start, oldest));
-    try (var ended = newest) {
-      newest = next;
-      ended.append(List.of());
+    SegmentWriter nextWriter =
+        create(new Segment.Header(last.header().journalId(), last.number() + 1, start, oldestNeeded));
+    try (var previousWriter = newest) {
+      newest = nextWriter;
+      previousWriter.append(List.of());
     }
     deleteUnneeded();
   }
@@ -185,13 +185,13 @@ final class SegmentedLog implements AutoCloseable {
    */
   private SegmentWriter create(Segment.Header header) throws IOException {
     Path file = LogScan.file(directory, header.number());
-    Path prepared =
+    Path spare =
         spares.isEmpty() ? file.resolveSibling(header.number() + SPARE_SUFFIX) : spares.remove();
     // A recycled file was renamed to a spare. That rename must be durable before the header
     // changes.
     DataDirectory.sync(directory);
-    SegmentWriter.writeHeader(prepared, header);
-    Files.move(prepared, file, StandardCopyOption.ATOMIC_MOVE);
+    SegmentWriter.writeHeader(spare, header);
+    Files.move(spare, file, StandardCopyOption.ATOMIC_MOVE);
     DataDirectory.sync(directory);
     Segment segment = new Segment(file, header);
     segments.add(segment);
@@ -206,14 +206,14 @@ final class SegmentedLog implements AutoCloseable {
       return; // Files are being read. A later call deletes the segments.
     }
     try {
-      long oldest = newest.segment().header().oldestNeeded();
+      long oldestNeeded = newest.segment().header().oldestNeeded();
       for (Segment segment : List.copyOf(segments.all())) {
-        if (segment.number() < oldest) {
+        if (segment.number() < oldestNeeded) {
           segments.remove(segment);
         }
       }
       for (Path file : LogScan.files(directory)) {
-        if (file.compareTo(LogScan.file(directory, oldest)) < 0) {
+        if (file.compareTo(LogScan.file(directory, oldestNeeded)) < 0) {
           deleteOrRecycle(file);
         }
       }

@@ -184,12 +184,12 @@ public final class EntryBatch implements Iterable<LogEntry> {
       return EMPTY;
     }
     var start = starts[from];
-    var sliced = new int[to - from];
+    var sliceStarts = new int[to - from];
     for (var i = from; i < to; i++) {
-      sliced[i - from] = starts[i] - start;
+      sliceStarts[i - from] = starts[i] - start;
     }
     var bytes = new Bytes(packed.array(), packed.offset() + start, end(to - 1) - start);
-    return new EntryBatch(bytes, sliced, kinds);
+    return new EntryBatch(bytes, sliceStarts, kinds);
   }
 
   /**

@@ -179,23 +179,23 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
       packAll(maxBytes);
     }
     var batches = new ArrayList<EntryBatch>();
-    var free = maxBytes;
+    var freeBytes = maxBytes;
     var next = from;
     while (next < to) {
       var part = partAt(next);
       var first = next - part.start;
-      var wanted = Math.min(to, part.end()) - part.start;
-      var end = part.batch.endOfSlice(first, wanted, free);
+      var wantedEnd = Math.min(to, part.end()) - part.start;
+      var end = part.batch.endOfSlice(first, wantedEnd, freeBytes);
       if (end == first && batches.isEmpty()) {
         end++;
       }
       if (end > first) {
         batches.add(part.batch.slice(first, end));
       }
-      if (end < wanted) {
+      if (end < wantedEnd) {
         break;
       }
-      free = Math.max(0, free - batches.get(batches.size() - 1).packed().size());
+      freeBytes = Math.max(0, freeBytes - batches.get(batches.size() - 1).packed().size());
       next = part.start + end;
     }
     return EntryBatch.concat(batches);

@@ -104,11 +104,11 @@ public final class ConfigurationFormat {
       throw new IllegalArgumentException(
           "The snapshot's configuration is truncated: it has only " + encoded.size() + " bytes.");
     }
-    var found = GroupId.of(encoded.buffer().getLong());
-    if (!found.equals(group)) {
+    var snapshotGroup = GroupId.of(encoded.buffer().getLong());
+    if (!snapshotGroup.equals(group)) {
       throw new IllegalArgumentException(
           "The snapshot belongs to group "
-              + found
+              + snapshotGroup
               + ", but this peer belongs to group "
               + group
               + ".");

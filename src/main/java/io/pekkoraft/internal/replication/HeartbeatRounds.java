@@ -90,8 +90,8 @@ public final class HeartbeatRounds {
    * @return whether {@code round} is newer than all rounds that the follower has answered before
    */
   public boolean answered(PeerId follower, long round) {
-    var known = answered.getOrDefault(follower, 0L);
-    var isNewer = Math.min(round, last) > known;
+    var previousRound = answered.getOrDefault(follower, 0L);
+    var isNewer = Math.min(round, last) > previousRound;
     if (isNewer) {
       answered.put(follower, Math.min(round, last));
       if (round >= lastToAll) {
@@ -126,10 +126,10 @@ public final class HeartbeatRounds {
 
   private void confirm(long round) {
     confirmed = round;
-    var began = startTimes.floorEntry(round);
-    if (began != null) {
-      confirmedRoundStart = began.getValue();
-      startTimes.headMap(began.getKey()).clear();
+    var roundStart = startTimes.floorEntry(round);
+    if (roundStart != null) {
+      confirmedRoundStart = roundStart.getValue();
+      startTimes.headMap(roundStart.getKey()).clear();
     }
   }
 

@@ -102,27 +102,27 @@ final class ApplyLoop {
     if (peer.applyRetry().isWaiting()) {
       return false;
     }
-    var began = peer.nanoTime();
+    var startNanos = peer.nanoTime();
     var limitNanos = peer.settings().heartbeatInterval().toNanos() / 2;
-    var more =
+    var hasMore =
         applier.applyCommitted(
             state.log(),
             appliedCount ->
                 appliedCount < peer.settings().maxApplyBatch()
-                    && peer.nanoTime() - began < limitNanos,
+                    && peer.nanoTime() - startNanos < limitNanos,
             (index, entry, outcome) -> {
               peer.snapshots().applied(entry);
               peer.consistencyCheck().applied(index, entry);
               listener.applied(index, entry, outcome);
             });
-    if (more && !continueRequested) {
+    if (hasMore && !continueRequested) {
       continueRequested = true;
       peer.context().getSelf().tell(CONTINUE);
     }
-    var failed = peer.applyRetry().recordResult();
+    var hasFailed = peer.applyRetry().recordResult();
     peer.snapshots().takeIfDue();
     reportUnavailableParts();
-    return failed;
+    return hasFailed;
   }
 
   /** Applies further entries after the peer has handled the messages that arrived meanwhile. */

@@ -40,8 +40,8 @@ final class ConsistencyCheck {
 
   private void digest(LogIndex index, long maxBytes) {
     try {
-      var frozen = peer.applyLoop().frozenState();
-      peer.snapshots().workers().writer().tell(new SnapshotWriter.Digest(index, frozen, maxBytes));
+      var frozenState = peer.applyLoop().frozenState();
+      peer.snapshots().workers().writer().tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
       digesting = true;
     } catch (RuntimeException e) {
       peer.peerEventLog()

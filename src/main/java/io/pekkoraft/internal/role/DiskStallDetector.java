@@ -58,13 +58,13 @@ final class DiskStallDetector {
    */
   boolean check() {
     isTimerRunning = false;
-    var late = Math.min(clock.timerFired().toNanos(), timeoutNanos);
+    var timerDelayNanos = Math.min(clock.timerFired().toNanos(), timeoutNanos);
     if (!peer.store().isWriting() || isStalled) {
       return false;
     }
-    var left = Math.max(timeoutNanos - writingFor().toNanos(), late);
-    if (left > 0) {
-      scheduleCheck(left);
+    var remainingNanos = Math.max(timeoutNanos - writingFor().toNanos(), timerDelayNanos);
+    if (remainingNanos > 0) {
+      scheduleCheck(remainingNanos);
       return false;
     }
     isStalled = true;

@@ -163,7 +163,7 @@ final class ElectionTimer {
     if (!running) {
       return false; // The timer was cancelled after its message had been sent.
     }
-    var late = clock.timerFired();
+    var timerDelay = clock.timerFired();
     var left = deadline - clock.now();
     if (left > 0) {
       schedule(Duration.ofNanos(left));
@@ -171,10 +171,10 @@ final class ElectionTimer {
     }
     if (!recheckingMailbox) {
       recheckingMailbox = true;
-      if (late.isZero()) {
+      if (timerDelay.isZero()) {
         self.tell(TIMEOUT);
       } else {
-        var wait = Math.min(late.toNanos(), timeout.get().min().toNanos());
+        var wait = Math.min(timerDelay.toNanos(), timeout.get().min().toNanos());
         deadline = clock.now() + wait;
         schedule(Duration.ofNanos(wait));
       }

@@ -216,9 +216,9 @@ final class Follower extends Role {
     // leader's node may have answered again meanwhile.
     var hasEnded = report.hasEnded() && !quiescence.hasSameUid(report.peer());
     if (hasEnded && !peer.leasePromise().isValid()) {
-      var leaderless = become.toFollowerWithoutLeader();
+      var nextRole = become.toFollowerWithoutLeader();
       scheduleStaggeredElection(report.peer(), peer.settings().electionTimeout());
-      return leaderless;
+      return nextRole;
     }
     if (hasEnded) {
       peer.timers().startSingleTimer(report, report, peer.leasePromise().left());

@@ -77,9 +77,9 @@ final class ForeignGroupDetector {
   SortedMap<PeerId, GroupId> recent() {
     var recent = new TreeMap<PeerId, GroupId>();
     foreignPeers.forEach(
-        (from, last) -> {
-          if (isRecent(last.heardAt())) {
-            recent.put(from, last.group());
+        (from, foreign) -> {
+          if (isRecent(foreign.heardAt())) {
+            recent.put(from, foreign.group());
           }
         });
     return Collections.unmodifiableSortedMap(recent);

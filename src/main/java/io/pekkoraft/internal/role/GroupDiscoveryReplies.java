@@ -44,9 +44,9 @@ final class GroupDiscoveryReplies {
 
   /** Whether both the initial and the current configuration name the sender's incarnation. */
   private boolean isFromFounderThatIsStillMember(DiscoverGroup request) {
-    var reported = Optional.of(request.incarnation());
-    return state.identity().initialConfiguration().incarnationOf(request.from()).equals(reported)
-        && state.configuration().incarnationOf(request.from()).equals(reported);
+    var senderIncarnation = Optional.of(request.incarnation());
+    return state.identity().initialConfiguration().incarnationOf(request.from()).equals(senderIncarnation)
+        && state.configuration().incarnationOf(request.from()).equals(senderIncarnation);
   }
 
   private void replyMismatch(DiscoverGroup request, LogIndex version) {

@@ -94,7 +94,7 @@ final class GroupFormation {
    */
   private int discoveryRounds;
 
-  private Optional<RaftEvent.GroupNotJoined> reported = Optional.empty();
+  private Optional<RaftEvent.GroupNotJoined> lastReport = Optional.empty();
 
   /**
    * @param recovered the identity in the journal; empty if the journal is empty
@@ -222,11 +222,11 @@ final class GroupFormation {
    * while another founder still had a disk with the group's data.
    */
   private void foundIfAllAreEmpty() {
-    var discovered = discoveredFounders();
+    var discoveredFounders = discoveredFounders();
     if (isFirstFounder()
         && awaitedFounders().stream()
             .map(discoveryRequests::get)
-            .allMatch(request -> request != null && request.founders().equals(discovered))) {
+            .allMatch(request -> request != null && request.founders().equals(discoveredFounders))) {
       write(List.of(foundGroup()));
     }
   }
@@ -282,11 +282,11 @@ final class GroupFormation {
    * founded the group. The message is then ignored, because the sender may found another group.
    */
   private boolean hasSenderLostItsDisk(GroupDiscovered groupDiscovered) {
-    var founder = discoveryRequests.get(groupDiscovered.from());
-    return founder != null
+    var request = discoveryRequests.get(groupDiscovered.from());
+    return request != null
         && !groupDiscovered
             .initialConfiguration()
-            .allows(groupDiscovered.from(), founder.incarnation());
+            .allows(groupDiscovered.from(), request.incarnation());
   }
 
   /** Handles a message of a peer that belongs to a group. */
@@ -329,19 +329,19 @@ final class GroupFormation {
 
   private void reportProblem() {
     var problem = problem();
-    var waiting = setup.settings().electionTimeout().max().multipliedBy(discoveryRounds);
+    var waitingTime = setup.settings().electionTimeout().max().multipliedBy(discoveryRounds);
     var isWarning =
-        !problem.equals(missingFoundersText()) || waiting.compareTo(STARTUP_GRACE_PERIOD) > 0;
+        !problem.equals(missingFoundersText()) || waitingTime.compareTo(STARTUP_GRACE_PERIOD) > 0;
     var event = new RaftEvent.GroupNotJoined(setup.group(), setup.id(), problem, isWarning);
-    if (!reported.equals(Optional.of(event))) {
-      reported = Optional.of(event);
+    if (!lastReport.equals(Optional.of(event))) {
+      lastReport = Optional.of(event);
       peerEventLog.publish(event);
     }
   }
 
   private void sendDiscovery(PeerId to) {
-    var heard = Optional.ofNullable(discoveryRequests.get(to)).map(DiscoverGroup::incarnation);
-    var discoverGroup = new DiscoverGroup(setup.id(), incarnation, discoveredFounders(), heard);
+    var receiverIncarnation = Optional.ofNullable(discoveryRequests.get(to)).map(DiscoverGroup::incarnation);
+    var discoverGroup = new DiscoverGroup(setup.id(), incarnation, discoveredFounders(), receiverIncarnation);
     network().send(to, new Envelope(GroupId.NONE, discoverGroup));
   }
 

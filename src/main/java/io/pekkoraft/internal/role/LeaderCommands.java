@@ -94,13 +94,13 @@ final class LeaderCommands {
 
   /** The error for requests while this leader cannot apply a committed entry. */
   Overloaded cannotApply() {
-    var failed = peer.applyRetry().failedEntry().orElseThrow();
+    var failedEntry = peer.applyRetry().failedEntry().orElseThrow();
     return new Overloaded(
         state.id()
             + " leads, but can't apply the entry at index "
-            + failed.index()
+            + failedEntry.index()
             + ". Try again when it can, or when an operator has skipped the entry. The cause is: "
-            + failed.reason());
+            + failedEntry.reason());
   }
 
   /**
@@ -108,15 +108,15 @@ final class LeaderCommands {
    * apply a committed entry.
    */
   void applyFailed() {
-    var failed = peer.applyRetry().failedEntry().orElseThrow();
+    var failedEntry = peer.applyRetry().failedEntry().orElseThrow();
     pending.abandon(
         new OutcomeUnknown(
             state.id()
                 + " can't apply the entry at index "
-                + failed.index()
+                + failedEntry.index()
                 + ", so the result of the command is unknown. The command may take effect, unless"
                 + " it is that entry and an operator skips it. The cause is: "
-                + failed.reason()));
+                + failedEntry.reason()));
   }
 
   /** Appends an entry that makes all peers skip the command that cannot be applied. */
@@ -124,12 +124,12 @@ final class LeaderCommands {
     var index = request.index();
     try {
       requireSkippable(index);
-      var at = replicator.append(LogEntry.skip(term, index));
+      var skipIndex = replicator.append(LogEntry.skip(term, index));
       pending.add(
-          at,
+          skipIndex,
           0,
           request.replyTo(),
-          (applied, outcome) -> StatusReply.success(new LogPosition(term, applied)));
+          (appliedIndex, outcome) -> StatusReply.success(new LogPosition(term, appliedIndex)));
     } catch (ChangeRefused refusal) {
       request.replyTo().tell(StatusReply.error(refusal));
     }
@@ -141,14 +141,14 @@ final class LeaderCommands {
    * client may already have received its result.
    */
   private void requireSkippable(LogIndex index) {
-    var failure = peer.applyRetry().failedEntry();
-    if (!failure.map(FailedEntry::index).equals(Optional.of(index))) {
+    var failedEntry = peer.applyRetry().failedEntry();
+    if (!failedEntry.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
           ChangeRefused.Reason.STALE,
           state.id()
               + " leads and "
-              + failure
-                  .map(failed -> "can't apply the entry at index " + failed.index())
+              + failedEntry
+                  .map(entry -> "can't apply the entry at index " + entry.index())
                   .orElse("is not blocked by an entry")
               + ". Only an entry that the leader can't apply can be skipped, not the one at index "
               + index
@@ -183,11 +183,11 @@ final class LeaderCommands {
    * the leader has not. Commands therefore complete while unwritten entries accumulate.
    */
   private void requireDiskToKeepUp() {
-    var staged = peer.store().stagedBytes();
+    var stagedBytes = peer.store().stagedBytes();
     var max = peer.settings().proposals().maxPendingBytes();
-    if (staged > max) {
+    if (stagedBytes > max) {
       throw new Overloaded(
-          staged
+          stagedBytes
               + " bytes wait for the disk of the leader, "
               + state.id()
               + "; pekko-raft.proposals.max-pending-size allows "

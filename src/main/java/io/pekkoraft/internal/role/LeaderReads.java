@@ -65,10 +65,10 @@ final class LeaderReads {
   /**
    * Whether a read with this consistency can be answered at once from the current state.
    *
-   * @param mayTransfer whether another peer may take over through a leadership transfer. The lease
+   * @param successorMayTakeOver whether another peer may take over through a leadership transfer. The lease
    *     is then not safe, because followers vote in a transfer despite their lease promise
    */
-  boolean isFreshEnough(ReadConsistency consistency, boolean mayTransfer) {
+  boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
     var applied = peer.applier().lastApplied();
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return applied.isAtLeast(atLeast.index());
@@ -82,7 +82,7 @@ final class LeaderReads {
     }
     return consistency instanceof ReadConsistency.Lease
         && hasAppliedAllCommitted
-        && !mayTransfer
+        && !successorMayTakeOver
         && peer.settings().reads().lease()
         && lease.isValidAfter(peer.nanoTime() - confirmedRoundStart);
   }

@@ -68,8 +68,8 @@ final class LeaderSessions {
     if (request instanceof ProposeOnce<?> once) {
       return new SessionEntry.Command(once.number(), timestamp(), commands.encode(once.command()));
     }
-    if (request instanceof KeepAlive alive) {
-      return new SessionEntry.KeepAlive(alive.session(), alive.lowestUnanswered(), timestamp());
+    if (request instanceof KeepAlive keepAlive) {
+      return new SessionEntry.KeepAlive(keepAlive.session(), keepAlive.lowestUnanswered(), timestamp());
     }
     if (request instanceof CloseSession close) {
       return new SessionEntry.Close(close.session(), timestamp());

@@ -160,9 +160,9 @@ final class LeaderSnapshots {
    * lost. Called with each regular heartbeat.
    */
   void tick() {
-    var again = List.copyOf(toRestart);
+    var followers = List.copyOf(toRestart);
     toRestart.clear();
-    again.forEach(this::begin);
+    followers.forEach(this::begin);
     senders.forEach(
         (follower, sender) -> {
           // Resend nothing while chunks of this transfer are still being read from disk, because
@@ -176,9 +176,9 @@ final class LeaderSnapshots {
 
   void end(PeerId follower) {
     toRestart.remove(follower);
-    var ended = senders.remove(follower);
-    if (ended != null) {
-      pendingReads.remove(ended.transfer());
+    var sender = senders.remove(follower);
+    if (sender != null) {
+      pendingReads.remove(sender.transfer());
       peer.snapshots().keepOnly(beingSent());
     }
   }

@@ -25,7 +25,7 @@ final class LeadershipTransfer {
   private final Peer peer;
   private final PeerState state;
   private final Replicator replicator;
-  private Optional<PendingTransfer> underWay = Optional.empty();
+  private Optional<PendingTransfer> currentTransfer = Optional.empty();
 
   /**
    * Whether this leader has sent {@code TimeoutNow} in any transfer. The receiver may still win an
@@ -40,7 +40,7 @@ final class LeadershipTransfer {
   }
 
   boolean isUnderWay() {
-    return underWay.isPresent();
+    return currentTransfer.isPresent();
   }
 
   /**
@@ -53,17 +53,17 @@ final class LeadershipTransfer {
 
   /** The successor while a transfer is under way. */
   Optional<PeerId> successor() {
-    return underWay.map(PendingTransfer::to);
+    return currentTransfer.map(PendingTransfer::to);
   }
 
   void request(TransferLeadership request) {
     try {
-      if (underWay.isPresent()) {
+      if (currentTransfer.isPresent()) {
         throw new ChangeRefused(
             ChangeRefused.Reason.IN_PROGRESS,
             state.id()
                 + " is already transferring leadership to "
-                + underWay.get().to()
+                + currentTransfer.get().to()
                 + ". Try again shortly.");
       }
       var to = request.to().or(() -> bestSuccessor(PeerId.setOf())).orElseThrow(this::noSuccessor);
@@ -79,7 +79,7 @@ final class LeadershipTransfer {
                 + state.configuration().voters()
                 + ".");
       } else {
-        begin(to, Cause.REQUESTED).whenEnded(ended -> reply(request, ended));
+        begin(to, Cause.REQUESTED).whenEnded(result -> reply(request, result));
         transferIfReady();
       }
     } catch (RaftException refusal) {
@@ -91,17 +91,17 @@ final class LeadershipTransfer {
    * Replies at once if the transfer has ended with an error. Otherwise the reply waits for the
    * result of the successor's election.
    */
-  private void reply(TransferLeadership request, StatusReply<PeerId> ended) {
-    if (ended.isSuccess()) {
-      peer.transferReply().awaitElection(ended.getValue(), request.replyTo());
+  private void reply(TransferLeadership request, StatusReply<PeerId> result) {
+    if (result.isSuccess()) {
+      peer.transferReply().awaitElection(result.getValue(), request.replyTo());
     } else {
-      request.replyTo().tell(ended);
+      request.replyTo().tell(result);
     }
   }
 
   private PendingTransfer begin(PeerId to, Cause cause) {
     var pendingTransfer = new PendingTransfer(to, peer.clock().now());
-    underWay = Optional.of(pendingTransfer);
+    currentTransfer = Optional.of(pendingTransfer);
     peer.publish(new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
     replicator.endBatch();
     return pendingTransfer;
@@ -116,11 +116,11 @@ final class LeadershipTransfer {
    * once if there is no successor.
    */
   void prepareToStop(PrepareToStop request) {
-    if (underWay.isEmpty()) {
+    if (currentTransfer.isEmpty()) {
       bestSuccessor(request.leaving()).ifPresent(to -> begin(to, Cause.STOPPING));
     }
-    underWay.ifPresentOrElse(
-        pendingTransfer -> pendingTransfer.whenEnded(ended -> request.replyTo().tell(Done.done())),
+    currentTransfer.ifPresentOrElse(
+        pendingTransfer -> pendingTransfer.whenEnded(result -> request.replyTo().tell(Done.done())),
         () -> request.replyTo().tell(Done.done()));
     transferIfReady();
   }
@@ -131,7 +131,7 @@ final class LeadershipTransfer {
    * @param to the successor; empty for the best one
    */
   void start(Optional<PeerId> to, Cause cause) {
-    if (underWay.isEmpty()) {
+    if (currentTransfer.isEmpty()) {
       to.or(() -> bestSuccessor(PeerId.setOf())).ifPresent(successor -> begin(successor, cause));
       transferIfReady();
     }
@@ -149,7 +149,7 @@ final class LeadershipTransfer {
    * entry does not wait for that, because its clients have already received an error.
    */
   void transferIfReady() {
-    underWay
+    currentTransfer
         .filter(pendingTransfer -> !pendingTransfer.isTimeoutNowSent())
         .filter(this::isReady)
         .ifPresent(
@@ -183,11 +183,11 @@ final class LeadershipTransfer {
   /** Ends a transfer that has taken longer than an election timeout. */
   void giveUpIfTimedOut() {
     var limit = peer.electionTimeout().max();
-    underWay
+    currentTransfer
         .filter(pendingTransfer -> peer.clock().now() - pendingTransfer.began() > limit.toNanos())
         .ifPresent(
             pendingTransfer -> {
-              underWay = Optional.empty();
+              currentTransfer = Optional.empty();
               pendingTransfer.timedOut(limit);
               publishEnded(pendingTransfer, Outcome.TIMED_OUT);
             });
@@ -198,12 +198,12 @@ final class LeadershipTransfer {
    * transfer is not reported as completed when this leader steps down.
    */
   void quorumLost() {
-    underWay.ifPresent(PendingTransfer::quorumLost);
+    currentTransfer.ifPresent(PendingTransfer::quorumLost);
   }
 
   /** Ends the transfer, because this peer no longer leads. */
   void abandon() {
-    underWay.ifPresent(
+    currentTransfer.ifPresent(
         pendingTransfer -> {
           pendingTransfer.leaderSteppedDown();
           publishEnded(
@@ -241,8 +241,8 @@ final class LeadershipTransfer {
       return began;
     }
 
-    void whenEnded(Consumer<StatusReply<PeerId>> ended) {
-      waiting.add(ended);
+    void whenEnded(Consumer<StatusReply<PeerId>> callback) {
+      waiting.add(callback);
     }
 
     boolean isTimeoutNowSent() {
@@ -290,8 +290,8 @@ final class LeadershipTransfer {
                           + " transfer.")));
     }
 
-    private void end(StatusReply<PeerId> outcome) {
-      waiting.forEach(ended -> ended.accept(outcome));
+    private void end(StatusReply<PeerId> result) {
+      waiting.forEach(callback -> callback.accept(result));
     }
   }
 }

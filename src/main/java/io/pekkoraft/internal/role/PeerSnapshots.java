@@ -115,7 +115,7 @@ final class PeerSnapshots {
 
   private boolean hasRetryDelayPassed() {
     var retryAfter = peer.settings().snapshots().retryAfter().toNanos();
-    return failedAt.map(failed -> peer.nanoTime() - failed >= retryAfter).orElse(true);
+    return failedAt.map(at -> peer.nanoTime() - at >= retryAfter).orElse(true);
   }
 
   private void take() {

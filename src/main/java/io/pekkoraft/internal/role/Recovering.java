@@ -123,7 +123,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  private Behavior<RaftMessage> onRetryDiscovery(SelfMessage.RetryDiscovery again) {
+  private Behavior<RaftMessage> onRetryDiscovery(SelfMessage.RetryDiscovery retry) {
     formation.ifPresent(GroupFormation::retryDiscovery);
     return this;
   }

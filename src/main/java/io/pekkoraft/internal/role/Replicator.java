@@ -430,8 +430,8 @@ final class Replicator {
 
   private boolean isResponsive(PeerId follower) {
     var heartbeats = peer.settings().snapshots().transferLimits().resendAfterHeartbeats();
-    var atMost = peer.settings().heartbeatInterval().multipliedBy(heartbeats);
-    return peer.clock().now() - lastHeardAt.get(follower) <= atMost.toNanos();
+    var maxSilence = peer.settings().heartbeatInterval().multipliedBy(heartbeats);
+    return peer.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
   }
 
   private void answered(PeerId follower, long round) {
@@ -486,10 +486,10 @@ final class Replicator {
    */
   SortedMap<PeerId, Duration> silentFor(long since) {
     var now = peer.clock().now();
-    var silent = new TreeMap<PeerId, Duration>();
+    var silenceByFollower = new TreeMap<PeerId, Duration>();
     lastHeardAt.forEach(
-        (follower, at) -> silent.put(follower, Duration.ofNanos(now - Math.max(at, since))));
-    return silent;
+        (follower, at) -> silenceByFollower.put(follower, Duration.ofNanos(now - Math.max(at, since))));
+    return silenceByFollower;
   }
 
   /** The voters that have not answered for at least {@code silence}. */

@@ -130,10 +130,10 @@ final class RoleTransitions {
   /** Becomes leader after a quorum has voted for this peer (§5.2). */
   Role toLeader() {
     peer.electionTimer().cancel();
-    var took = peer.nanoTime() - campaignStartedAt;
-    peer.metrics().electionWon(took);
+    var electionNanos = peer.nanoTime() - campaignStartedAt;
+    peer.metrics().electionWon(electionNanos);
     // The duration of the election shows how fast the other voters answer.
-    peer.leaderContact().recordDelay(took);
+    peer.leaderContact().recordDelay(electionNanos);
     return enter(new Leader(peer, this), EnumSet.of(RaftStatus.Role.CANDIDATE)).begin();
   }
 
@@ -154,11 +154,11 @@ final class RoleTransitions {
   /** Publishes the role, the term and the leader if one of them has changed. */
   void publishRole() {
     var leader = current.leader();
-    var now =
+    var event =
         new RaftEvent.RoleChanged(state.group(), state.id(), current.name(), state.term(), leader);
-    if (!published.equals(Optional.of(now))) {
-      published = Optional.of(now);
-      peer.publish(now);
+    if (!published.equals(Optional.of(event))) {
+      published = Optional.of(event);
+      peer.publish(event);
     }
     leader.ifPresentOrElse(this::leaderFound, this::leaderLost);
   }
@@ -176,9 +176,9 @@ final class RoleTransitions {
     peer.transferReply().leaderFound(leader);
     quorumLostAt.ifPresent(
         since -> {
-          var after = Duration.ofNanos(peer.nanoTime() - since);
+          var timeWithoutQuorum = Duration.ofNanos(peer.nanoTime() - since);
           peer.publish(
-              new RaftEvent.QuorumRegained(state.group(), state.id(), state.term(), leader, after));
+              new RaftEvent.QuorumRegained(state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
         });
     quorumLostAt = Optional.empty();
     leaderlessSince = Optional.empty();

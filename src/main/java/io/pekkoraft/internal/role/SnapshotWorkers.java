@@ -23,7 +23,7 @@ record SnapshotWorkers(
     var cancellationFlag = new CancellationFlag();
     var self = context.getSelf();
     var store = setup.environment().snapshots();
-    var blocking = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
+    var dispatcher = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
     @SuppressWarnings("unchecked") // The format is the state machine's own.
     var format = (SnapshotFormat<Object>) setup.format();
     var peerName = setup.group() + "/" + setup.id();
@@ -31,9 +31,9 @@ record SnapshotWorkers(
         context.spawn(
             SnapshotWriter.create(peerName, store, format, cancellationFlag, self.narrow()),
             "snapshot-writer",
-            blocking);
+            dispatcher);
     var reader =
-        context.spawn(SnapshotReader.create(store, self.narrow()), "snapshot-reader", blocking);
+        context.spawn(SnapshotReader.create(store, self.narrow()), "snapshot-reader", dispatcher);
     context.watch(writer);
     context.watch(reader);
     return new SnapshotWorkers(writer, reader, cancellationFlag);

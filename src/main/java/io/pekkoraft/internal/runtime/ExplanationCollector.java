@@ -76,12 +76,12 @@ public final class ExplanationCollector {
   }
 
   private CompletionStage<Explanation> explain(PeerId peer, Map<PeerId, String> failures) {
-    var asked = PeerRegistry.get(system).<Explanation>ask(group, peer, Explain::new, timeout);
-    if (asked.isEmpty()) {
+    var reply = PeerRegistry.get(system).<Explanation>ask(group, peer, Explain::new, timeout);
+    if (reply.isEmpty()) {
       var reason = Optional.ofNullable(failures.get(peer));
       return CompletableFuture.completedStage(withoutReply(peer, new Diagnostic.Down(reason)));
     }
-    return asked
+    return reply
         .get()
         .exceptionally(noReply -> withoutReply(peer, new Diagnostic.Unresponsive(timeout)));
   }

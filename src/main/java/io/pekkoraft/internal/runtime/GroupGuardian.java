@@ -163,9 +163,9 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   private Behavior<Message> onPeerStopped(PeerId peer) {
-    var waiting = stopping.remove(peer);
-    if (waiting != null) {
-      waiting.forEach(Runnable::run);
+    var actions = stopping.remove(peer);
+    if (actions != null) {
+      actions.forEach(Runnable::run);
     }
     return this;
   }
@@ -185,11 +185,11 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   private Behavior<Message> spawn(PeerId peer) {
-    var initial = founders.contains(peer) ? founders : Configuration.NONE;
+    var initialConfiguration = founders.contains(peer) ? founders : Configuration.NONE;
     var ref =
         getContext()
             .spawn(
-                PeerFactory.create(group, peer, initial, machineFactory, settings),
+                PeerFactory.create(group, peer, initialConfiguration, machineFactory, settings),
                 peer + "-" + ++spawnCount,
                 DispatcherSelector.fromConfig(settings.dispatcherId()));
     getContext().watch(ref);
@@ -258,11 +258,11 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
    * long as the maximum backoff.
    */
   private Duration countFailureAndComputeBackoff(PeerId peer) {
-    var bounds = settings.restartBackoff();
+    var backoff = settings.restartBackoff();
     var before = restarts.get(peer);
-    var isStable = System.nanoTime() - before.startedNanos() > bounds.max().toNanos();
+    var isStable = System.nanoTime() - before.startedNanos() > backoff.max().toNanos();
     var consecutiveFailures = isStable ? 0 : before.failures();
     restarts.put(peer, new Restarts(consecutiveFailures + 1, before.startedNanos()));
-    return bounds.after(consecutiveFailures);
+    return backoff.after(consecutiveFailures);
   }
 }

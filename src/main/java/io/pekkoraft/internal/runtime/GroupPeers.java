@@ -119,7 +119,7 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
   public CompletionStage<Optional<RaftStatus>> status(PeerId peer, Duration timeout) {
     return PeerRegistry.get(system)
         .<RaftStatus>ask(group, peer, GetStatus::new, timeout)
-        .map(asked -> asked.thenApply(Optional::of).exceptionally(noReply -> Optional.empty()))
+        .map(reply -> reply.thenApply(Optional::of).exceptionally(noReply -> Optional.empty()))
         .orElse(CompletableFuture.completedFuture(Optional.empty()));
   }
 

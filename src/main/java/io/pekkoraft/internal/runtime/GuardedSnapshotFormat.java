@@ -30,23 +30,23 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
     var format =
         new GuardedSnapshotFormat<>(
             ApplicationCode.call(() -> machine.snapshotFormat(serialization)));
-    var empty = format.freeze(ApplicationCode.call(machine::emptyState));
+    var emptyState = format.freeze(ApplicationCode.call(machine::emptyState));
     var written = new ByteArrayOutputStream();
     try {
-      format.write(empty, written);
+      format.write(emptyState, written);
     } catch (IOException | RuntimeException e) {
       throw new IllegalArgumentException(
           "A snapshot of the state can't be written ("
               + describe(e)
               + "). Make "
-              + empty.getClass().getName()
+              + emptyState.getClass().getName()
               + " a record that implements CborSerializable, bind a serializer to it, or let"
               + " StateMachine.snapshotFormat return a format that can write it.",
           e);
     } finally {
-      format.release(empty);
+      format.release(emptyState);
     }
-    logIfUnreadable(system, format, empty, written.toByteArray());
+    logIfUnreadable(system, format, emptyState, written.toByteArray());
     return format;
   }
 
@@ -55,7 +55,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
    * discards log entries for a snapshot that it cannot read back.
    */
   private static <S> void logIfUnreadable(
-      ActorSystem<?> system, SnapshotFormat<S> format, S empty, byte[] written) {
+      ActorSystem<?> system, SnapshotFormat<S> format, S emptyState, byte[] written) {
     try {
       format.verify(new ByteArrayInputStream(written));
     } catch (IOException | RuntimeException e) {
@@ -67,7 +67,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
                   + " pekko-raft.snapshots.max-log-size. Make sure that the state's serializer can"
                   + " read the state and everything that it contains, or override"
                   + " StateMachine.snapshotFormat. Cause: {}",
-              empty.getClass().getName(),
+              emptyState.getClass().getName(),
               describe(e));
     }
   }

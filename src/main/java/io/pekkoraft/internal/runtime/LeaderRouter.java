@@ -224,8 +224,8 @@ public final class LeaderRouter {
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var timeout = hasKnownLeader ? requestTimeout : requestTimeout.plus(startTimeLeft());
     var call = new Call<>(target, retry, request, timeout, callback);
-    var known = leader;
-    if (target == Target.ANY_PEER || known.isEmpty() || !call.trySend(known.get(), executor)) {
+    var knownLeader = leader;
+    if (target == Target.ANY_PEER || knownLeader.isEmpty() || !call.trySend(knownLeader.get(), executor)) {
       update(() -> retrier.add(call.pending()));
     }
   }

@@ -34,7 +34,7 @@ public final class SessionTable {
   private long replyBytes;
 
   /** The command for which {@link #decide} returned {@code APPLY}; null if there is none. */
-  private SerialNumber applying;
+  private SerialNumber applyingNumber;
 
   private Session applyingSession;
 
@@ -101,7 +101,7 @@ public final class SessionTable {
     if (number.sequence() - replies.lowest() >= limits.maxInFlight()) {
       return SessionDecision.TOO_FAR_AHEAD;
     }
-    applying = number;
+    applyingNumber = number;
     applyingSession = session;
     return SessionDecision.APPLY;
   }
@@ -114,7 +114,7 @@ public final class SessionTable {
    * @throws IllegalStateException when {@code number} is not the command that is being applied
    */
   public void applied(SerialNumber number, Bytes reply) {
-    if (!number.equals(applying)) {
+    if (!number.equals(applyingNumber)) {
       throw new IllegalStateException(
           "Can't store the reply to command " + number + ", because it is not being applied.");
     }
@@ -126,7 +126,7 @@ public final class SessionTable {
       // other sessions, and then this one as well.
       remove(applyingSession);
     }
-    applying = null;
+    applyingNumber = null;
     applyingSession = null;
     expireExcess();
   }
@@ -135,7 +135,7 @@ public final class SessionTable {
    * Records that the command for which {@link #decide} returned {@code APPLY} could not be applied.
    */
   public void notApplied() {
-    applying = null;
+    applyingNumber = null;
     applyingSession = null;
   }
 
@@ -239,9 +239,9 @@ public final class SessionTable {
   }
 
   private void requireNotApplying() {
-    if (applying != null) {
+    if (applyingNumber != null) {
       throw new IllegalStateException(
-          "Command " + applying + " is being applied. Call applied() or notApplied() first.");
+          "Command " + applyingNumber + " is being applied. Call applied() or notApplied() first.");
     }
   }
 

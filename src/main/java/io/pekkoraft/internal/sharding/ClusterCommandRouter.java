@@ -101,12 +101,12 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
 
   private static Optional<CompletionStage<StatusReply<PeerId>>> notSerializable(
       String problem, RuntimeException cause, String advice) {
-    var refused =
+    var refusal =
         new CommandRefused(
             CommandRefused.Reason.NOT_SERIALIZABLE,
             problem + " (" + cause.getMessage() + "). " + advice,
             cause);
-    return Optional.of(CompletableFuture.completedStage(StatusReply.error(refused)));
+    return Optional.of(CompletableFuture.completedStage(StatusReply.error(refusal)));
   }
 
   @Override

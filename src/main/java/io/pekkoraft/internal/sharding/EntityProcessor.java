@@ -324,9 +324,9 @@ final class EntityProcessor<Command, Event, State> {
 
   private void onLoadFailed(Throwable reason) {
     phase = Phase.UNLOADED;
-    var all = new ArrayList<>(waiting);
+    var deliveries = new ArrayList<>(waiting);
     waiting.clear();
-    for (var delivery : all) {
+    for (var delivery : deliveries) {
       if (mayWait(delivery, reason)) {
         waiting.addLast(delivery);
       } else {
@@ -376,14 +376,14 @@ final class EntityProcessor<Command, Event, State> {
    * committed.
    */
   private void sendReplies() {
-    var next = pending.values().iterator();
-    while (next.hasNext()) {
-      var first = next.next();
-      if (first.outcome != Outcome.DONE) {
+    var commands = pending.values().iterator();
+    while (commands.hasNext()) {
+      var command = commands.next();
+      if (command.outcome != Outcome.DONE) {
         return;
       }
-      next.remove();
-      first.reply.run();
+      commands.remove();
+      command.reply.run();
     }
   }
 
@@ -488,11 +488,11 @@ final class EntityProcessor<Command, Event, State> {
 
   /** Ends DRAINING: each pending command gets its reply, fails, or waits to be decided again. */
   private void drain() {
-    var all = new ArrayList<>(pending.values());
+    var commands = new ArrayList<>(pending.values());
     pending.clear();
     var lastCommittedWrite = -1;
-    for (var i = 0; i < all.size(); i++) {
-      if (all.get(i).isWrite && all.get(i).outcome == Outcome.DONE) {
+    for (var i = 0; i < commands.size(); i++) {
+      if (commands.get(i).isWrite && commands.get(i).outcome == Outcome.DONE) {
         lastCommittedWrite = i;
       }
     }
@@ -501,23 +501,23 @@ final class EntityProcessor<Command, Event, State> {
     // mismatch. If that command has failed instead, the mismatches of the later commands are only a
     // consequence: they were decided on a state that included the failed command's events.
     var isConflict =
-        all.stream()
+        commands.stream()
             .skip(lastCommittedWrite + 1)
-            .filter(next -> next.outcome != Outcome.DONE)
+            .filter(command -> command.outcome != Outcome.DONE)
             .findFirst()
             .filter(first -> first.outcome == Outcome.MISMATCH)
             .isPresent();
     var isUnconfirmed = false;
-    for (var i = 0; i < all.size(); i++) {
-      var next = all.get(i);
+    for (var i = 0; i < commands.size(); i++) {
+      var command = commands.get(i);
       // A committed write confirms all commands before it, even those whose own requests failed:
       // their events are committed, and their reads saw committed state. After the last committed
       // write, the first unsuccessful command and all commands behind it are unconfirmed.
-      isUnconfirmed |= i > lastCommittedWrite && next.outcome != Outcome.DONE;
+      isUnconfirmed |= i > lastCommittedWrite && command.outcome != Outcome.DONE;
       if (!isUnconfirmed) {
-        next.reply.run();
+        command.reply.run();
       } else {
-        retryOrFail(next, isConflict).ifPresent(toRetry::addLast);
+        retryOrFail(command, isConflict).ifPresent(toRetry::addLast);
       }
     }
     while (!toRetry.isEmpty()) {

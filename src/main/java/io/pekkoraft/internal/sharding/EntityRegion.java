@@ -353,12 +353,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var entityId = outcome.delivery().entityId();
     inFlightCommands.finished(entityId);
     var isCurrent = group.isCurrent(outcome.stream());
-    var before = group.leaderCache().known();
+    var previousLeader = group.leaderCache().known();
     if (isCurrent) {
       updateLeader(group, outcome);
     }
     finish(group, outcome);
-    var isSameLeader = before.isPresent() && before.equals(group.leaderCache().known());
+    var isSameLeader = previousLeader.isPresent() && previousLeader.equals(group.leaderCache().known());
     // A leader change or new room in the send queue may unblock the commands to all entities.
     if (isCurrent && !isSameLeader || group.isWaitingForRoom()) {
       sendWaiting(group);
@@ -455,8 +455,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * is sent, to find the leader.
    */
   private void sendWaiting(GroupRoute group) {
-    var last = commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
-    group.setWaitingForRoom(last == SendResult.WAIT_FOR_ROOM);
+    var lastResult = commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
+    group.setWaitingForRoom(lastResult == SendResult.WAIT_FOR_ROOM);
   }
 
   /**
@@ -464,10 +464,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * because there may be thousands.
    */
   private void sendWaiting(GroupRoute group, String entityId) {
-    var last =
+    var lastResult =
         commandBuffer.sendWaiting(
             group.number(), entityId, delivery -> sendOrExpire(group, delivery));
-    if (last == SendResult.WAIT_FOR_ROOM) {
+    if (lastResult == SendResult.WAIT_FOR_ROOM) {
       group.setWaitingForRoom(true);
     }
   }
@@ -497,9 +497,9 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   // Leaders.
 
-  private Behavior<Message> onLeaderChanged(LeaderChanged leaderChanged) {
-    var changed = leaderChanged.event();
-    groupNamed(changed.group()).ifPresent(group -> leaderChanged(group, Optional.of(changed)));
+  private Behavior<Message> onLeaderChanged(LeaderChanged message) {
+    var roleChange = message.event();
+    groupNamed(roleChange.group()).ifPresent(group -> leaderChanged(group, Optional.of(roleChange)));
     return this;
   }
 
@@ -512,14 +512,14 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * Updates the route, and tells the group's processor if this node has gained or lost the
    * leadership.
    *
-   * @param report the role and leader that this node's peer reports; empty if the peer has failed
+   * @param roleChange the role and leader that this node's peer reports; empty if the peer has failed
    */
-  private void leaderChanged(GroupRoute group, Optional<RoleChanged> report) {
-    var wasHere = group.isLedHere();
-    group.leaderChanged(report, registry.nanoTime());
-    if (!wasHere && group.isLedHere()) {
-      group.processor().tell(new GroupProcessor.LeadershipGained(report.get().peer()));
-    } else if (wasHere && !group.isLedHere()) {
+  private void leaderChanged(GroupRoute group, Optional<RoleChanged> roleChange) {
+    var wasLedHere = group.isLedHere();
+    group.leaderChanged(roleChange, registry.nanoTime());
+    if (!wasLedHere && group.isLedHere()) {
+      group.processor().tell(new GroupProcessor.LeadershipGained(roleChange.get().peer()));
+    } else if (wasLedHere && !group.isLedHere()) {
       group.leadershipLost();
       var self = getContext().getSelf();
       group.processor().tell(new GroupProcessor.LeadershipLost(group.number(), self));

@@ -89,25 +89,25 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
       EntityTable table, StoredEntity current, Write write) {
     var id = write.entityId();
     var next = write.next();
-    var written =
+    var newTable =
         write instanceof Replace replace
             ? table
                 .with(id, StoredEntity.of(next, replace.state(), replace.events()))
                 // The new state can be loaded, so the entity is no longer set aside.
                 .withSetAsideReason(id, "")
             : table.with(id, current.with(next, write.events()));
-    return Effect().persist(written).thenReply(new Persisted(next));
+    return Effect().persist(newTable).thenReply(new Persisted(next));
   }
 
   private Effect<GroupResult, EntityTable> writeBatch(EntityTable table, WriteBatch batch) {
-    var written = table;
+    var newTable = table;
     var results = new ArrayList<GroupResult>(batch.writes().size());
-    for (var each : batch.writes()) {
-      var effect = writeIfCurrent.apply(written, each);
-      written = effect.newState().orElse(written);
+    for (var write : batch.writes()) {
+      var effect = writeIfCurrent.apply(newTable, write);
+      newTable = effect.newState().orElse(newTable);
       results.add(effect.result());
     }
-    return Effect().persist(written).thenReply(new BatchResults(results));
+    return Effect().persist(newTable).thenReply(new BatchResults(results));
   }
 
   private Effect<GroupResult, EntityTable> delete(

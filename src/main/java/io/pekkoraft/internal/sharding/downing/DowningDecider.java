@@ -82,12 +82,12 @@ final class DowningDecider {
     if (overdue.isEmpty() || !isDecidingNode(members, waiting)) {
       return KEEP_ALL;
     }
-    var all = addresses(members, this::countsTowardsMajority).size();
+    var total = addresses(members, this::countsTowardsMajority).size();
     var reachable =
         addresses(members, member -> countsTowardsMajority(member) && countsAsReachable(member))
             .size();
-    if (2 * reachable <= all) {
-      return new TooFewReachable(overdue, waiting, reachable, all);
+    if (2 * reachable <= total) {
+      return new TooFewReachable(overdue, waiting, reachable, total);
     }
     members.stream()
         .filter(member -> isOverdue(member, nowNanos))

@@ -110,14 +110,14 @@ final class ClusterObserver {
 
   /** The stores of the nodes that are up and have reported recently. */
   private List<Store> presentStores(NodeDirectory directory, long now) {
-    var silent =
+    var silentStoreIds =
         directory.nodes().values().stream()
             .filter(node -> !hasReportedRecently(node.member(), now))
             .flatMap(node -> node.store().stream())
             .map(Store::id)
             .collect(Collectors.toSet());
     return directory.presentStores().stream()
-        .filter(store -> !silent.contains(store.id()))
+        .filter(store -> !silentStoreIds.contains(store.id()))
         .toList();
   }
 

@@ -73,6 +73,6 @@ final class GroupClients {
                     .filter(
                         status -> status.commitIndex().isAtLeast(status.configuration().version()))
                     .map(RaftStatus::configuration)
-                    .filter(members -> !members.configuration().isJoint()));
+                    .filter(versioned -> !versioned.configuration().isJoint()));
   }
 }

@@ -192,22 +192,22 @@ final class MovePlanner {
    * @return empty while fewer than {@code type.replicas()} stores can receive replicas
    */
   Optional<List<SortedSet<Integer>>> membersOfNewGroups(String typeName, EntityType type) {
-    var all = new ArrayList<SortedSet<Integer>>();
+    var storesByGroup = new ArrayList<SortedSet<Integer>>();
     for (var number = 0; number < type.groups(); number++) {
       var group = PlacementTable.groupName(typeName, number);
       for (var replica = 0; replica < type.replicas(); replica++) {
-        var next = bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()));
-        if (next.isEmpty()) {
+        var target = bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()));
+        if (target.isEmpty()) {
           return Optional.empty();
         }
-        add(group, next.get());
+        add(group, target.get());
       }
-      all.add(
+      storesByGroup.add(
           members.get(group).stream()
               .map(store -> store.number)
               .collect(Collectors.toCollection(TreeSet::new)));
     }
-    return Optional.of(all);
+    return Optional.of(storesByGroup);
   }
 
   /** The moves to begin in addition to those in the table. */

@@ -200,20 +200,20 @@ final class OwnStore {
    * Stops and deletes the peers that have been moved away. Each is deleted only when its group
    * confirms that the peer is no longer a member.
    *
-   * @param ended called on any thread when an attempt to delete a peer has ended
+   * @param onEnded called on any thread when an attempt to delete a peer has ended
    */
-  void deleteRemovedPeers(Consumer<DeletionResult> ended) {
+  void deleteRemovedPeers(Consumer<DeletionResult> onEnded) {
     var removed = new ArrayList<RemovedPeer>();
     saved.ifPresent(last -> last.removed().forEach(name -> removed.add(RemovedPeer.parse(name))));
     removed.removeIf(peer -> !isTypeStarted(peer.group()));
     Collections.shuffle(removed); // Groups that do not answer must not hold up the others.
     for (var peer : removed) {
       if (deletions.size() < MAX_CONCURRENT_DELETIONS && !deletions.containsKey(peer)) {
-        var deleted = delete(peer);
-        deletions.put(peer, deleted);
-        deleted.whenComplete(
+        var deletion = delete(peer);
+        deletions.put(peer, deletion);
+        deletion.whenComplete(
             (isDeleted, failure) ->
-                ended.accept(
+                onEnded.accept(
                     new DeletionResult(
                         peer,
                         failure == null && isDeleted,
@@ -248,8 +248,8 @@ final class OwnStore {
             groups
                 .committedConfiguration(group)
                 .thenApply(
-                    members ->
-                        members.filter(known -> !known.configuration().contains(peer)).isPresent()
+                    versioned ->
+                        versioned.filter(known -> !known.configuration().contains(peer)).isPresent()
                             && !placementView.peers(group).contains(peer));
     // Check the membership again after the peer has stopped: until then, the group could have added
     // the peer again.

@@ -226,10 +226,10 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   /** Takes the next steps that the current state of the cluster allows. */
   private Behavior<Message> reconcile() {
-    var known = directory;
+    var previousDirectory = directory;
     directory = directory.withMembers(cluster.state(), setup.settings().role()).with(ownInfo);
     directory.membersWithoutInfo(self).stream()
-        .filter(member -> !known.members().contains(member))
+        .filter(member -> !previousDirectory.members().contains(member))
         .forEach(this::sendHello);
     if (isUp() && refusalReason.isEmpty() && setup.ownStore().isPresent()) {
       checkStore();
@@ -256,11 +256,11 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     directory = directory.with(hello.sender());
     // Only a node that may use its store sends its table. A node without a usable store may have
     // the table of another cluster, or a table from before the stores were emptied or restored.
-    var newer =
+    var newerTable =
         table
             .filter(known -> ownInfo.store().isPresent())
             .filter(known -> hello.tableVersion() == 0 || known.version() > hello.tableVersion());
-    hello.replyTo().tell(new HelloReply(ownInfo, newer));
+    hello.replyTo().tell(new HelloReply(ownInfo, newerTable));
     if (table.isEmpty() && !membersWithoutTable.contains(hello.sender().member())) {
       // This node's first Hello may have been lost, because the other node had not started yet.
       hello.replyTo().tell(new Hello(ownInfo, version(), getContext().getSelf()));
@@ -438,11 +438,11 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     setup.ownStore().ifPresent(this::startPeers);
   }
 
-  private void startPeers(OwnStore own) {
-    var number = table.orElseThrow().storeWith(own.id());
+  private void startPeers(OwnStore ownStore) {
+    var number = table.orElseThrow().storeWith(ownStore.id());
     placementView.setOwnStore(number);
     // Start no peers during a shutdown: the stopping shard region would have to wait for them.
-    if (number.isPresent() && !isStopping() && !own.startPeers(number.get(), System.nanoTime())) {
+    if (number.isPresent() && !isStopping() && !ownStore.startPeers(number.get(), System.nanoTime())) {
       timers.startSingleTimer(new StartNextPeers(), START_INTERVAL);
     }
   }

@@ -217,23 +217,23 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   /** After a failure, the table is read again with the next tick. */
-  private Behavior<Message> onTableResult(TableResult stored) {
+  private Behavior<Message> onTableResult(TableResult result) {
     isAwaitingTable = false;
-    tableFailure = stored.failure();
-    if (stored.table().isEmpty()) {
+    tableFailure = result.failure();
+    if (result.table().isEmpty()) {
       return this;
     }
-    var next = stored.table().get();
+    var next = result.table().get();
     if (table.isEmpty()) {
       // The previous driver may have added these stores shortly before it stopped.
       next.stores().keySet().stream()
           .filter(store -> next.groupsOn(store).isEmpty())
           .forEach(store -> rateLimiter.storeAdded(store, System.nanoTime()));
     }
-    if (!table.equals(stored.table())) {
+    if (!table.equals(result.table())) {
       logStoreChanges(next);
       announce(next);
-      table = stored.table();
+      table = result.table();
       endedMoves.keySet().retainAll(next.moves());
     }
     if (!hasPlannedThisTick) {
@@ -365,12 +365,12 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
    * driver would have refused this node by then.
    */
   private boolean mayRefuse(String member) {
-    var older =
+    var olderMembers =
         directory().members().stream()
             .map(ClusterMember::name)
             .takeWhile(name -> !name.equals(self))
             .toList();
-    return !older.contains(member)
+    return !olderMembers.contains(member)
         || System.nanoTime() - startedAtNanos >= REFUSE_OLDER_NODE_AFTER.toNanos();
   }
 
@@ -423,9 +423,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   private void balanceLeaders(PlacementTable current, Map<String, Integer> leaders, long now) {
     if (setup.settings().balanceLeaders() && !current.paused()) {
-      var ready = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
-      ready.removeIf(store -> rateLimiter.isNew(store, now));
-      new LeaderPlanner(current, ready, leaders)
+      var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
+      readyStores.removeIf(store -> rateLimiter.isNew(store, now));
+      new LeaderPlanner(current, readyStores, leaders)
           .excluding(announcements.groupsWithUnknownPeers(now))
           .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
           .forEach(this::transfer);
