@@ -130,8 +130,8 @@ public final class RaftAdmin {
   public CompletionStage<Optional<RaftStatus>> leader() {
     return status()
         .thenApply(
-            all ->
-                all.values().stream()
+            statuses ->
+                statuses.values().stream()
                     .filter(RaftStatus::isLeader)
                     .max(Comparator.comparing(RaftStatus::term)));
   }
@@ -164,18 +164,18 @@ public final class RaftAdmin {
    * from the map.
    */
   public CompletionStage<SortedMap<PeerId, RaftStatus>> status() {
-    CompletionStage<SortedMap<PeerId, RaftStatus>> all =
+    CompletionStage<SortedMap<PeerId, RaftStatus>> statuses =
         CompletableFuture.completedStage(new TreeMap<>());
     for (var peer : peers()) {
-      all =
-          all.thenCombine(
+      statuses =
+          statuses.thenCombine(
               status(peer),
               (map, status) -> {
                 status.ifPresent(present -> map.put(peer, present));
                 return map;
               });
     }
-    return all;
+    return statuses;
   }
 
   /** The status of a peer; empty if it does not answer within {@code client.timeout}. */
@@ -249,10 +249,10 @@ public final class RaftAdmin {
     return members()
         .thenCombine(
             status(),
-            (members, all) -> {
-              var confirming = new TreeSet<>(members.configuration().allVoters());
-              confirming.removeAll(lost);
-              confirming.forEach(peer -> requireNotApplied(peer, all.get(peer), index));
+            (members, statuses) -> {
+              var votersToConfirm = new TreeSet<>(members.configuration().allVoters());
+              votersToConfirm.removeAll(lost);
+              votersToConfirm.forEach(peer -> requireNotApplied(peer, statuses.get(peer), index));
               return Done.done();
             })
         .thenCompose(
@@ -373,11 +373,11 @@ public final class RaftAdmin {
 
   private CompletionStage<Done> askGuardian(
       Function<ActorRef<Done>, GroupGuardian.Message> message) {
-    var parent = guardian.orElseThrow();
-    return Ask.ask(peers.system(), parent, message, settings.client().timeout())
+    var guardianRef = guardian.orElseThrow();
+    return Ask.ask(peers.system(), guardianRef, message, settings.client().timeout())
         .exceptionally(
             noReply -> {
-              throw Ask.hasStopped(parent) ? groupStopped() : guardianTimedOut();
+              throw Ask.hasStopped(guardianRef) ? groupStopped() : guardianTimedOut();
             });
   }
 
@@ -409,12 +409,12 @@ public final class RaftAdmin {
     return stopped;
   }
 
-  private CompletionStage<Done> stopAll(ActorRef<GroupGuardian.Message> parent) {
+  private CompletionStage<Done> stopAll(ActorRef<GroupGuardian.Message> guardianRef) {
     return prepareToStop(ownPeers)
         .thenCompose(ready -> askGuardian(GroupGuardian.Stop::new))
         .exceptionallyCompose(
             failure ->
-                Ask.hasStopped(parent)
+                Ask.hasStopped(guardianRef)
                     ? CompletableFuture.completedStage(Done.done())
                     : CompletableFuture.failedStage(failure));
   }

@@ -55,7 +55,7 @@ public final class RaftClient {
   private final String group;
   private final ActorRef<RaftClientRequest> client;
   private final Duration timeout;
-  private final AtomicReference<CompletableFuture<Done>> closed = new AtomicReference<>();
+  private final AtomicReference<CompletableFuture<Done>> closeResult = new AtomicReference<>();
 
   private RaftClient(
       ActorSystem<?> system,
@@ -157,7 +157,7 @@ public final class RaftClient {
   private <Result> CompletionStage<Result> ask(
       Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
     var result = new CompletableFuture<Result>();
-    if (closed.get() != null || system.whenTerminated().isCompleted()) {
+    if (closeResult.get() != null || system.whenTerminated().isCompleted()) {
       result.completeExceptionally(RaftClientActor.closedClient(group));
       return result;
     }
@@ -194,12 +194,12 @@ public final class RaftClient {
    *     pekko-raft.client.timeout} and {@code pekko-raft.client.resend-after}
    */
   public CompletionStage<Done> close() {
-    var closing = new CompletableFuture<Done>();
-    if (closed.compareAndSet(null, closing)) {
+    var newCloseResult = new CompletableFuture<Done>();
+    if (closeResult.compareAndSet(null, newCloseResult)) {
       Ask.<RaftClientRequest, Done>ask(
               system, client, RaftClientRequest.Close::new, timeout.multipliedBy(2))
-          .whenComplete((done, ignoredFailure) -> closing.complete(Done.done()));
+          .whenComplete((done, ignoredFailure) -> newCloseResult.complete(Done.done()));
     }
-    return closed.get();
+    return closeResult.get();
   }
 }

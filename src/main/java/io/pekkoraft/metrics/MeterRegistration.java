@@ -47,7 +47,7 @@ final class MeterRegistration implements Extension {
    * The functions that supply the counts of dropped messages, by reason. This field keeps them from
    * being garbage-collected, because a registry has only weak references to them.
    */
-  private final Map<String, DoubleSupplier> dropped;
+  private final Map<String, DoubleSupplier> droppedCounts;
 
   private MeterRegistration(ActorSystem<?> system) {
     var settings = MetricsSettings.of(system.settings().config());
@@ -62,14 +62,14 @@ final class MeterRegistration implements Extension {
       registry = Metrics.globalRegistry;
       exposition = Optional.empty();
     }
-    dropped =
+    droppedCounts =
         Map.of(
             "unknown_sender", droppedCount(system, NodeCounters::unknownSenders),
             "unknown_receiver", droppedCount(system, NodeCounters::unknownReceivers),
             "late", droppedCount(system, NodeCounters::late),
             "malformed", droppedCount(system, NodeCounters::malformed),
             "failed", droppedCount(system, NodeCounters::failed));
-    dropped.forEach(
+    droppedCounts.forEach(
         (reason, count) ->
             RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
     var memory = MemoryBudget.get(system);
@@ -142,14 +142,14 @@ final class MeterRegistration implements Extension {
    */
   static final class GroupLimit {
     private final int maxGroups;
-    private final Set<String> admitted = new HashSet<>();
+    private final Set<String> admittedGroups = new HashSet<>();
 
     GroupLimit(int maxGroups) {
       this.maxGroups = maxGroups;
     }
 
     synchronized boolean admit(String group) {
-      return admitted.contains(group) || (admitted.size() < maxGroups && admitted.add(group));
+      return admittedGroups.contains(group) || (admittedGroups.size() < maxGroups && admittedGroups.add(group));
     }
   }
 }

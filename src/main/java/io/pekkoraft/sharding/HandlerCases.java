@@ -45,9 +45,9 @@ final class HandlerCases<State, Message, Result> {
   }
 
   BiFunction<State, Message, Result> build() {
-    var built = List.copyOf(cases);
+    var fixedCases = List.copyOf(cases);
     return (state, message) -> {
-      for (var each : built) {
+      for (var each : fixedCases) {
         if (each.stateCondition().test(state) && each.messageCondition().test(message)) {
           return each.handler().apply(state, message);
         }

@@ -64,12 +64,12 @@ public final class NodeTls {
    * @throws SSLException when the certificates of the two nodes have no subject name in common
    */
   public static void requireSameCluster(SSLSession session) throws SSLException {
-    var names = names(session.getPeerCertificates());
+    var otherNames = names(session.getPeerCertificates());
     var ownNames = names(session.getLocalCertificates());
-    if (Collections.disjoint(names, ownNames)) {
+    if (Collections.disjoint(otherNames, ownNames)) {
       throw new SSLPeerUnverifiedException(
           "The other node's certificate for "
-              + names
+              + otherNames
               + " has no subject name in common with this node's certificate for "
               + ownNames
               + ". Create the certificates of all nodes with the same cluster name.");

@@ -64,22 +64,22 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
 
   private KeyStore keyStore() throws GeneralSecurityException, IOException {
     var chain = readCertificates(certificate);
-    var own = (X509Certificate) chain.iterator().next();
+    var ownCertificate = (X509Certificate) chain.iterator().next();
     try {
-      own.checkValidity();
+      ownCertificate.checkValidity();
     } catch (CertificateException e) {
       throw new IllegalArgumentException(
           certificate
               + " is valid only from "
-              + own.getNotBefore()
+              + ownCertificate.getNotBefore()
               + " to "
-              + own.getNotAfter()
+              + ownCertificate.getNotAfter()
               + ". Replace it, or correct the clock of this machine.",
           e);
     }
     var key = readPrivateKey();
     // While the files are being replaced, one of them may be new and the other one old.
-    if (!(own.getPublicKey() instanceof RSAPublicKey publicKey
+    if (!(ownCertificate.getPublicKey() instanceof RSAPublicKey publicKey
         && publicKey.getModulus().equals(key.getModulus()))) {
       throw new IllegalArgumentException(
           privateKey + " does not belong to " + certificate + ". Replace both files.");
@@ -105,10 +105,10 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
   }
 
   private static Collection<? extends Certificate> readCertificates(Path file) {
-    Collection<? extends Certificate> found;
+    Collection<? extends Certificate> certificates;
     try {
       var bytes = new ByteArrayInputStream(Files.readAllBytes(file));
-      found = CertificateFactory.getInstance("X.509").generateCertificates(bytes);
+      certificates = CertificateFactory.getInstance("X.509").generateCertificates(bytes);
     } catch (IOException e) {
       throw new IllegalArgumentException(
           file + " can't be read. Check the path and the permissions: " + e, e);
@@ -116,10 +116,10 @@ public record TlsFiles(Path certificate, Path privateKey, Path authority) {
       throw new IllegalArgumentException(
           file + " is not a valid file of PEM certificates: " + e, e);
     }
-    if (found.isEmpty()) {
+    if (certificates.isEmpty()) {
       throw new IllegalArgumentException(file + " is not a valid file of PEM certificates.");
     }
-    return found;
+    return certificates;
   }
 
   private RSAPrivateKey readPrivateKey() throws GeneralSecurityException {

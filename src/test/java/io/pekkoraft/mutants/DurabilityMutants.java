@@ -47,9 +47,9 @@ final class DurabilityMutants {
                 Story.CHAOS,
                 edit(
                     "internal/storage/StagedEvents.java",
-                    "events.add(next.event());",
-                    "if (!(next.event() instanceof StoreEvent.LogTruncated)) {"
-                        + " events.add(next.event()); }"))
+                    "events.add(staged.event());",
+                    "if (!(staged.event() instanceof StoreEvent.LogTruncated)) {"
+                        + " events.add(staged.event()); }"))
             .withFirstSeed(7),
         mutant(
                 "recovery ignores a log truncation",
@@ -57,7 +57,7 @@ final class DurabilityMutants {
                 Story.CHAOS,
                 edit(
                     "internal/storage/RecoveredState.java",
-                    "replayedEntries = replayedEntries.slice(0, (int) kept);",
+                    "replayedEntries = replayedEntries.slice(0, (int) keptCount);",
                     ""))
             .withFirstSeed(7),
         mutant(

@@ -28,7 +28,7 @@ final class SnapshotMutants {
                 "the cleanup of old snapshots deletes a new one that the peer does not use yet",
                 "§7",
                 Story.SNAPSHOTS,
-                edit("internal/storage/SnapshotWriter.java", "kept.addAll(newSnapshots);", ""))
+                edit("internal/storage/SnapshotWriter.java", "neededIds.addAll(newSnapshots);", ""))
             .withFirstSeed(16),
         mutant(
                 "the log is discarded beyond the snapshot",

@@ -182,9 +182,9 @@ public final class SnapshotReceiver {
     if (!reportedAttempt.equals(attempt)) {
       return Optional.empty();
     }
-    var failed = receiving();
+    var failedSnapshot = receiving();
     state = State.IDLE;
-    return failed;
+    return failedSnapshot;
   }
 
   /**

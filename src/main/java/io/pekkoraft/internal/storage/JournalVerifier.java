@@ -44,11 +44,11 @@ public final class JournalVerifier {
   }
 
   private static EntriesAppended withoutPayloads(EntriesAppended appended) {
-    var emptied =
+    var emptyEntries =
         appended.entries().entries().stream()
             .map(entry -> new LogEntry(entry.term(), entry.kind(), Bytes.EMPTY))
             .toList();
-    return new EntriesAppended(appended.first(), EntryBatch.pack(emptied));
+    return new EntriesAppended(appended.first(), EntryBatch.pack(emptyEntries));
   }
 
   /**

@@ -174,14 +174,14 @@ public final class MemoryBudget implements Extension {
    */
   private Account nextAccountToAsk() {
     var minBytes = (used - unfreeable) / accounts.size() / 2;
-    var eligible =
+    var eligibleAccounts =
         accounts.stream().filter(account -> !account.asked && account.bytes >= minBytes).toList();
     var next =
-        eligible.stream()
+        eligibleAccounts.stream()
             .filter(account -> !account.askedThisRound)
             .max(Comparator.comparingLong(account -> account.bytes));
     if (next.isEmpty()) {
-      eligible.forEach(account -> account.askedThisRound = false);
+      eligibleAccounts.forEach(account -> account.askedThisRound = false);
     }
     return next.orElse(null);
   }

@@ -94,17 +94,17 @@ final class RecoveredState {
    * Applies a {@code GroupForced} event: replaces the configuration in the snapshot, and turns the
    * configuration entries of the log into no-ops.
    */
-  private void applyGroupForced(PeerIdentity forced) {
-    identity = Optional.of(forced);
+  private void applyGroupForced(PeerIdentity forcedIdentity) {
+    identity = Optional.of(forcedIdentity);
     snapshot =
         snapshot.map(
             meta ->
                 new SnapshotMeta(
                     meta.position(),
                     ConfigurationFormat.encode(
-                        forced.group(),
+                        forcedIdentity.group(),
                         new VersionedConfiguration(
-                            meta.position().index(), forced.initialConfiguration())),
+                            meta.position().index(), forcedIdentity.initialConfiguration())),
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
@@ -148,8 +148,8 @@ final class RecoveredState {
     last = index;
     first = first.min(index.next());
     if (replayedEntries != null) {
-      var kept = index.value() - first.value() + 1;
-      replayedEntries = replayedEntries.slice(0, (int) kept);
+      var keptCount = index.value() - first.value() + 1;
+      replayedEntries = replayedEntries.slice(0, (int) keptCount);
     }
   }
 

@@ -195,9 +195,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    * exception from the application's code is only logged: it might occur on all peers, and must not
    * stop them.
    */
-  private void release(Object frozen) {
+  private void release(Object frozenState) {
     try {
-      format.release(frozen);
+      format.release(frozenState);
     } catch (RuntimeException e) {
       getContext()
           .getLog()
@@ -307,10 +307,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private void deleteUnneeded() {
-    var kept = new ArrayList<>(retained);
-    kept.addAll(newSnapshots);
+    var neededIds = new ArrayList<>(retained);
+    neededIds.addAll(newSnapshots);
     try {
-      store().retain(kept);
+      store().retain(neededIds);
     } catch (RuntimeException e) {
       getContext()
           .getLog()

@@ -53,13 +53,13 @@ final class StagedEvents {
    * index.
    */
   LogIndex lastIndexAfterTruncations(LogIndex last) {
-    var kept = last;
-    for (var next : waiting) {
-      if (next.event() instanceof LogTruncated truncated) {
-        kept = kept.min(truncated.first().previous());
+    var lastKeptIndex = last;
+    for (var staged : waiting) {
+      if (staged.event() instanceof LogTruncated truncated) {
+        lastKeptIndex = lastKeptIndex.min(truncated.first().previous());
       }
     }
-    return kept;
+    return lastKeptIndex;
   }
 
   boolean isEmpty() {
@@ -83,21 +83,21 @@ final class StagedEvents {
     var events = new ArrayList<StoreEvent>();
     var consecutiveAppends = new ArrayList<EntriesAppended>();
     var size = 0L;
-    var through = 0L;
-    while (!waiting.isEmpty() && (through == 0 || size + waiting.peekFirst().size() <= maxBytes)) {
-      var next = waiting.removeFirst();
-      size += next.size();
-      through = next.number();
-      if (next.event() instanceof EntriesAppended appended) {
+    var lastEventNumber = 0L;
+    while (!waiting.isEmpty() && (lastEventNumber == 0 || size + waiting.peekFirst().size() <= maxBytes)) {
+      var staged = waiting.removeFirst();
+      size += staged.size();
+      lastEventNumber = staged.number();
+      if (staged.event() instanceof EntriesAppended appended) {
         consecutiveAppends.add(appended);
       } else {
         mergeAppends(consecutiveAppends, events);
-        events.add(next.event());
+        events.add(staged.event());
       }
     }
     mergeAppends(consecutiveAppends, events);
     bytes -= size;
-    return new NextWrite(events, through);
+    return new NextWrite(events, lastEventNumber);
   }
 
   /**

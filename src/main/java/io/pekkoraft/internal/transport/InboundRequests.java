@@ -130,7 +130,7 @@ final class InboundRequests {
       return;
     }
     reply.ifPresentOrElse(
-        pending -> replyWhenDone(from, nodeRequest, pending),
+        pendingReply -> replyWhenDone(from, nodeRequest, pendingReply),
         () -> {
           dropCounters.unknownReceiver();
           // An empty reply means that the peer or service does not run here.
@@ -181,15 +181,15 @@ final class InboundRequests {
    * request in flight forever.
    */
   private CompletionStage<Object> withTimeout(CompletionStage<?> reply, ServiceRequest request) {
-    var bounded = new CompletableFuture<Object>();
-    reply.whenComplete(Ask.completing(bounded));
-    if (!bounded.isDone()) {
+    var replyWithTimeout = new CompletableFuture<Object>();
+    reply.whenComplete(Ask.completing(replyWithTimeout));
+    if (!replyWithTimeout.isDone()) {
       var timer =
           scheduler.run(
-              request.timeout(), () -> bounded.completeExceptionally(timeoutError(request)));
-      bounded.whenComplete((result, failure) -> timer.cancel());
+              request.timeout(), () -> replyWithTimeout.completeExceptionally(timeoutError(request)));
+      replyWithTimeout.whenComplete((result, failure) -> timer.cancel());
     }
-    return bounded;
+    return replyWithTimeout;
   }
 
   private static TimeoutException timeoutError(ServiceRequest request) {
@@ -204,7 +204,7 @@ final class InboundRequests {
   private synchronized boolean recordIfNew(Address from, NodeRequest nodeRequest) {
     var isNew =
         deduplicators
-            .computeIfAbsent(from, first -> new RequestDeduplicator())
+            .computeIfAbsent(from, node -> new RequestDeduplicator())
             .recordIfNew(nodeRequest.id());
     if (deduplicators.size() > MAX_NODES) {
       deduplicators.remove(deduplicators.keySet().iterator().next());

@@ -136,18 +136,18 @@ final class NodeLiveness {
    */
   List<NodeEvent> tick(long now) {
     lastPingTimes.values().removeIf(last -> now - last >= maxUnreachableAfterNanos);
-    var unreachable = new ArrayList<NodeEvent>();
+    var events = new ArrayList<NodeEvent>();
     lastPongs
         .entrySet()
         .removeIf(
             node -> {
               var isUnreachable = isUnreachable(node.getValue(), now);
               if (isUnreachable) {
-                unreachable.add(new NodeEvent.Unreachable(node.getKey()));
+                events.add(new NodeEvent.Unreachable(node.getKey()));
               }
               return isUnreachable;
             });
-    return unreachable;
+    return events;
   }
 
   /** The uid of a node; empty if the node is not reachable. */

@@ -69,13 +69,13 @@ final class OutboundConnection {
    * @param isUrgent whether the message may exceed the limit of the channel's buffer
    */
   boolean isReady(boolean isUrgent) {
-    var current = channel;
-    if (current == null) {
+    var currentChannel = channel;
+    if (currentChannel == null) {
       connect();
       return false;
     }
     var hasRoom =
-        current.isWritable() || isUrgent && current.bytesBeforeWritable() < maxQueuedBytes;
+        currentChannel.isWritable() || isUrgent && currentChannel.bytesBeforeWritable() < maxQueuedBytes;
     return hasRoom && queuedBytes.get() < maxQueuedBytes;
   }
 
@@ -92,12 +92,12 @@ final class OutboundConnection {
   }
 
   private void scheduleFlush() {
-    var current = channel;
-    if (current == null) {
+    var currentChannel = channel;
+    if (currentChannel == null) {
       discardQueuedFrames();
     } else if (isFlushScheduled.compareAndSet(false, true)) {
       try {
-        current.eventLoop().execute(this::flush);
+        currentChannel.eventLoop().execute(this::flush);
       } catch (RejectedExecutionException e) { // The actor system is terminating.
         discardQueuedFrames();
       }
@@ -107,16 +107,16 @@ final class OutboundConnection {
   private void flush() {
     // Reset before the queue is drained, so that a frame added later schedules another flush.
     isFlushScheduled.set(false);
-    var current = channel;
-    if (current == null) {
+    var currentChannel = channel;
+    if (currentChannel == null) {
       discardQueuedFrames();
       return;
     }
     for (var frame = queue.poll(); frame != null; frame = queue.poll()) {
       queuedBytes.addAndGet(-frame.readableBytes());
-      current.write(frame, current.voidPromise());
+      currentChannel.write(frame, currentChannel.voidPromise());
     }
-    current.flush();
+    currentChannel.flush();
   }
 
   private void discardQueuedFrames() {
@@ -138,17 +138,17 @@ final class OutboundConnection {
   }
 
   /** Records that a connection was established. Its channel is used until it is closed. */
-  void connected(Channel established) {
+  void connected(Channel newChannel) {
     synchronized (this) {
       isConnecting = false;
       if (isClosed) {
-        established.close();
+        newChannel.close();
         return;
       }
-      channel = established;
+      channel = newChannel;
       connectedAt = nanoTime.getAsLong();
     }
-    established.closeFuture().addListener((ChannelFuture closed) -> disconnected(established));
+    newChannel.closeFuture().addListener((ChannelFuture closed) -> disconnected(newChannel));
   }
 
   private void disconnected(Channel closedChannel) {
@@ -207,10 +207,10 @@ final class OutboundConnection {
 
   /** Closes the channel, so that the next message triggers a new connection. */
   void reset() {
-    var current = channel;
-    if (current != null) {
-      disconnected(current); // With TLS, a stuck channel takes some seconds to close.
-      current.close();
+    var currentChannel = channel;
+    if (currentChannel != null) {
+      disconnected(currentChannel); // With TLS, a stuck channel takes some seconds to close.
+      currentChannel.close();
     }
   }
 

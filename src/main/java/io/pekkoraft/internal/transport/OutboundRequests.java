@@ -146,8 +146,8 @@ final class OutboundRequests {
     var reply = new CompletableFuture<Object>();
     var request = new SentRequest(node, expectsStatus, reply);
     var queue = new SendQueue(node, nodeTransport.isLarge(content.length));
-    var inQueue = inFlightByQueue.computeIfAbsent(queue, first -> new AtomicInteger());
-    var refusal = checkCountAndSize(content).or(() -> checkSendQueue(queue, inQueue.get()));
+    var inFlightCount = inFlightByQueue.computeIfAbsent(queue, newQueue -> new AtomicInteger());
+    var refusal = checkCountAndSize(content).or(() -> checkSendQueue(queue, inFlightCount.get()));
     if (refusal.isPresent()) {
       request.fail(refusal.get());
       return reply;
@@ -156,14 +156,14 @@ final class OutboundRequests {
     var nodeRequest = message.apply(new RequestId(nodeTransport.uid(), number));
     // Registered before the timer starts, so that the timeout finds the request.
     inFlight.put(number, request);
-    inQueue.incrementAndGet();
+    inFlightCount.incrementAndGet();
     var timer =
         scheduler.run(nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
     reply.whenComplete(
         (received, failure) -> { // Also runs if the requester cancels the future.
           timer.cancel();
           inFlight.remove(number, request);
-          inQueue.decrementAndGet();
+          inFlightCount.decrementAndGet();
         });
     nodeTransport.send(node, nodeRequest, content.length);
     return reply;
@@ -183,19 +183,19 @@ final class OutboundRequests {
 
   /** Whether another small request to the node would be accepted. */
   boolean hasRoom(Address node) {
-    var inQueue = inFlightByQueue.get(new SendQueue(node, false));
+    var inFlightCount = inFlightByQueue.get(new SendQueue(node, false));
     return inFlight.size() < maxRequests
         && nodeTransport.isReady(node)
-        && (inQueue == null || inQueue.get() < nodeTransport.sendQueueLimits().limit(false));
+        && (inFlightCount == null || inFlightCount.get() < nodeTransport.sendQueueLimits().limit(false));
   }
 
-  private Optional<RaftException> checkSendQueue(SendQueue queue, int inQueue) {
-    return inQueue < nodeTransport.sendQueueLimits().limit(queue.isLarge())
+  private Optional<RaftException> checkSendQueue(SendQueue queue, int inFlightCount) {
+    return inFlightCount < nodeTransport.sendQueueLimits().limit(queue.isLarge())
         ? Optional.empty()
         : Optional.of(
             new Overloaded(
                 "This node has "
-                    + inQueue
+                    + inFlightCount
                     + " requests to "
                     + queue.node()
                     + " in flight. More could overflow the send queue. Send fewer at once, or"

@@ -59,9 +59,9 @@ final class PeerAddresses {
     if (locator == null) {
       return Optional.empty();
     }
-    var listed = locator.of(group, peer);
-    return listed.isPresent()
-        ? listed
+    var listedNode = locator.of(group, peer);
+    return listedNode.isPresent()
+        ? listedNode
         : Optional.ofNullable(announced.get(new PeerKey(group, peer)));
   }
 
@@ -143,9 +143,9 @@ final class PeerAddresses {
    * replace that of a later one.
    */
   synchronized void refresh() {
-    var allowed = indexByString(locators.stream().flatMap(locator -> locator.clients().stream()));
-    allowedClients = allowed;
-    activeClients.removeIf(client -> !allowed.containsKey(client.toString()));
+    var clients = indexByString(locators.stream().flatMap(locator -> locator.clients().stream()));
+    allowedClients = clients;
+    activeClients.removeIf(client -> !clients.containsKey(client.toString()));
     nodes =
         indexByString(
             Stream.of(

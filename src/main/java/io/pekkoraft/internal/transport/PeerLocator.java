@@ -32,17 +32,17 @@ public interface PeerLocator {
 
   /** A locator with a fixed node for each peer id, the same in all groups. */
   static PeerLocator of(Map<PeerId, Address> nodes) {
-    var fixed = Map.copyOf(nodes);
-    var all = Set.copyOf(fixed.values());
+    var nodesByPeer = Map.copyOf(nodes);
+    var allNodes = Set.copyOf(nodesByPeer.values());
     return new PeerLocator() {
       @Override
       public Optional<Address> of(String group, PeerId peer) {
-        return Optional.ofNullable(fixed.get(peer));
+        return Optional.ofNullable(nodesByPeer.get(peer));
       }
 
       @Override
       public Set<Address> nodes() {
-        return all;
+        return allNodes;
       }
     };
   }

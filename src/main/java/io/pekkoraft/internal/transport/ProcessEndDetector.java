@@ -37,13 +37,13 @@ final class ProcessEndDetector {
    * Records that a connection from another node has closed. All messages on it have been received.
    */
   void inboundClosed(String from) {
-    Address ended;
+    Address endedNode;
     synchronized (this) {
-      inboundCounts.computeIfPresent(from, (node, open) -> open == 1 ? null : open - 1);
-      ended = inboundCounts.containsKey(from) ? null : refusingNodes.get(from);
+      inboundCounts.computeIfPresent(from, (node, count) -> count == 1 ? null : count - 1);
+      endedNode = inboundCounts.containsKey(from) ? null : refusingNodes.get(from);
     }
-    if (ended != null) {
-      onEnd.accept(ended);
+    if (endedNode != null) {
+      onEnd.accept(endedNode);
     }
   }
 

@@ -49,10 +49,10 @@ final class ReplicationFrames {
 
   /** The approximate size of the content, in bytes. */
   static int size(PeerDelivery delivery) {
-    var entries =
+    var entryBytes =
         delivery.message() instanceof AppendEntries append ? append.entries().packed().size() : 0;
     return MAX_FIXED_FIELDS_BYTES
-        + entries
+        + entryBytes
         + delivery.group().length()
         + delivery.sender().value().length()
         + delivery.to().value().length();
@@ -97,11 +97,11 @@ final class ReplicationFrames {
 
   private static PeerMessage readAppendEntries(PeerId sender, Term term, ByteBuf in) {
     var previous = new LogPosition(Term.of(in.readLong()), LogIndex.of(in.readLong()));
-    var committed = LogIndex.of(in.readLong());
+    var commitIndex = LogIndex.of(in.readLong());
     var round = in.readLong();
-    var lease = in.readLong();
+    var leaseNanos = in.readLong();
     var entries = EntryBatch.unpack(Bytes.wrap(ByteBufUtil.getBytes(in)));
-    return new AppendEntries(sender, term, previous, entries, committed, round, lease);
+    return new AppendEntries(sender, term, previous, entries, commitIndex, round, leaseNanos);
   }
 
   private static PeerMessage readAppendAccepted(PeerId sender, Term term, ByteBuf in) {

@@ -74,11 +74,11 @@ record SerializedRaftException(
       case NOT_LEADER -> new NotLeader(message, leader);
       case CHANGE_REFUSED ->
           parseReason(ChangeRefused.Reason.values())
-              .<RaftException>map(known -> new ChangeRefused(known, message))
+              .<RaftException>map(parsedReason -> new ChangeRefused(parsedReason, message))
               .orElseGet(this::unknownReasonError);
       case COMMAND_REFUSED ->
           parseReason(CommandRefused.Reason.values())
-              .<RaftException>map(known -> new CommandRefused(known, message))
+              .<RaftException>map(parsedReason -> new CommandRefused(parsedReason, message))
               .orElseGet(this::unknownReasonError);
       case OVERLOADED -> new Overloaded(message);
       case OUTCOME_UNKNOWN -> new OutcomeUnknown(message);
@@ -88,8 +88,8 @@ record SerializedRaftException(
     };
   }
 
-  private <R extends Enum<R>> Optional<R> parseReason(R[] known) {
-    return Arrays.stream(known)
+  private <R extends Enum<R>> Optional<R> parseReason(R[] knownReasons) {
+    return Arrays.stream(knownReasons)
         .filter(candidate -> reason.equals(Optional.of(candidate.name())))
         .findFirst();
   }

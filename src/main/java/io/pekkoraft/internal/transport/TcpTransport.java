@@ -104,7 +104,7 @@ final class TcpTransport implements NodeTransport {
   @Override
   public void start(Listener receiver) {
     listener = receiver;
-    var bound =
+    var bindFuture =
         new ServerBootstrap()
             .group(acceptLoop, loops.group())
             .channel(sockets.server())
@@ -113,7 +113,7 @@ final class TcpTransport implements NodeTransport {
             .childHandler(initializer(this::setUpInbound))
             .bind(bindAddress)
             .awaitUninterruptibly();
-    if (!bound.isSuccess()) {
+    if (!bindFuture.isSuccess()) {
       disconnect();
       throw new IllegalStateException(
           "Can't listen on "
@@ -123,10 +123,10 @@ final class TcpTransport implements NodeTransport {
               + " for other nodes. This port is the Artery port plus"
               + " pekko-raft.node.tcp.port-offset. If another process uses it, change the Artery"
               + " port, or the offset on all nodes: "
-              + bound.cause(),
-          bound.cause());
+              + bindFuture.cause(),
+          bindFuture.cause());
     }
-    channels.add(bound.channel());
+    channels.add(bindFuture.channel());
   }
 
   @Override
@@ -203,16 +203,16 @@ final class TcpTransport implements NodeTransport {
   }
 
   private OutboundConnection newConnection(Address node) {
-    var created =
+    var newConnection =
         new OutboundConnection(
             connection -> connect(node, connection),
             reason -> warnUnreachable(node, reason),
             settings.sendBufferBytes(),
             System::nanoTime);
     if (isClosed.get()) {
-      created.close();
+      newConnection.close();
     }
-    return created;
+    return newConnection;
   }
 
   /**
@@ -222,7 +222,7 @@ final class TcpTransport implements NodeTransport {
   private void connect(Address node, OutboundConnection connection) {
     CompletableFuture.supplyAsync(
             () -> new InetSocketAddress(node.host().get(), settings.port(node)), blockingExecutor)
-        .thenAccept(resolved -> connect(node, resolved, connection))
+        .thenAccept(socketAddress -> connect(node, socketAddress, connection))
         .exceptionally(
             failure -> {
               onConnectFailed(node, connection, Causes.unwrapped(failure));
@@ -230,7 +230,7 @@ final class TcpTransport implements NodeTransport {
             });
   }
 
-  private void connect(Address node, InetSocketAddress resolved, OutboundConnection connection) {
+  private void connect(Address node, InetSocketAddress socketAddress, OutboundConnection connection) {
     var bootstrap = new Bootstrap();
     sockets.setTcpUserTimeout(bootstrap, TCP_USER_TIMEOUT_MILLIS);
     bootstrap
@@ -243,17 +243,17 @@ final class TcpTransport implements NodeTransport {
             ChannelOption.WRITE_BUFFER_WATER_MARK,
             new WriteBufferWaterMark(settings.sendBufferBytes() / 2, settings.sendBufferBytes()))
         .handler(initializer(this::setUpOutbound))
-        .connect(resolved, localAddress.orElse(null))
+        .connect(socketAddress, localAddress.orElse(null))
         .addListener(
-            (ChannelFuture connected) -> {
-              if (!connected.isSuccess()) {
-                onConnectFailed(node, connection, connected.cause());
+            (ChannelFuture connectFuture) -> {
+              if (!connectFuture.isSuccess()) {
+                onConnectFailed(node, connection, connectFuture.cause());
                 return;
               }
               try {
-                handshake(node, connected.channel(), connection);
+                handshake(node, connectFuture.channel(), connection);
               } catch (RuntimeException | LinkageError e) {
-                connected.channel().close();
+                connectFuture.channel().close();
                 onConnectFailed(node, connection, e);
               }
             });
@@ -298,13 +298,13 @@ final class TcpTransport implements NodeTransport {
     channel
         .writeAndFlush(FrameFormat.write(Hello.TYPE, hello.toBytes()))
         .addListener(
-            (ChannelFuture written) -> {
-              if (written.isSuccess()) {
+            (ChannelFuture writeFuture) -> {
+              if (writeFuture.isSuccess()) {
                 processEndDetector.outboundConnected(node);
                 connection.connected(channel);
               } else {
                 channel.close();
-                onConnectFailed(node, connection, written.cause());
+                onConnectFailed(node, connection, writeFuture.cause());
               }
             });
   }

@@ -136,9 +136,9 @@ public final class Ask implements Extension {
    */
   public <R> BiConsumer<@Nullable R, @Nullable Throwable> expect(
       Duration timeout, Executor executor, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var expected = new Pending<>(null, callback, executor, timeout);
-    add(expected);
-    return (reply, failure) -> expected.end(failure == null ? reply : new Failure(failure));
+    var request = new Pending<>(null, callback, executor, timeout);
+    add(request);
+    return (reply, failure) -> request.end(failure == null ? reply : new Failure(failure));
   }
 
   private void add(Pending<?> request) {
@@ -151,12 +151,12 @@ public final class Ask implements Extension {
   }
 
   private void scheduleTimeoutCheck(long deadline) {
-    var next = nextCheck.get();
-    if (next != null && next.dueAtNanos() - deadline <= 0) {
+    var scheduledCheck = nextCheck.get();
+    if (scheduledCheck != null && scheduledCheck.dueAtNanos() - deadline <= 0) {
       return;
     }
-    var earlier = new TimeoutCheck(deadline);
-    if (!nextCheck.compareAndSet(next, earlier)) {
+    var newCheck = new TimeoutCheck(deadline);
+    if (!nextCheck.compareAndSet(scheduledCheck, newCheck)) {
       scheduleTimeoutCheck(deadline);
       return;
     }
@@ -165,7 +165,7 @@ public final class Ask implements Extension {
           .scheduler()
           .scheduleOnce(
               Duration.ofNanos(Math.max(0, deadline - nanoTime())),
-              () -> checkTimeouts(earlier),
+              () -> checkTimeouts(newCheck),
               RaftDispatchers.timers(system));
     } catch (IllegalStateException e) {
       // The actor system is terminating, which ends all requests.
@@ -177,16 +177,16 @@ public final class Ask implements Extension {
       return; // A check with an earlier due time has replaced this one and schedules the next.
     }
     var now = nanoTime();
-    var waiting = new ArrayList<Pending<?>>();
+    var waitingRequests = new ArrayList<Pending<?>>();
     pending.forEach(
         request -> {
           if (request.deadline - now <= 0) {
             request.timedOut();
           } else {
-            waiting.add(request);
+            waitingRequests.add(request);
           }
         });
-    waiting.stream()
+    waitingRequests.stream()
         .min(Comparator.comparingLong(request -> request.deadline - now))
         .ifPresent(first -> scheduleTimeoutCheck(first.deadline));
   }

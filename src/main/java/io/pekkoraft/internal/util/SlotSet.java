@@ -40,24 +40,24 @@ final class SlotSet<T extends SlotSet.Element> {
     int slot = NO_SLOT;
   }
 
-  void add(T added) {
+  void add(T element) {
     var cursor = cursors.get();
     for (var probe = 0; probe < MAX_PROBES; probe++) {
       cursor.slot = (cursor.slot + (probe == 0 ? 1 : PROBE_DISTANCE)) % SLOTS;
-      added.slot = cursor.slot;
-      if (slots.compareAndSet(added.slot, null, added)) {
+      element.slot = cursor.slot;
+      if (slots.compareAndSet(element.slot, null, element)) {
         return;
       }
     }
-    added.slot = NO_SLOT;
-    overflow.add(added);
+    element.slot = NO_SLOT;
+    overflow.add(element);
   }
 
   /** Returns false if the object was already removed. */
-  boolean remove(T removed) {
-    return removed.slot == NO_SLOT
-        ? overflow.remove(removed)
-        : slots.compareAndSet(removed.slot, removed, null);
+  boolean remove(T element) {
+    return element.slot == NO_SLOT
+        ? overflow.remove(element)
+        : slots.compareAndSet(element.slot, element, null);
   }
 
   /**

@@ -64,7 +64,7 @@ record RegionEntityRef<Command>(
     var listener = DeliveryListener.of(replyTo.unsafeUpcast());
     var delivery = CommandDelivery.of(entityId, message.apply(replyTo), listener, timeout);
     var result = new CompletableFuture<Reply>();
-    var complete =
+    var onReplyOrFailure =
         Ask.in(system)
             .<Reply>expect(
                 timeout,
@@ -83,7 +83,7 @@ record RegionEntityRef<Command>(
             outcome -> {
               @SuppressWarnings("unchecked") // Only the reply is sent to the reference.
               var received = (Reply) outcome.getOrElse(() -> null);
-              complete.accept(received, outcome.isSuccess() ? null : outcome.failed().get());
+              onReplyOrFailure.accept(received, outcome.isSuccess() ? null : outcome.failed().get());
               return null;
             },
             parasitic$.MODULE$);

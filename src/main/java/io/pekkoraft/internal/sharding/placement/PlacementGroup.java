@@ -56,18 +56,18 @@ final class PlacementGroup {
       UnaryOperator<PlacementTable> change, int attemptsLeft) {
     return read()
         .thenCompose(
-            stored -> {
-              var table = stored.orElseThrow(PlacementGroup::noTable);
-              var changed = change.apply(table);
-              if (changed.equals(table)) {
+            storedTable -> {
+              var table = storedTable.orElseThrow(PlacementGroup::noTable);
+              var changedTable = change.apply(table);
+              if (changedTable.equals(table)) {
                 return CompletableFuture.completedStage(table);
               }
-              var next = changed.withVersion(table.version() + 1);
+              var next = changedTable.withVersion(table.version() + 1);
               return store(next)
                   .thenCompose(
-                      result ->
-                          result.equals(next)
-                              ? CompletableFuture.completedStage(result)
+                      tableAfterStore ->
+                          tableAfterStore.equals(next)
+                              ? CompletableFuture.completedStage(tableAfterStore)
                               : retry(change, attemptsLeft - 1));
             });
   }

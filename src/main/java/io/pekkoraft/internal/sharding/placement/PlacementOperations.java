@@ -36,17 +36,17 @@ public final class PlacementOperations {
   private final ActorSystem<?> system;
   private final PlacementView placementView;
   private final GroupClients groups;
-  private final PlacementGroup placement;
+  private final PlacementGroup placementGroup;
 
   PlacementOperations(
       ActorSystem<?> system,
       PlacementView placementView,
       GroupClients groups,
-      PlacementGroup placement) {
+      PlacementGroup placementGroup) {
     this.system = system;
     this.placementView = placementView;
     this.groups = groups;
-    this.placement = placement;
+    this.placementGroup = placementGroup;
   }
 
   /**
@@ -114,10 +114,10 @@ public final class PlacementOperations {
     var leaders = new HashMap<String, Integer>();
     var nodes = placementView.directory().nodes();
     for (var report : reports) {
-      var id =
+      var storeId =
           Optional.ofNullable(nodes.get(report.member())).flatMap(NodeInfo::store).map(Store::id);
-      id.ifPresent(known -> leaderCounts.put(known, entityGroups(report.ledGroups()).size()));
-      id.flatMap(table::storeWith)
+      storeId.ifPresent(knownId -> leaderCounts.put(knownId, entityGroups(report.ledGroups()).size()));
+      storeId.flatMap(table::storeWith)
           .ifPresent(number -> report.ledGroups().forEach(group -> leaders.put(group, number)));
     }
     var stores = new ArrayList<PlacementStatus.Store>();
@@ -168,7 +168,7 @@ public final class PlacementOperations {
    *     lost
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
-    return placement
+    return placementGroup
         .change(
             table -> {
               var next = table;
@@ -187,9 +187,9 @@ public final class PlacementOperations {
    * Sends a changed table to this node's placement actor and waits until the actor has handled it,
    * so that a later {@link #status()} shows the change.
    */
-  private CompletionStage<Done> applyLocally(PlacementTable changed) {
+  private CompletionStage<Done> applyLocally(PlacementTable changedTable) {
     var localActor = PlacementMessage.actorOn(system, RaftNode.get(system).address());
-    localActor.tell(new TableChanged(changed));
+    localActor.tell(new TableChanged(changedTable));
     return AskPattern.<PlacementActor.Message, Report>ask(
             localActor, GetReport::new, REPORT_TIMEOUT, system.scheduler())
         .handleAsync((report, timeout) -> Done.done(), RaftDispatchers.clients(system));
@@ -221,6 +221,6 @@ public final class PlacementOperations {
 
   /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */
   public CompletionStage<Done> setPaused(boolean isPaused) {
-    return placement.change(table -> table.withPaused(isPaused)).thenCompose(this::applyLocally);
+    return placementGroup.change(table -> table.withPaused(isPaused)).thenCompose(this::applyLocally);
   }
 }

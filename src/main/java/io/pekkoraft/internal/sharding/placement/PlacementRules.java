@@ -90,18 +90,18 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    */
   static boolean isBalanced(
       PlacementTable table, Set<String> presentIds, Map<String, Integer> leaders) {
-    var present =
+    var presentNumbers =
         presentIds.stream()
             .flatMap(store -> table.storeWith(store).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
-        && present.size() == presentIds.size()
+        && presentNumbers.size() == presentIds.size()
         && table.stores().entrySet().stream()
             .filter(store -> !table.groupsOn(store.getKey()).isEmpty())
             .allMatch(
                 store ->
-                    store.getValue().state() == StoreState.UP && present.contains(store.getKey()))
-        && new MovePlanner(table, present, 1)
+                    store.getValue().state() == StoreState.UP && presentNumbers.contains(store.getKey()))
+        && new MovePlanner(table, presentNumbers, 1)
             .withLeaders(leaders, Set.of())
             .next(MoveLimits.UNLIMITED)
             .isEmpty();
@@ -154,20 +154,20 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /** Whether more than half of the stores that are not lost are present. */
-  static boolean isMajorityPresent(PlacementTable table, int present) {
-    var counted = table.stores().values().stream().filter(store -> !store.state().isLost()).count();
-    return 2L * present > counted;
+  static boolean isMajorityPresent(PlacementTable table, int presentCount) {
+    var notLostCount = table.stores().values().stream().filter(store -> !store.state().isLost()).count();
+    return 2L * presentCount > notLostCount;
   }
 
   /** Adds the types for which there are enough stores. */
   private static PlacementTable withTypes(
       PlacementTable table, SortedMap<String, EntityType> types, Set<Integer> present) {
     var next = table;
-    var missing = new TreeMap<>(types);
-    missing.keySet().removeAll(table.types().keySet());
-    for (var added : missing.entrySet()) {
-      var name = added.getKey();
-      var type = added.getValue();
+    var missingTypes = new TreeMap<>(types);
+    missingTypes.keySet().removeAll(table.types().keySet());
+    for (var missingType : missingTypes.entrySet()) {
+      var name = missingType.getKey();
+      var type = missingType.getValue();
       var members = new MovePlanner(next, present, 1).membersOfNewGroups(name, type);
       if (members.isPresent()) {
         next = next.withType(name, type, members.get());

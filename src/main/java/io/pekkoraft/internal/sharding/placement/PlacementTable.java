@@ -148,22 +148,22 @@ record PlacementTable(
 
   /** The stores on which a group has peers, including the target of a move. */
   SortedSet<Integer> storesOf(String group) {
-    var all = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
-    moves.stream().filter(move -> move.group().equals(group)).forEach(move -> all.add(move.to()));
-    return all;
+    var storeNumbers = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
+    moves.stream().filter(move -> move.group().equals(group)).forEach(move -> storeNumbers.add(move.to()));
+    return storeNumbers;
   }
 
   /** The groups that have a peer on a store, including the groups with a move to that store. */
   SortedSet<String> groupsOn(int store) {
-    var all = new TreeSet<String>();
+    var groupNames = new TreeSet<String>();
     groups.forEach(
         (group, members) -> {
           if (members.contains(store)) {
-            all.add(group);
+            groupNames.add(group);
           }
         });
-    moves.stream().filter(move -> move.to() == store).forEach(move -> all.add(move.group()));
-    return all;
+    moves.stream().filter(move -> move.to() == store).forEach(move -> groupNames.add(move.group()));
+    return groupNames;
   }
 
   /** Whether a store is draining or lost, and has no replicas left. */
@@ -230,12 +230,12 @@ record PlacementTable(
   PlacementTable withType(String name, EntityType type, List<SortedSet<Integer>> members) {
     var nextTypes = new TreeMap<>(types);
     nextTypes.put(name, type);
-    var next = new TreeMap<>(groups);
+    var nextGroups = new TreeMap<>(groups);
     for (var number = 0; number < members.size(); number++) {
-      next.put(groupName(name, number), members.get(number));
+      nextGroups.put(groupName(name, number), members.get(number));
     }
     return new PlacementTable(
-        id, version, paused, highestStoreNumber, stores, nextTypes, next, moves);
+        id, version, paused, highestStoreNumber, stores, nextTypes, nextGroups, moves);
   }
 
   PlacementTable withGroup(String name, SortedSet<Integer> members) {

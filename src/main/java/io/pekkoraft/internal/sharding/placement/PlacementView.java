@@ -49,10 +49,10 @@ final class PlacementView implements PeerLocator {
   }
 
   /**
-   * @param reason why this node can't use the groups; empty when it can
+   * @param newProblem why this node can't use the groups; empty when it can
    */
-  void setProblem(Optional<ReadinessProblem> reason) {
-    problem = reason;
+  void setProblem(Optional<ReadinessProblem> newProblem) {
+    problem = newProblem;
   }
 
   Optional<ReadinessProblem> problem() {

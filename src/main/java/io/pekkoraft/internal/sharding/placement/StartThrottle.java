@@ -19,7 +19,7 @@ final class StartThrottle {
   /** The start time in nanoseconds of each peer that knows no leader yet, by its group. */
   private final Map<String, Long> leaderlessSince = new HashMap<>();
 
-  private final Set<String> started = new HashSet<>();
+  private final Set<String> startedGroups = new HashSet<>();
 
   /**
    * @param maxWithoutLeader no further peers start while this many started peers know no leader
@@ -44,21 +44,21 @@ final class StartThrottle {
    */
   List<String> next(Collection<String> wanted, long nowNanos) {
     leaderlessSince.values().removeIf(since -> nowNanos - since > timeoutNanos);
-    started.retainAll(wanted);
-    var next = new ArrayList<String>();
+    startedGroups.retainAll(wanted);
+    var groupsToStart = new ArrayList<String>();
     for (var group : wanted) {
       if (leaderlessSince.size() >= maxWithoutLeader) {
         break;
       }
-      if (started.add(group)) {
+      if (startedGroups.add(group)) {
         leaderlessSince.put(group, nowNanos);
-        next.add(group);
+        groupsToStart.add(group);
       }
     }
-    return next;
+    return groupsToStart;
   }
 
   boolean allStarted(Collection<String> wanted) {
-    return started.containsAll(wanted);
+    return startedGroups.containsAll(wanted);
   }
 }

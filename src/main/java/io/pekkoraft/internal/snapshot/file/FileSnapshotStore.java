@@ -109,10 +109,10 @@ public final class FileSnapshotStore implements SnapshotStore {
       return false;
     }
     try (var handle = files.read(file)) {
-      var header = SnapshotFileFormat.header(meta);
-      var found = ByteBuffer.allocate(header.remaining());
-      handle.read(found, 0);
-      return found.flip().equals(header);
+      var expectedHeader = SnapshotFileFormat.header(meta);
+      var actualHeader = ByteBuffer.allocate(expectedHeader.remaining());
+      handle.read(actualHeader, 0);
+      return actualHeader.flip().equals(expectedHeader);
     }
   }
 
@@ -123,14 +123,14 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public void retain(Collection<SnapshotId> ids) {
-    var kept = new TreeSet<>(ids);
+    var retainedIds = new TreeSet<>(ids);
     try {
-      deleteAll(file -> SnapshotFileNames.isCommitted(file) && !kept.contains(id(file)));
+      deleteAll(file -> SnapshotFileNames.isCommitted(file) && !retainedIds.contains(id(file)));
       deleteAll(
           file ->
               SnapshotFileNames.isReceiving(file)
-                  && !kept.isEmpty()
-                  && !isNewer(id(file), kept.last()));
+                  && !retainedIds.isEmpty()
+                  && !isNewer(id(file), retainedIds.last()));
     } catch (IOException e) {
       throw SnapshotErrors.unusableDirectory(directory, e);
     }

@@ -100,30 +100,30 @@ final class SnapshotFileFormat {
    *     header
    */
   static SnapshotMeta readHeader(Path file, FileAccess.Handle handle) throws IOException {
-    var fixed = read(file, handle, FIXED_HEADER_BYTES);
+    var fixedHeader = read(file, handle, FIXED_HEADER_BYTES);
     var magic = new byte[MAGIC.length];
-    fixed.get(magic);
+    fixedHeader.get(magic);
     if (!Arrays.equals(magic, MAGIC)) {
       throw SnapshotErrors.damaged(file, "does not begin with the header of a snapshot");
     }
-    var version = fixed.get();
+    var version = fixedHeader.get();
     if (version != VERSION) {
       throw SnapshotErrors.unsupportedVersion(file, version);
     }
-    var size = fixed.getInt(FIXED_HEADER_BYTES - Integer.BYTES);
-    if (size < 0 || size > MAX_CONFIGURATION_BYTES) {
-      throw SnapshotErrors.damaged(file, "has an invalid configuration size of " + size + " bytes");
+    var configurationSize = fixedHeader.getInt(FIXED_HEADER_BYTES - Integer.BYTES);
+    if (configurationSize < 0 || configurationSize > MAX_CONFIGURATION_BYTES) {
+      throw SnapshotErrors.damaged(file, "has an invalid configuration size of " + configurationSize + " bytes");
     }
-    var header = read(file, handle, FIXED_HEADER_BYTES + size + CRC_BYTES);
-    header.position(FIXED_HEADER_BYTES + size);
-    if (crc(header) != header.getInt(FIXED_HEADER_BYTES + size)) {
+    var header = read(file, handle, FIXED_HEADER_BYTES + configurationSize + CRC_BYTES);
+    header.position(FIXED_HEADER_BYTES + configurationSize);
+    if (crc(header) != header.getInt(FIXED_HEADER_BYTES + configurationSize)) {
       throw SnapshotErrors.damaged(file, "has a header with a wrong checksum");
     }
     header.position(MAGIC.length + 1);
     var meta =
         new SnapshotMeta(
             new LogPosition(Term.of(header.getLong()), LogIndex.of(header.getLong())),
-            new Bytes(header.array(), FIXED_HEADER_BYTES, size),
+            new Bytes(header.array(), FIXED_HEADER_BYTES, configurationSize),
             header.getLong(),
             header.getInt());
     if (handle.size() != fileSize(meta)) {
