@@ -110,7 +110,9 @@ public final class Main implements Runnable {
     if (!message.isEmpty()) {
       commandLine.getErr().println(commandLine.getColorScheme().errorText(message));
     }
-    return failure instanceof CommandException commandException ? commandException.exitCode() : ExitCode.FAILED;
+    return failure instanceof CommandException commandException
+        ? commandException.exitCode()
+        : ExitCode.FAILED;
   }
 
   private static String messageOf(Exception failure) {

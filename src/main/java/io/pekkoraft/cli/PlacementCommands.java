@@ -166,8 +166,12 @@ final class PlacementCommands {
               .filter(store -> store.path("state").asText().equals("up"))
               .mapToInt(store -> store.path("replicas").asInt())
               .toArray();
-      var share = replicaCounts.length == 0 ? 0 : (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
-      var surplus = IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - share)).sum();
+      var share =
+          replicaCounts.length == 0
+              ? 0
+              : (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
+      var surplus =
+          IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - share)).sum();
       return Math.max(1, surplus);
     }
   }

@@ -67,7 +67,8 @@ final class GroupsRoute extends AllDirectives {
    * itself, because {@code RaftHttp} turns off the parsing of headers.
    */
   private Route answer(Optional<String> acceptEncoding) {
-    Supplier<Route> uncompressedRoute = () -> completeWithFuture(groupsJson().thenApply(GroupsRoute::ok));
+    Supplier<Route> uncompressedRoute =
+        () -> completeWithFuture(groupsJson().thenApply(GroupsRoute::ok));
     return acceptEncoding.filter(GZIP.asPredicate()).isPresent()
         ? encodeResponseWith(List.of(Coder.Gzip), uncompressedRoute)
         : uncompressedRoute.get();

@@ -78,7 +78,8 @@ public final class IdempotentKeyValue extends StateMachine<State> {
       return Effect().reply(isSameRequest ? earlierResult.get().result() : new KeyReused());
     }
     var effect = apply(context, state, idempotentWrite.command());
-    var newResult = new IdempotencyCache.CachedResult(idempotentWrite.fingerprint(), effect.result());
+    var newResult =
+        new IdempotencyCache.CachedResult(idempotentWrite.fingerprint(), effect.result());
     var results =
         state.results().plus(idempotentWrite.idempotencyKey(), newResult, context.index().value());
     return toEffect(state, results, effect);

@@ -47,7 +47,8 @@ final class TicketOfficeAdmin {
     return bind(system, host, port, route)
         .exceptionallyCompose(bindFailure -> bind(system, host, 0, route))
         .thenApply(
-            binding -> RaftHttp.scheme(system) + "://" + host + ":" + binding.localAddress().getPort());
+            binding ->
+                RaftHttp.scheme(system) + "://" + host + ":" + binding.localAddress().getPort());
   }
 
   private static CompletionStage<ServerBinding> bind(

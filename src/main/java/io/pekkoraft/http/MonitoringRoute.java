@@ -41,7 +41,9 @@ final class MonitoringRoute extends AllDirectives {
     return path(
         PathMatchers.segment("health").slash(check),
         () ->
-            get(() -> completeWithFuture(runCheck.get().thenApply(report -> answer(check, report)))));
+            get(
+                () ->
+                    completeWithFuture(runCheck.get().thenApply(report -> answer(check, report)))));
   }
 
   private static HttpResponse answer(String check, HealthReport report) {

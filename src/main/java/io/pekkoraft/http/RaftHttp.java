@@ -99,14 +99,18 @@ public final class RaftHttp {
     var access = HttpSettings.of(system.settings().config()).requireTokenUnlessLoopback(host);
     var monitoring = new MonitoringRoute(system).route();
     var allRoutes = Directives.concat(route, monitoring);
-    var guardedRoutes = new CrossOriginGuard().around(new AdminGuard(access.token()).around(allRoutes));
+    var guardedRoutes =
+        new CrossOriginGuard().around(new AdminGuard(access.token()).around(allRoutes));
     var serverWithoutTls = server(system, host, port);
     var server =
         access
             .tls()
-            .map(tls -> serverWithoutTls.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
+            .map(
+                tls ->
+                    serverWithoutTls.enableHttps(ConnectionContext.httpsServer(tls::serverEngine)))
             .orElse(serverWithoutTls);
-    var mainBinding = server.bind(withErrorsAndBodyLimit(access.checkHost(host, guardedRoutes), maxBodyBytes));
+    var mainBinding =
+        server.bind(withErrorsAndBodyLimit(access.checkHost(host, guardedRoutes), maxBodyBytes));
     return access.probesPort() == 0
         ? mainBinding
         : mainBinding.thenCompose(
@@ -146,7 +150,8 @@ public final class RaftHttp {
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));
     var timeouts = settings.getTimeouts();
-    var changeTimeoutWithMargin = config.getDuration("pekko-raft.client.change-timeout").plus(CHANGE_MARGIN);
+    var changeTimeoutWithMargin =
+        config.getDuration("pekko-raft.client.change-timeout").plus(CHANGE_MARGIN);
     var minimum = FiniteDuration.create(changeTimeoutWithMargin.toMillis(), TimeUnit.MILLISECONDS);
     return timeouts.idleTimeout().compareTo(minimum) < 0
         ? settings.withTimeouts(timeouts.withIdleTimeout(minimum))

@@ -109,7 +109,10 @@ public final class RaftRoutes extends AdminDirectives {
     var statusRequest =
         peer.map(name -> admin.status(requireKnown(name)))
             .orElseGet(
-                () -> admin.status().thenApply(statuses -> statuses.values().stream().min(LEADER_FIRST)));
+                () ->
+                    admin
+                        .status()
+                        .thenApply(statuses -> statuses.values().stream().min(LEADER_FIRST)));
     var noAnswer =
         peer.map(name -> "Peer " + name + " does not answer.").orElse("No peer answers.");
     return completeWithFuture(
@@ -151,7 +154,8 @@ public final class RaftRoutes extends AdminDirectives {
                         "\"from\" is missing. It must be the version that GET /raft/members"
                             + " returns."));
     var change =
-        new MembershipChange(body.peers("add"), body.peers("remove"), body.peers("learners"), baseVersion);
+        new MembershipChange(
+            body.peers("add"), body.peers("remove"), body.peers("learners"), baseVersion);
     return admin
         .members()
         .thenCompose(current -> spawnNewPeers(current, change))

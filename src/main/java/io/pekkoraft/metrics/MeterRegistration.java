@@ -149,7 +149,8 @@ final class MeterRegistration implements Extension {
     }
 
     synchronized boolean admit(String group) {
-      return admittedGroups.contains(group) || (admittedGroups.size() < maxGroups && admittedGroups.add(group));
+      return admittedGroups.contains(group)
+          || (admittedGroups.size() < maxGroups && admittedGroups.add(group));
     }
   }
 }

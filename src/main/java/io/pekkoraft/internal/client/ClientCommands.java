@@ -72,7 +72,9 @@ final class ClientCommands {
         new PendingRequest<IndexedResult<R>>(
             replyTo ->
                 new ProposeOnce<>(
-                    commandSequence.serialNumber(sequence), submission.request().command(), replyTo),
+                    commandSequence.serialNumber(sequence),
+                    submission.request().command(),
+                    replyTo),
             PendingRequest.Target.LEADER,
             PendingRequest.Retry.UNTIL_DEADLINE,
             submission.deadline(),
@@ -115,7 +117,8 @@ final class ClientCommands {
     private final long sequence;
     private final Submission<R> submission;
 
-    private CommandCallback(CommandSequence commandSequence, long sequence, Submission<R> submission) {
+    private CommandCallback(
+        CommandSequence commandSequence, long sequence, Submission<R> submission) {
       this.commandSequence = commandSequence;
       this.sequence = sequence;
       this.submission = submission;

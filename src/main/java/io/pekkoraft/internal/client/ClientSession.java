@@ -107,7 +107,9 @@ final class ClientSession {
     keepAliveInFlight = true;
     requests.add(
         newRequest(
-            replyTo -> new KeepAlive(commandSequence.session(), commandSequence.lowestUnanswered(), replyTo),
+            replyTo ->
+                new KeepAlive(
+                    commandSequence.session(), commandSequence.lowestUnanswered(), replyTo),
             new SessionCallback(() -> keepAliveInFlight = false) {
               @Override
               public void expired(boolean hadNoEffect) {

@@ -259,7 +259,8 @@ final class GroupCommit implements AutoCloseable {
     currentBatch = new ArrayList<>();
     // Like Scala's `blocking`: lets the pool start another thread while this one waits for the
     // disk.
-    JournalException.Failed batchFailure = BlockContext.current().blockOn(() -> tryWrite(pending), null);
+    JournalException.Failed batchFailure =
+        BlockContext.current().blockOn(() -> tryWrite(pending), null);
     if (batchFailure != null) {
       currentBatch.addAll(pending);
       pending.clear();

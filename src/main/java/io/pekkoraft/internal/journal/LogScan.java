@@ -201,7 +201,10 @@ final class LogScan {
     end = offset;
     if (next == null) {
       int length = Math.min(end, content.limit()) - lastBatchOffset;
-      lastBatch = ByteBuffer.allocate(end - lastBatchOffset).put(content.slice(lastBatchOffset, length)).clear();
+      lastBatch =
+          ByteBuffer.allocate(end - lastBatchOffset)
+              .put(content.slice(lastBatchOffset, length))
+              .clear();
     }
   }
 

@@ -97,7 +97,9 @@ final class ReopeningEventStore implements AutoCloseable {
     var openedStore = new CompletableFuture<EventStore>();
     var store =
         open.apply(
-            first, failure -> openedStore.thenAccept(failingStore -> onWriteFailed(failingStore, failure)));
+            first,
+            failure ->
+                openedStore.thenAccept(failingStore -> onWriteFailed(failingStore, failure)));
     openedStore.complete(store);
     return store;
   }

@@ -171,7 +171,8 @@ final class SegmentedLog implements AutoCloseable {
             .number();
     long start = last.start() + newest.end() + BatchFormat.END_BYTES;
     SegmentWriter nextWriter =
-        create(new Segment.Header(last.header().journalId(), last.number() + 1, start, oldestNeeded));
+        create(
+            new Segment.Header(last.header().journalId(), last.number() + 1, start, oldestNeeded));
     try (var previousWriter = newest) {
       newest = nextWriter;
       previousWriter.append(List.of());

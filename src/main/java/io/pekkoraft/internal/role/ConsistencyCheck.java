@@ -41,7 +41,10 @@ final class ConsistencyCheck {
   private void digest(LogIndex index, long maxBytes) {
     try {
       var frozenState = peer.applyLoop().frozenState();
-      peer.snapshots().workers().writer().tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
+      peer.snapshots()
+          .workers()
+          .writer()
+          .tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
       digesting = true;
     } catch (RuntimeException e) {
       peer.peerEventLog()

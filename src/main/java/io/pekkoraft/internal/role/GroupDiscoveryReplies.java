@@ -45,7 +45,11 @@ final class GroupDiscoveryReplies {
   /** Whether both the initial and the current configuration name the sender's incarnation. */
   private boolean isFromFounderThatIsStillMember(DiscoverGroup request) {
     var senderIncarnation = Optional.of(request.incarnation());
-    return state.identity().initialConfiguration().incarnationOf(request.from()).equals(senderIncarnation)
+    return state
+            .identity()
+            .initialConfiguration()
+            .incarnationOf(request.from())
+            .equals(senderIncarnation)
         && state.configuration().incarnationOf(request.from()).equals(senderIncarnation);
   }
 

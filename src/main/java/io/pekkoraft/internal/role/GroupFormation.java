@@ -226,7 +226,8 @@ final class GroupFormation {
     if (isFirstFounder()
         && awaitedFounders().stream()
             .map(discoveryRequests::get)
-            .allMatch(request -> request != null && request.founders().equals(discoveredFounders))) {
+            .allMatch(
+                request -> request != null && request.founders().equals(discoveredFounders))) {
       write(List.of(foundGroup()));
     }
   }
@@ -340,8 +341,10 @@ final class GroupFormation {
   }
 
   private void sendDiscovery(PeerId to) {
-    var receiverIncarnation = Optional.ofNullable(discoveryRequests.get(to)).map(DiscoverGroup::incarnation);
-    var discoverGroup = new DiscoverGroup(setup.id(), incarnation, discoveredFounders(), receiverIncarnation);
+    var receiverIncarnation =
+        Optional.ofNullable(discoveryRequests.get(to)).map(DiscoverGroup::incarnation);
+    var discoverGroup =
+        new DiscoverGroup(setup.id(), incarnation, discoveredFounders(), receiverIncarnation);
     network().send(to, new Envelope(GroupId.NONE, discoverGroup));
   }
 

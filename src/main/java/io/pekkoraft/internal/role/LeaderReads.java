@@ -65,8 +65,9 @@ final class LeaderReads {
   /**
    * Whether a read with this consistency can be answered at once from the current state.
    *
-   * @param successorMayTakeOver whether another peer may take over through a leadership transfer. The lease
-   *     is then not safe, because followers vote in a transfer despite their lease promise
+   * @param successorMayTakeOver whether another peer may take over through a leadership transfer.
+   *     The lease is then not safe, because followers vote in a transfer despite their lease
+   *     promise
    */
   boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
     var applied = peer.applier().lastApplied();

@@ -69,7 +69,8 @@ final class LeaderSessions {
       return new SessionEntry.Command(once.number(), timestamp(), commands.encode(once.command()));
     }
     if (request instanceof KeepAlive keepAlive) {
-      return new SessionEntry.KeepAlive(keepAlive.session(), keepAlive.lowestUnanswered(), timestamp());
+      return new SessionEntry.KeepAlive(
+          keepAlive.session(), keepAlive.lowestUnanswered(), timestamp());
     }
     if (request instanceof CloseSession close) {
       return new SessionEntry.Close(close.session(), timestamp());

@@ -488,7 +488,8 @@ final class Replicator {
     var now = peer.clock().now();
     var silenceByFollower = new TreeMap<PeerId, Duration>();
     lastHeardAt.forEach(
-        (follower, at) -> silenceByFollower.put(follower, Duration.ofNanos(now - Math.max(at, since))));
+        (follower, at) ->
+            silenceByFollower.put(follower, Duration.ofNanos(now - Math.max(at, since))));
     return silenceByFollower;
   }
 

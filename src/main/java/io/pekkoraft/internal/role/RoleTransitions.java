@@ -178,7 +178,8 @@ final class RoleTransitions {
         since -> {
           var timeWithoutQuorum = Duration.ofNanos(peer.nanoTime() - since);
           peer.publish(
-              new RaftEvent.QuorumRegained(state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
+              new RaftEvent.QuorumRegained(
+                  state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
         });
     quorumLostAt = Optional.empty();
     leaderlessSince = Optional.empty();

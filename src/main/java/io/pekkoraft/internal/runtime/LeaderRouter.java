@@ -225,7 +225,9 @@ public final class LeaderRouter {
     var timeout = hasKnownLeader ? requestTimeout : requestTimeout.plus(startTimeLeft());
     var call = new Call<>(target, retry, request, timeout, callback);
     var knownLeader = leader;
-    if (target == Target.ANY_PEER || knownLeader.isEmpty() || !call.trySend(knownLeader.get(), executor)) {
+    if (target == Target.ANY_PEER
+        || knownLeader.isEmpty()
+        || !call.trySend(knownLeader.get(), executor)) {
       update(() -> retrier.add(call.pending()));
     }
   }

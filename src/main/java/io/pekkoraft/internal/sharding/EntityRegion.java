@@ -358,7 +358,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       updateLeader(group, outcome);
     }
     finish(group, outcome);
-    var isSameLeader = previousLeader.isPresent() && previousLeader.equals(group.leaderCache().known());
+    var isSameLeader =
+        previousLeader.isPresent() && previousLeader.equals(group.leaderCache().known());
     // A leader change or new room in the send queue may unblock the commands to all entities.
     if (isCurrent && !isSameLeader || group.isWaitingForRoom()) {
       sendWaiting(group);
@@ -455,7 +456,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * is sent, to find the leader.
    */
   private void sendWaiting(GroupRoute group) {
-    var lastResult = commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
+    var lastResult =
+        commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
     group.setWaitingForRoom(lastResult == SendResult.WAIT_FOR_ROOM);
   }
 
@@ -499,7 +501,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   private Behavior<Message> onLeaderChanged(LeaderChanged message) {
     var roleChange = message.event();
-    groupNamed(roleChange.group()).ifPresent(group -> leaderChanged(group, Optional.of(roleChange)));
+    groupNamed(roleChange.group())
+        .ifPresent(group -> leaderChanged(group, Optional.of(roleChange)));
     return this;
   }
 
@@ -512,7 +515,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * Updates the route, and tells the group's processor if this node has gained or lost the
    * leadership.
    *
-   * @param roleChange the role and leader that this node's peer reports; empty if the peer has failed
+   * @param roleChange the role and leader that this node's peer reports; empty if the peer has
+   *     failed
    */
   private void leaderChanged(GroupRoute group, Optional<RoleChanged> roleChange) {
     var wasLedHere = group.isLedHere();

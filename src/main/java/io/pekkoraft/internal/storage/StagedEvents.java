@@ -84,7 +84,8 @@ final class StagedEvents {
     var consecutiveAppends = new ArrayList<EntriesAppended>();
     var size = 0L;
     var lastEventNumber = 0L;
-    while (!waiting.isEmpty() && (lastEventNumber == 0 || size + waiting.peekFirst().size() <= maxBytes)) {
+    while (!waiting.isEmpty()
+        && (lastEventNumber == 0 || size + waiting.peekFirst().size() <= maxBytes)) {
       var staged = waiting.removeFirst();
       size += staged.size();
       lastEventNumber = staged.number();

@@ -186,7 +186,8 @@ final class InboundRequests {
     if (!replyWithTimeout.isDone()) {
       var timer =
           scheduler.run(
-              request.timeout(), () -> replyWithTimeout.completeExceptionally(timeoutError(request)));
+              request.timeout(),
+              () -> replyWithTimeout.completeExceptionally(timeoutError(request)));
       replyWithTimeout.whenComplete((result, failure) -> timer.cancel());
     }
     return replyWithTimeout;

@@ -75,7 +75,8 @@ final class OutboundConnection {
       return false;
     }
     var hasRoom =
-        currentChannel.isWritable() || isUrgent && currentChannel.bytesBeforeWritable() < maxQueuedBytes;
+        currentChannel.isWritable()
+            || isUrgent && currentChannel.bytesBeforeWritable() < maxQueuedBytes;
     return hasRoom && queuedBytes.get() < maxQueuedBytes;
   }
 

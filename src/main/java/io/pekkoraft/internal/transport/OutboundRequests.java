@@ -186,7 +186,8 @@ final class OutboundRequests {
     var inFlightCount = inFlightByQueue.get(new SendQueue(node, false));
     return inFlight.size() < maxRequests
         && nodeTransport.isReady(node)
-        && (inFlightCount == null || inFlightCount.get() < nodeTransport.sendQueueLimits().limit(false));
+        && (inFlightCount == null
+            || inFlightCount.get() < nodeTransport.sendQueueLimits().limit(false));
   }
 
   private Optional<RaftException> checkSendQueue(SendQueue queue, int inFlightCount) {

@@ -230,7 +230,8 @@ final class TcpTransport implements NodeTransport {
             });
   }
 
-  private void connect(Address node, InetSocketAddress socketAddress, OutboundConnection connection) {
+  private void connect(
+      Address node, InetSocketAddress socketAddress, OutboundConnection connection) {
     var bootstrap = new Bootstrap();
     sockets.setTcpUserTimeout(bootstrap, TCP_USER_TIMEOUT_MILLIS);
     bootstrap

@@ -83,7 +83,8 @@ record RegionEntityRef<Command>(
             outcome -> {
               @SuppressWarnings("unchecked") // Only the reply is sent to the reference.
               var received = (Reply) outcome.getOrElse(() -> null);
-              onReplyOrFailure.accept(received, outcome.isSuccess() ? null : outcome.failed().get());
+              onReplyOrFailure.accept(
+                  received, outcome.isSuccess() ? null : outcome.failed().get());
               return null;
             },
             parasitic$.MODULE$);

@@ -442,7 +442,9 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     var number = table.orElseThrow().storeWith(ownStore.id());
     placementView.setOwnStore(number);
     // Start no peers during a shutdown: the stopping shard region would have to wait for them.
-    if (number.isPresent() && !isStopping() && !ownStore.startPeers(number.get(), System.nanoTime())) {
+    if (number.isPresent()
+        && !isStopping()
+        && !ownStore.startPeers(number.get(), System.nanoTime())) {
       timers.startSingleTimer(new StartNextPeers(), START_INTERVAL);
     }
   }

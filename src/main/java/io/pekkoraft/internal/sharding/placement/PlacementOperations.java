@@ -116,8 +116,10 @@ public final class PlacementOperations {
     for (var report : reports) {
       var storeId =
           Optional.ofNullable(nodes.get(report.member())).flatMap(NodeInfo::store).map(Store::id);
-      storeId.ifPresent(knownId -> leaderCounts.put(knownId, entityGroups(report.ledGroups()).size()));
-      storeId.flatMap(table::storeWith)
+      storeId.ifPresent(
+          knownId -> leaderCounts.put(knownId, entityGroups(report.ledGroups()).size()));
+      storeId
+          .flatMap(table::storeWith)
           .ifPresent(number -> report.ledGroups().forEach(group -> leaders.put(group, number)));
     }
     var stores = new ArrayList<PlacementStatus.Store>();
@@ -221,6 +223,8 @@ public final class PlacementOperations {
 
   /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */
   public CompletionStage<Done> setPaused(boolean isPaused) {
-    return placementGroup.change(table -> table.withPaused(isPaused)).thenCompose(this::applyLocally);
+    return placementGroup
+        .change(table -> table.withPaused(isPaused))
+        .thenCompose(this::applyLocally);
   }
 }

@@ -100,7 +100,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
             .filter(store -> !table.groupsOn(store.getKey()).isEmpty())
             .allMatch(
                 store ->
-                    store.getValue().state() == StoreState.UP && presentNumbers.contains(store.getKey()))
+                    store.getValue().state() == StoreState.UP
+                        && presentNumbers.contains(store.getKey()))
         && new MovePlanner(table, presentNumbers, 1)
             .withLeaders(leaders, Set.of())
             .next(MoveLimits.UNLIMITED)
@@ -155,7 +156,8 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
 
   /** Whether more than half of the stores that are not lost are present. */
   static boolean isMajorityPresent(PlacementTable table, int presentCount) {
-    var notLostCount = table.stores().values().stream().filter(store -> !store.state().isLost()).count();
+    var notLostCount =
+        table.stores().values().stream().filter(store -> !store.state().isLost()).count();
     return 2L * presentCount > notLostCount;
   }
 

@@ -149,7 +149,9 @@ record PlacementTable(
   /** The stores on which a group has peers, including the target of a move. */
   SortedSet<Integer> storesOf(String group) {
     var storeNumbers = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
-    moves.stream().filter(move -> move.group().equals(group)).forEach(move -> storeNumbers.add(move.to()));
+    moves.stream()
+        .filter(move -> move.group().equals(group))
+        .forEach(move -> storeNumbers.add(move.to()));
     return storeNumbers;
   }
 

@@ -112,7 +112,8 @@ final class SnapshotFileFormat {
     }
     var configurationSize = fixedHeader.getInt(FIXED_HEADER_BYTES - Integer.BYTES);
     if (configurationSize < 0 || configurationSize > MAX_CONFIGURATION_BYTES) {
-      throw SnapshotErrors.damaged(file, "has an invalid configuration size of " + configurationSize + " bytes");
+      throw SnapshotErrors.damaged(
+          file, "has an invalid configuration size of " + configurationSize + " bytes");
     }
     var header = read(file, handle, FIXED_HEADER_BYTES + configurationSize + CRC_BYTES);
     header.position(FIXED_HEADER_BYTES + configurationSize);
