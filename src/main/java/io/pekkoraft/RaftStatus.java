@@ -21,9 +21,9 @@ import org.apache.pekko.annotation.InternalApi;
  *     Such a peer neither votes nor leads
  * @param quiescent whether the group is idle, so that its leader sends heartbeats only every {@code
  *     pekko-raft.quiescence.heartbeat-interval}
- * @param catchUpTarget the index that the peer must have applied to count as caught up. The target
- *     is set after the peer starts, and again when the peer falls behind by more than {@code
- *     pekko-raft.monitoring.lag-threshold}
+ * @param catchUpTarget the index that the peer must have applied to count as caught up. It is the
+ *     first commit index that a leader announces after the peer starts. It is raised when the peer
+ *     falls behind by more than {@code pekko-raft.monitoring.lag-threshold} entries
  * @param groupId identifies the group independently of its name; {@link GroupId#NONE} if the peer
  *     does not belong to a group yet
  * @param groupProblem why the peer could not form or join a group with the other peers it was

@@ -98,7 +98,7 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
     if (status.leader().isEmpty()) {
       return report.hasQuorum()
           ? local(report, "knows no leader.")
-          : external(report, "knows no leader: no majority of the group can be reached.");
+          : external(report, "knows no leader: no quorum of the group can be reached.");
     }
     return status.hasCaughtUp()
         ? Optional.empty()

@@ -130,7 +130,7 @@ class HealthReportTest {
             "started without a majority, because the next node may be waiting for this one to"
                 + " start")
         .isTrue();
-    assertThat(problems(alone)).singleElement().asString().contains("no majority");
+    assertThat(problems(alone)).singleElement().asString().contains("no quorum");
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false))).isTrue();
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true))).isTrue();
     assertThat(isStarted(silent())).isFalse();

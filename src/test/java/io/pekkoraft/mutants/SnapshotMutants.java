@@ -37,7 +37,7 @@ final class SnapshotMutants {
                 edit(
                     "internal/role/PeerSnapshots.java",
                     "state.discardThrough(mustFreeMemory() ? through"
-                        + " : policy.lastDiscardable(through, needed));",
+                        + " : policy.lastDiscardable(through, logNeededAfter));",
                     "state.discardThrough(state.log().committed());"))
             .withFirstSeed(4));
   }

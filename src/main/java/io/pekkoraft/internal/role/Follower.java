@@ -105,7 +105,7 @@ final class Follower extends Role {
    * index, so the leader sees no conflict and leaves the follower's progress unchanged.
    */
   private Role rejectForMemory(AppendEntries request) {
-    peer.snapshots().makeRoom();
+    peer.snapshots().freeMemoryIfNeeded();
     reject(
         request.from(),
         new AppendRejected(

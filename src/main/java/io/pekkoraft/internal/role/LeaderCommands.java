@@ -198,7 +198,7 @@ final class LeaderCommands {
 
   /** Limits the size of the log, which is kept in memory, in case a snapshot is slow or fails. */
   private void requireRoomInLog() {
-    peer.snapshots().makeRoom();
+    peer.snapshots().freeMemoryIfNeeded();
     if (peer.snapshots().isLogFull()) {
       throw new Overloaded(
           "The log of "

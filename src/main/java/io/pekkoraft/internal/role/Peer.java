@@ -295,7 +295,7 @@ final class Peer {
     flushRequested = false;
     store.flush();
     disk.watchWrite();
-    snapshots.makeRoom();
+    snapshots.freeMemoryIfNeeded();
     state.updateMemoryAccount();
   }
 

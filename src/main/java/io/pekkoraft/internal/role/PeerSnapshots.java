@@ -58,7 +58,7 @@ final class PeerSnapshots {
    */
   private LogIndex retryAtIndex = LogIndex.ZERO;
 
-  private Optional<Long> failedAt = Optional.empty();
+  private Optional<Long> failedAtNanos = Optional.empty();
 
   /** The failure of the last attempt; empty if it succeeded. */
   private Optional<Diagnostic> failure = Optional.empty();
@@ -115,7 +115,7 @@ final class PeerSnapshots {
 
   private boolean hasRetryDelayPassed() {
     var retryAfter = peer.settings().snapshots().retryAfter().toNanos();
-    return failedAt.map(at -> peer.nanoTime() - at >= retryAfter).orElse(true);
+    return failedAtNanos.map(at -> peer.nanoTime() - at >= retryAfter).orElse(true);
   }
 
   private void take() {
@@ -128,7 +128,8 @@ final class PeerSnapshots {
     } catch (RuntimeException e) {
       // The peer continues without a snapshot. All peers have the same state, so the exception
       // could otherwise stop all of them, and do so again after each restart.
-      done(new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
+      onSnapshotResult(
+          new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
       return;
     }
     var index = capturedState.position().index();
@@ -185,17 +186,17 @@ final class PeerSnapshots {
   /**
    * Handles the result of taking a snapshot.
    *
-   * @param needed indexes after which a follower still needs the log
+   * @param logNeededAfter indexes after which a follower still needs the log
    */
-  void done(Taking result, Collection<LogIndex> needed) {
+  void onSnapshotResult(Taking result, Collection<LogIndex> logNeededAfter) {
     taking = false;
     var outcome = rejectIfSkipped(result);
     if (outcome instanceof Taken taken) {
-      failedAt = Optional.empty();
+      failedAtNanos = Optional.empty();
       failure = Optional.empty();
-      // A leader's snapshot that arrived meanwhile may include more.
+      // Ignore this snapshot if the peer has meanwhile installed a newer one from the leader.
       if (taken.meta().position().index().isAtLeast(lastIncludedIndex())) {
-        discard(taken.meta(), needed);
+        discard(taken.meta(), logNeededAfter);
         state.compact(taken.meta());
         putInEffect(taken.meta());
         peer.publish(
@@ -204,7 +205,7 @@ final class PeerSnapshots {
       }
       requester.ifPresent(replyTo -> replyTo.tell(StatusReply.success(taken.meta().position())));
     } else if (outcome instanceof NotTaken failed) {
-      failedAt = Optional.of(peer.nanoTime());
+      failedAtNanos = Optional.of(peer.nanoTime());
       failure = Optional.of(new Diagnostic.SnapshotFailed(failed.reason()));
       bytesSinceSnapshot += bytesBeforeSnapshot;
       retryAtIndex =
@@ -238,20 +239,21 @@ final class PeerSnapshots {
         : result;
   }
 
-  private void discard(SnapshotMeta meta, Collection<LogIndex> needed) {
+  private void discard(SnapshotMeta meta, Collection<LogIndex> logNeededAfter) {
     var through = meta.position().index();
     var policy = peer.settings().snapshots().policy();
-    state.discardThrough(mustFreeMemory() ? through : policy.lastDiscardable(through, needed));
+    state.discardThrough(
+        mustFreeMemory() ? through : policy.lastDiscardable(through, logNeededAfter));
   }
 
   /**
    * Discards entries without waiting for the next snapshot.
    *
-   * @param needed indexes after which a follower still needs the log
+   * @param logNeededAfter indexes after which a follower still needs the log
    */
-  void discardLog(Collection<LogIndex> needed) {
+  void discardLog(Collection<LogIndex> logNeededAfter) {
     var before = state.log().base();
-    inEffect.ifPresent(meta -> discard(meta, needed));
+    inEffect.ifPresent(meta -> discard(meta, logNeededAfter));
     if (!state.log().base().equals(before)) {
       state.compact(inEffect.orElseThrow());
       putInEffect(inEffect.orElseThrow());
@@ -263,7 +265,7 @@ final class PeerSnapshots {
    * peer cannot wait until it applies the next entry, because the leader refuses commands while
    * memory is short, so that entry might never come.
    */
-  void makeRoom() {
+  void freeMemoryIfNeeded() {
     if (mustFreeMemory()) {
       discardLog(List.of());
       takeIfDue();
@@ -274,7 +276,7 @@ final class PeerSnapshots {
   }
 
   private boolean mustFreeMemory() {
-    return isLogFull() || peer.memory().isAsked();
+    return isLogFull() || peer.memory().isAskedToFreeMemory();
   }
 
   /**
@@ -287,7 +289,7 @@ final class PeerSnapshots {
   boolean mustRejectEntries() {
     var cannotApply = peer.applyRetry().failedEntry().isPresent();
     return cannotApply && peer.sharedMemory().isNearlyFull()
-        || (cannotApply || taking || failedAt.isPresent())
+        || (cannotApply || taking || failedAtNanos.isPresent())
             && (state.log().bytes() / 2 > peer.settings().snapshots().maxLogBytes()
                 || peer.sharedMemory().isFarExceeded());
   }

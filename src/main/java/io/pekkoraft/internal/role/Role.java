@@ -405,7 +405,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** Handles the result of taking a snapshot. */
   Role onTaking(SnapshotProgress.Taking result) {
-    peer.snapshots().done(result, logNeededAfter());
+    peer.snapshots().onSnapshotResult(result, logNeededAfter());
     return this;
   }
 

@@ -113,8 +113,8 @@ public final class MemoryBudget implements Extension {
   /**
    * Opens an account, with which a peer reports the memory that it holds.
    *
-   * @param requestSnapshot asks the peer to take a snapshot if {@link Account#isAsked} is true. It
-   *     is called on any thread and must not block
+   * @param requestSnapshot asks the peer to take a snapshot if {@link Account#isAskedToFreeMemory}
+   *     is true. It is called on any thread and must not block
    */
   public synchronized Account open(Runnable requestSnapshot) {
     var account = new Account(requestSnapshot);
@@ -240,7 +240,7 @@ public final class MemoryBudget implements Extension {
      * Whether the peer was asked to free memory and has not {@linkplain #finishedFreeing finished}
      * yet.
      */
-    public boolean isAsked() {
+    public boolean isAskedToFreeMemory() {
       return asked;
     }
 

@@ -55,13 +55,13 @@ class MemoryBudgetTest {
 
     small.setUsedBytes(6 * MIB);
     assertThat(asked).containsExactly("larger");
-    assertThat(larger.isAsked()).isTrue();
+    assertThat(larger.isAskedToFreeMemory()).isTrue();
     small.setUsedBytes(7 * MIB);
     assertThat(asked).hasSize(1);
 
     large.setUsedBytes(45 * MIB);
     assertThat(asked).containsExactly("larger", "large");
-    assertThat(small.isAsked()).isFalse();
+    assertThat(small.isAskedToFreeMemory()).isFalse();
   }
 
   @Test
@@ -138,7 +138,7 @@ class MemoryBudgetTest {
       small.forEach(account -> account.setUsedBytes(5 * MIB / 2));
       stuck.finishedFreeing();
       small.stream()
-          .filter(MemoryBudget.Account::isAsked)
+          .filter(MemoryBudget.Account::isAskedToFreeMemory)
           .forEach(
               account -> {
                 account.setUsedBytes(0);
