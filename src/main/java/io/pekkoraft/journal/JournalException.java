@@ -1,6 +1,5 @@
 package io.pekkoraft.journal;
 
-import java.nio.file.Path;
 import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +102,7 @@ public abstract sealed class JournalException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     @InternalApi
-    public ReadFailed(Path directory, String persistenceId, Throwable cause) {
+    public ReadFailed(String directory, String persistenceId, Throwable cause) {
       super(
           "the events of persistence id ["
               + persistenceId

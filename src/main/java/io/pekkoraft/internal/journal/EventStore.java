@@ -222,7 +222,7 @@ final class EventStore implements AutoCloseable {
           try {
             readEvents(persistenceId, from, to, max, onEvent);
           } catch (IOException e) {
-            throw new JournalException.ReadFailed(directory, persistenceId, e);
+            throw new JournalException.ReadFailed(directory.toString(), persistenceId, e);
           } finally {
             readLock.unlock();
           }
