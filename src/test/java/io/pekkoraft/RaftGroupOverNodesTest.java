@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
+import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -70,9 +70,13 @@ class RaftGroupOverNodesTest {
   @Test
   @DisplayName("every node accepts requests, and each caller gets its own reply")
   void anyNode() throws Exception {
-    var groups = startGroup("");
-    // A node drops messages until its own call of spawn has registered the other nodes.
-    var droppedAtStart = unknownSenderCounts();
+    startNodes("");
+    // The first peer may send messages before the last one is spawned, so each node has to know
+    // the senders by then.
+    for (var id : List.of("p1", "p2", "p3")) {
+      RaftNode.get(nodes.system(id)).useLocator("sum", PeerLocator.of(nodes.addresses()));
+    }
+    var groups = List.of(spawn("p1"), spawn("p2"), spawn("p3"));
 
     var replies = new ArrayList<CompletionStage<Long>>();
     for (var i = 0; i < 300; i++) {
@@ -97,14 +101,9 @@ class RaftGroupOverNodesTest {
       assertThatThrownBy(() -> await(group.read(new Unhandled())))
           .hasCauseInstanceOf(RaftException.CommandFailed.class);
     }
-    assertThat(unknownSenderCounts()).isEqualTo(droppedAtStart);
-  }
-
-  /** For each node, the number of messages that it has dropped because of an unknown sender. */
-  private List<Long> unknownSenderCounts() {
-    return Stream.of("p1", "p2", "p3")
-        .map(id -> RaftNode.get(nodes.system(id)).counters().unknownSenders())
-        .toList();
+    for (var id : List.of("p1", "p2", "p3")) {
+      assertThat(RaftNode.get(nodes.system(id)).counters().unknownSenders()).isZero();
+    }
   }
 
   @Test

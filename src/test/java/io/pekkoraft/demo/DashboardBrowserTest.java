@@ -8,7 +8,6 @@ import io.pekkoraft.demo.Demo.DemoRoutes;
 import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -17,12 +16,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** The dashboard in a real browser. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(120)
 class DashboardBrowserTest {
   private static final String TOKEN = "a-token-of-sixteen-characters-and-more";
@@ -117,10 +120,7 @@ class DashboardBrowserTest {
   @DisplayName("the page shows the leader, its role and vote, and an election timeout")
   void showsLeader() {
     var leader = awaitLeader();
-    // The page may also show p4, which another test adds and removes.
-    browser.await(
-        "the page shows p1 to p3",
-        () -> Stream.of("p1", "p2", "p3").allMatch(peer -> browser.count(row(peer)) == 1));
+    browser.await("the page has three peers", () -> browser.count(".peer") == 3);
     browser.await(leader + " leads in its row, too", () -> hasRole(leader, "leader"));
     assertThat(browser.text("#ring-svg")).contains("p1", "p2", "p3", "leader", "3 of 3");
     assertThat(browser.text(row(leader))).contains("voted " + leader);
@@ -195,6 +195,7 @@ class DashboardBrowserTest {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE) // Runs last, because the page keeps a row for the removed peer.
   @DisplayName("the page can transfer leadership, take a snapshot, and add and remove a peer")
   void adminActions() {
     var oldLeader = awaitLeader();
