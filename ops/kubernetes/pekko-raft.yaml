@@ -133,7 +133,7 @@ spec:
             - { name: peers, containerPort: 7451 }
             - { name: https, containerPort: 8401 }
             - { name: probes, containerPort: 9401 }
-          # Succeeds when the peer has caught up, even if no majority is reachable. It waits for a day,
+          # Succeeds when the peer has caught up, even if no quorum is reachable. It waits for a day,
           # because a restart does not help a group that needs an operator, and stops the healthy groups.
           startupProbe:
             httpGet: { path: /health/started, port: probes }

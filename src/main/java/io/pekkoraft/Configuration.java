@@ -194,21 +194,20 @@ public record Configuration(
   // Quorums.
 
   /**
-   * Whether {@code agreeing} contains a majority of the voters. A joint configuration needs a
+   * Whether {@code agreeing} contains a quorum: a majority of the voters. A joint configuration needs a
    * majority of the old and of the new voters (§6). Peers that do not vote are ignored.
    */
-  public boolean isMajority(Set<PeerId> agreeing) {
+  public boolean isQuorum(Set<PeerId> agreeing) {
     return Majority.agrees(voters, agreeing) && (!isJoint() || Majority.agrees(outgoing, agreeing));
   }
 
   /**
-   * The highest index that a majority of the voters has stored; in a joint configuration, a
-   * majority of the old and of the new voters (§6).
+   * The highest index that a {@linkplain #isQuorum quorum} has stored.
    *
    * @param matchIndexOf returns the match index of a voter
    */
   @InternalApi
-  public LogIndex majorityMatch(Function<PeerId, LogIndex> matchIndexOf) {
+  public LogIndex quorumMatch(Function<PeerId, LogIndex> matchIndexOf) {
     var match = Majority.match(voters, matchIndexOf);
     return isJoint() ? match.min(Majority.match(outgoing, matchIndexOf)) : match;
   }

@@ -47,11 +47,11 @@ class ConfigurationTest {
   }
 
   @Test
-  @DisplayName("thesis §4.2.1 learners do not count towards a majority")
+  @DisplayName("thesis §4.2.1 learners do not count towards a quorum")
   void learners() {
     var configuration = Configuration.of(setOf("a", "b", "c")).withLearners(setOf("d", "e"));
-    assertThat(configuration.isMajority(setOf("a", "d", "e"))).isFalse();
-    assertThat(configuration.isMajority(setOf("a", "b"))).isTrue();
+    assertThat(configuration.isQuorum(setOf("a", "d", "e"))).isFalse();
+    assertThat(configuration.isQuorum(setOf("a", "b"))).isTrue();
     assertThat(configuration.isVoter(D)).isFalse();
     assertThat(configuration.isLearner(D)).isTrue();
   }
@@ -60,12 +60,12 @@ class ConfigurationTest {
   @DisplayName(
       "§6 a joint configuration needs a majority of the old voters and a majority of the new"
           + " voters")
-  void jointMajority() {
-    assertThat(JOINT.isMajority(setOf("a", "c", "d"))).isFalse();
-    assertThat(JOINT.isMajority(setOf("a", "b"))).isFalse();
-    assertThat(JOINT.isMajority(setOf("b", "c", "d"))).isFalse();
-    assertThat(JOINT.isMajority(setOf("b", "c", "d", "x"))).isTrue();
-    assertThat(JOINT.isMajority(setOf("a", "b", "c"))).isTrue();
+  void jointQuorum() {
+    assertThat(JOINT.isQuorum(setOf("a", "c", "d"))).isFalse();
+    assertThat(JOINT.isQuorum(setOf("a", "b"))).isFalse();
+    assertThat(JOINT.isQuorum(setOf("b", "c", "d"))).isFalse();
+    assertThat(JOINT.isQuorum(setOf("b", "c", "d", "x"))).isTrue();
+    assertThat(JOINT.isQuorum(setOf("a", "b", "c"))).isTrue();
   }
 
   @Test
@@ -75,8 +75,8 @@ class ConfigurationTest {
   void jointMatch() {
     var indexes = Map.of(PeerId.of("x"), 1, A, 9, B, 3, C, 7, D, 5);
     Function<PeerId, LogIndex> matched = peer -> LogIndex.of(indexes.get(peer));
-    assertThat(JOINT.majorityMatch(matched)).isEqualTo(LogIndex.of(3));
-    assertThat(JOINT.leaveJoint().majorityMatch(matched)).isEqualTo(LogIndex.of(7));
+    assertThat(JOINT.quorumMatch(matched)).isEqualTo(LogIndex.of(3));
+    assertThat(JOINT.leaveJoint().quorumMatch(matched)).isEqualTo(LogIndex.of(7));
   }
 
   @Test
@@ -111,11 +111,11 @@ class ConfigurationTest {
   }
 
   @Test
-  @DisplayName("without a configuration there is no majority")
+  @DisplayName("without a configuration there is no quorum")
   void emptyConfiguration() {
     assertThat(Configuration.NONE.peers()).isEmpty();
-    assertThat(Configuration.NONE.isMajority(setOf())).isFalse();
-    assertThat(Configuration.NONE.isMajority(setOf("a"))).isFalse();
+    assertThat(Configuration.NONE.isQuorum(setOf())).isFalse();
+    assertThat(Configuration.NONE.isQuorum(setOf("a"))).isFalse();
   }
 
   @Test

@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
     description = {
       "Makes each peer in a data directory the only peer of a new group. The peer keeps its"
           + " data.",
-      "Use it when so many disks are permanently lost that no majority is left. Writes that this"
+      "Use it when so many disks are permanently lost that no quorum is left. Writes that this"
           + " node does not have are lost, including acknowledged ones. Without --yes it only"
           + " prints what it would do."
     })
@@ -93,7 +93,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
       journal
           .out()
           .println(
-              "Nothing was changed. First make sure that the disks of a majority of the peers are"
+              "Nothing was changed. First make sure that the disks of a quorum of the peers are"
                   + " permanently lost, and that no other node of the group is running. Copy this"
                   + " directory. Then repeat the command with --yes.");
     }

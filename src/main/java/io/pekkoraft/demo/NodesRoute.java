@@ -192,7 +192,7 @@ final class NodesRoute extends AdminDirectives {
     var others = nodes.all().stream().filter(other -> !other.id().equals(id)).toList();
     var running = others.stream().filter(other -> other.phase() == Phase.UP).count();
     if (running == others.size()) {
-      return "The other nodes have a majority of each group, so replicated shows get new leaders at"
+      return "The other nodes have a quorum of each group, so replicated shows get new leaders at"
           + " once. Plain shows on "
           + id
           + " restart on another node when the cluster has removed "
@@ -201,9 +201,9 @@ final class NodesRoute extends AdminDirectives {
     }
     return running > 0
         ? "Another node is not running either. A group with two replicas on stopped nodes has no"
-            + " majority: it sells no seats until one of these nodes starts. No sold seat is lost."
+            + " quorum: it sells no seats until one of these nodes starts. No sold seat is lost."
             + " The split brain resolver may stop further nodes."
-        : "No other node is running. A show is available again when a majority of its group has"
+        : "No other node is running. A show is available again when a quorum of its group has"
             + " started.";
   }
 

@@ -65,7 +65,7 @@ public class Health implements Extension {
 
   /**
    * Whether the node has started: like {@link #ready}, but ignores problems that this node can't
-   * solve, such as a group without a reachable majority.
+   * solve, such as a group without a reachable quorum.
    */
   public CompletionStage<HealthReport> started() {
     return checkedPeers()

@@ -7,7 +7,7 @@ import { watchOutages } from './outages.js';
 const $ = (id) => document.getElementById(id);
 
 const ABOUT = {
-  replicated: 'Each change is on the disks of a majority of the three peers before you see the answer.',
+  replicated: 'Each change is on the disks of a quorum of the three peers before you see the answer.',
   plain: 'Each show is an event-sourced actor on one of the nodes. Its events are in a database that all nodes use.',
 };
 

@@ -53,7 +53,7 @@ function paint(variant, outage, longest) {
 
 function note(measured) {
   if (measured.down > 1) {
-    return 'Another node was down, too. Groups without a majority are unavailable until one of these nodes starts.';
+    return 'Another node was down, too. Groups without a quorum are unavailable until one of these nodes starts.';
   }
   return measured.plain
     ? 'The time from the kill until the last show has sold and cancelled a seat.'

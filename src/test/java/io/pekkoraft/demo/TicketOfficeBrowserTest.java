@@ -125,7 +125,7 @@ class TicketOfficeBrowserTest {
     browser.await("J10 is not sold in the replicated show", () -> !isMarked("J10", "mine"));
 
     browser.click("[data-node=n2] button");
-    assertThat(browser.text("[data-node=n2] .then")).contains("majority");
+    assertThat(browser.text("[data-node=n2] .then")).contains("quorum");
     browser.click("[data-node=n2] button.sure");
     browser.await(
         "n2 is down",

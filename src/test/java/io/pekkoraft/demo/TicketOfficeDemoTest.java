@@ -136,7 +136,7 @@ class TicketOfficeDemoTest {
     var killed = http.postAsync("/demo/nodes/" + victim + "/kill");
     var during = sendCompetingSales(http, "during");
     var response = killed.join().is(200).json();
-    assertThat(response.get("then").textValue()).contains("majority");
+    assertThat(response.get("then").textValue()).contains("quorum");
     post(http, "/demo/nodes/" + victim + "/kill").isProblem(409);
     requireOneHolderEach(http, before, during);
     assertThat(get(http, "/shows/hamlet").is(200).json().at("/taken/A1").textValue())

@@ -45,7 +45,7 @@ public class Counter extends StateMachine<Counter.Sum> {
     var system = ActorSystem.create(Behaviors.empty(), "example");
     var counter = RaftGroup.spawn(system, "counter", PeerId.setOf("p1", "p2", "p3"), Counter::new);
     counter
-        .propose(new Add(42)) // completes when a majority has the command on disk
+        .propose(new Add(42)) // completes when a quorum has the command on disk
         .thenCompose(sum -> counter.read(new Get())) // sees all acknowledged writes
         .whenComplete(
             (sum, failure) -> {

@@ -127,7 +127,7 @@ class HealthReportTest {
     var alone = withoutQuorum(followerOf(null));
     assertThat(isStarted(alone))
         .as(
-            "started without a majority, because the next node may be waiting for this one to"
+            "started without a quorum, because the next node may be waiting for this one to"
                 + " start")
         .isTrue();
     assertThat(problems(alone)).singleElement().asString().contains("no quorum");

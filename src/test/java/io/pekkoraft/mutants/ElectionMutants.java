@@ -74,7 +74,7 @@ final class ElectionMutants {
             edit("internal/election/VoteTally.java", "granted.add(voter);", "count++;"),
             edit(
                 "internal/election/VoteTally.java",
-                "return configuration.isMajority(granted);",
+                "return configuration.isQuorum(granted);",
                 "return count > configuration.voters().size() / 2;"),
             edit(
                 "internal/election/VoteTally.java",
@@ -98,7 +98,7 @@ final class ElectionMutants {
                 "only(Candidate.class, Candidate::onVoteReply),"
                     + " only(Candidate.class, Candidate::onVoteReply)")),
         mutant(
-            "a majority is one peer too small",
+            "a quorum is one peer too small",
             "§5",
             Story.CHAOS,
             edit("Configuration.java", "return peers.size() / 2 + 1;", "return peers.size() / 2;")),

@@ -168,7 +168,7 @@ final class MembershipStories {
     return cluster.status(peer).map(RaftStatus::isLeader).orElse(false);
   }
 
-  /** An entry that a majority has stored survives when one peer of that majority loses its disk. */
+  /** An entry that a quorum has stored survives when one peer of that quorum loses its disk. */
   static void lostDisk(long seed) {
     simulation(3, seed)
         .run(

@@ -189,7 +189,7 @@ final class PaperStories {
   }
 
   /**
-   * Figure 8: an entry of an older term is not committed merely because a majority has stored it. A
+   * Figure 8: an entry of an older term is not committed merely because a quorum has stored it. A
    * peer without the entry may still be elected and overwrite it (§5.4.2).
    */
   static void figure8(long seed) {
@@ -212,7 +212,7 @@ final class PaperStories {
     // (b) S5 is elected in a newer term, and is isolated with its own entry at once.
     var s5 = watchForLeader(cluster, rest, term(cluster, s1));
     cluster.isolate(s5);
-    // (c) S1 or S2 is leader again and replicates the old entry to S3, so a majority has it.
+    // (c) S1 or S2 is leader again and replicates the old entry to S3, so a quorum has it.
     var s3 = others(cluster, s1, s2, s5).get(0);
     var s4 = others(cluster, s1, s2, s3, s5).get(0);
     cluster.isolate(s4);
@@ -223,7 +223,7 @@ final class PaperStories {
         reelected + " commits the entry at " + oldEntryIndex,
         () -> cluster.status(reelected).orElseThrow().commitIndex().isAtLeast(oldEntryIndex));
     // (d) The last term of S5 is newer than that of the old entry, so S5 can be elected, unless
-    // (e) an entry of the leader's own term is stored on the majority as well.
+    // (e) an entry of the leader's own term is stored on the quorum as well.
     cluster.isolate(s1);
     cluster.isolate(s2);
     cluster.heal(s4);

@@ -204,7 +204,7 @@ public final class Cluster {
 
   /**
    * Makes a stopped peer the only member of a new group that keeps the peer's data, as an operator
-   * does after the loss of a majority.
+   * does after the loss of a quorum.
    */
   void forceNewGroup(PeerId id) {
     processes.forceNewGroup(network.requirePeer(id), GroupId.of(random.nextLong() | 1));
@@ -580,7 +580,7 @@ public final class Cluster {
 
   /**
    * Ends all faults, starts all peers, and requires that none is leader five virtual seconds later.
-   * This check is for a group in which a majority has lost its disks.
+   * This check is for a group in which a quorum has lost its disks.
    */
   void requireNoLeader() {
     endFaults();
@@ -591,7 +591,7 @@ public final class Cluster {
     var leader = leaderStatus();
     if (leader.isPresent()) {
       throw new AssertionError(
-          "A majority has lost its disks, but there is a leader: " + leader.get());
+          "A quorum has lost its disks, but there is a leader: " + leader.get());
     }
   }
 

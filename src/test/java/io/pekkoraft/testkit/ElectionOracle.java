@@ -117,7 +117,7 @@ final class ElectionOracle {
         disks.peers().stream().filter(voter -> hasVoted(voter, term, leader)).collect(toSet());
     violations.require(
         configurations.electedByQuorum(leader, term, voters),
-        "a leader is elected by a majority of the configuration in its log (§6):"
+        "a leader is elected by a quorum of the configuration in its log (§6):"
             + " %s in term %s by %s of %s",
         leader,
         term,

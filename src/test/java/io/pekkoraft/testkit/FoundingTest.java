@@ -39,7 +39,7 @@ class FoundingTest {
   @Test
   @DisplayName(
       "if two of three disks are lost, no leader is elected, and the third peer keeps its data")
-  void majorityLosesDisks() {
+  void quorumLosesDisks() {
     simulation()
         .run(
             cluster -> {
@@ -93,7 +93,7 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "after the loss of a majority, the surviving peer can force a new group that keeps its data")
+      "after the loss of a quorum, the surviving peer can force a new group that keeps its data")
   void newGroupIsForced() {
     for (var settings :
         List.of("", "snapshots { min-entries = 4, max-entries = 8, keep-entries = 2 }")) {

@@ -46,7 +46,7 @@ class LabSuiteTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2A election after network failure: only a majority elects a leader")
+  @DisplayName("2A election after network failure: only a quorum elects a leader")
   void reElection() {
     overSeeds(
         3,

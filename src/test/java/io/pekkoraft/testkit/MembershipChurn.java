@@ -34,7 +34,7 @@ final class MembershipChurn {
   private final SplittableRandom random;
   private final Map<Event, Double> probabilities = new EnumMap<>(Event.class);
   private int newPeers;
-  private boolean hasLostMajority;
+  private boolean hasLostQuorum;
 
   /** The membership changes in flight. No disk loss is injected while a change is in flight. */
   private final List<Supplier<Optional<StatusReply<VersionedConfiguration>>>> pending =
@@ -48,7 +48,7 @@ final class MembershipChurn {
     /** Restarts a peer with an empty disk. */
     LOST_DISK,
     /** Restarts all peers but one with empty disks, so that the group loses its quorum for good. */
-    LOST_MAJORITY,
+    LOST_QUORUM,
     /** Delivers messages of another group, whose peers have the same names. */
     OTHER_GROUP
   }
@@ -60,7 +60,7 @@ final class MembershipChurn {
     for (var event : Event.values()) {
       probabilities.put(event, withoutChurn ? 0 : random.nextDouble() / 2);
     }
-    probabilities.put(Event.LOST_MAJORITY, random.nextInt(8) == 0 ? 0.02 : 0);
+    probabilities.put(Event.LOST_QUORUM, random.nextInt(8) == 0 ? 0.02 : 0);
   }
 
   static Set<String> events() {
@@ -68,7 +68,7 @@ final class MembershipChurn {
   }
 
   void inject() {
-    if (hasLostMajority) {
+    if (hasLostQuorum) {
       return;
     }
     for (var event : Event.values()) {
@@ -95,7 +95,7 @@ final class MembershipChurn {
           replaceDisk(victim);
         }
       }
-      case LOST_MAJORITY -> {
+      case LOST_QUORUM -> {
         pending.removeIf(change -> change.get().isPresent());
         var survivor = oneOf(cluster.peers());
         if (pending.isEmpty() && cluster.oracles().disks().isFounderWithData(survivor)) {
@@ -111,7 +111,7 @@ final class MembershipChurn {
   }
 
   private void loseAllBut(PeerId survivor) {
-    hasLostMajority = true;
+    hasLostQuorum = true;
     for (var victim : cluster.peers()) {
       if (!victim.equals(survivor)) {
         replaceDisk(victim);

@@ -312,8 +312,8 @@ public final class Network {
     return random.nextDouble() < conditions.duplicationProbability() ? 2 : 1;
   }
 
-  /** Delivers a heartbeat of a failure detector. It can be lost, delayed or duplicated. */
-  void carryHeartbeat(PeerId from, PeerId to, Runnable delivery) {
+  /** Delivers a ping of a failure detector. It can be lost, delayed or duplicated. */
+  void carryPing(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
     var copies = isLost(link) ? 0 : copies();
     for (var i = 0; i < copies; i++) {

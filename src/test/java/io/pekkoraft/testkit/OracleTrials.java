@@ -319,7 +319,7 @@ final class OracleTrials {
               oracles.sent(P1, P2, appendConfigurationAt(1, joint));
             }));
     trials.put(
-        "a leader is elected by a majority of the configuration in its log",
+        "a leader is elected by a quorum of the configuration in its log",
         trial(
             oracles -> {
               oracles.synced(P1, appended(1, configurationEntry(1, joint)));

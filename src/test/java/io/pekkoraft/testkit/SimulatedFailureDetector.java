@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The failure detectors of all processes, which exchange heartbeats over the simulated network. */
+/** The failure detectors of all nodes, which exchange pings over the simulated network. */
 final class SimulatedFailureDetector {
   private static final long INTERVAL_NANOS = 50_000_000;
   private static final long TIMEOUT_NANOS = 4 * INTERVAL_NANOS;
@@ -26,11 +26,11 @@ final class SimulatedFailureDetector {
   PeerFailureDetector of(Node node) {
     var detector = new NodeDetector(node);
     detectors.put(node.peer(), detector);
-    sendHeartbeats(detector);
+    sendPings(detector);
     return detector;
   }
 
-  private void sendHeartbeats(NodeDetector detector) {
+  private void sendPings(NodeDetector detector) {
     if (!detector.node.isAlive()) {
       return;
     }
@@ -38,21 +38,21 @@ final class SimulatedFailureDetector {
       var from = detector.node.peer();
       for (var to : List.copyOf(detectors.keySet())) {
         if (!to.equals(from)) {
-          network.carryHeartbeat(
+          network.carryPing(
               from, to, () -> detectors.get(to).receive(from, detector.node.uid()));
         }
       }
       detector.notifyWatcher();
     }
-    world.after(INTERVAL_NANOS, () -> sendHeartbeats(detector));
+    world.after(INTERVAL_NANOS, () -> sendPings(detector));
   }
 
-  private record Heartbeat(long uid, long receivedAt) {}
+  private record Ping(long uid, long receivedAt) {}
 
-  /** The failure detector of one process. */
+  /** The failure detector of one node. */
   private final class NodeDetector implements PeerFailureDetector {
     private final Node node;
-    private final Map<PeerId, Heartbeat> heartbeats = new TreeMap<>();
+    private final Map<PeerId, Ping> lastPings = new TreeMap<>();
     private final Map<PeerId, Long> watched = new TreeMap<>();
     private final Map<PeerId, PeerDown> reported = new TreeMap<>();
     private ActorRef<? super PeerDown> watcher;
@@ -62,9 +62,9 @@ final class SimulatedFailureDetector {
     }
 
     private void receive(PeerId other, long uid) {
-      var before = heartbeats.get(other);
+      var before = lastPings.get(other);
       if (node.isAlive() && !node.isPaused() && (before == null || before.uid() <= uid)) {
-        heartbeats.put(other, new Heartbeat(uid, world.now()));
+        lastPings.put(other, new Ping(uid, world.now()));
         notifyWatcher();
       }
     }
@@ -74,7 +74,7 @@ final class SimulatedFailureDetector {
         var uid = watched.get(peer);
         var down = new PeerDown(peer, uid, hasEnded(peer, uid));
         if (down.hasEnded()) {
-          heartbeats.computeIfPresent(peer, (key, last) -> last.uid() == uid ? null : last);
+          lastPings.computeIfPresent(peer, (key, last) -> last.uid() == uid ? null : last);
         }
         var isDown = down.hasEnded() || !uid(peer).equals(OptionalLong.of(uid));
         if (isDown && !down.equals(reported.put(peer, down))) {
@@ -84,7 +84,7 @@ final class SimulatedFailureDetector {
     }
 
     private boolean hasEnded(PeerId peer, long uid) {
-      var last = heartbeats.get(peer);
+      var last = lastPings.get(peer);
       var other = detectors.get(peer).node;
       // In half of the crashes the machine keeps running and refuses connections, which proves that
       // the process has ended.
@@ -97,7 +97,7 @@ final class SimulatedFailureDetector {
 
     @Override
     public OptionalLong uid(PeerId peer) {
-      var last = heartbeats.get(peer);
+      var last = lastPings.get(peer);
       return last == null || world.now() - last.receivedAt() > TIMEOUT_NANOS
           ? OptionalLong.empty()
           : OptionalLong.of(last.uid());

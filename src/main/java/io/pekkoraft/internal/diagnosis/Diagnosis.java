@@ -132,7 +132,7 @@ public final class Diagnosis {
   private void addFollowerSilentOrNoQuorum(SortedMap<PeerId, Duration> silent) {
     var reachable = new TreeSet<>(configuration().allVoters());
     reachable.removeAll(silent.keySet());
-    if (configuration().isMajority(reachable)) {
+    if (configuration().isQuorum(reachable)) {
       silent.forEach(
           (peer, duration) -> diagnostics.add(new Diagnostic.FollowerSilent(peer, duration)));
       return;

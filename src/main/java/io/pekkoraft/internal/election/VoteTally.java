@@ -25,6 +25,6 @@ public final class VoteTally {
    */
   public boolean add(PeerId voter) {
     granted.add(voter);
-    return configuration.isMajority(granted);
+    return configuration.isQuorum(granted);
   }
 }

@@ -56,7 +56,7 @@ public final class Membership {
               + current()
               + " at index "
               + version()
-              + ": the group could have two majorities that do not overlap");
+              + ": the group could have two quorums that do not overlap");
     }
     byVersion.put(index, configuration);
   }

@@ -21,7 +21,7 @@ public final class CommitRule {
    */
   public static LogIndex committable(
       RaftLog log, Configuration configuration, Term term, Function<PeerId, LogIndex> matched) {
-    var stored = configuration.majorityMatch(matched);
+    var stored = configuration.quorumMatch(matched);
     return stored.isAfter(log.committed()) && log.at(stored).term().equals(term)
         ? stored
         : log.committed();

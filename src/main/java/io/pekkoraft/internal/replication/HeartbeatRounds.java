@@ -12,7 +12,7 @@ import java.util.TreeSet;
 /**
  * Tracks a leader's heartbeat rounds. The leader puts an increasing round number into its messages,
  * and each reply repeats the number. A reply to a round proves that the follower had not seen a
- * newer term when the round began. Replies of a majority prove that this leader still led at that
+ * newer term when the round began. Replies of a quorum prove that this leader still led at that
  * time (thesis §6.2, §6.4).
  */
 public final class HeartbeatRounds {
@@ -67,18 +67,18 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Returns a majority that consists of the leader and its fastest followers: those that were the
+   * Returns a quorum that consists of the leader and its fastest followers: those that were the
    * first to answer the last round that was sent to all. Empty while too few followers have
    * answered.
    */
-  public Set<PeerId> fastestMajority(Configuration configuration) {
-    var majority = new TreeSet<>(Set.of(self));
+  public Set<PeerId> fastestQuorum(Configuration configuration) {
+    var quorum = new TreeSet<>(Set.of(self));
     for (var follower : fastestFirst) {
       if (configuration.isVoter(follower)) {
-        majority.add(follower);
+        quorum.add(follower);
       }
-      if (configuration.isMajority(majority)) {
-        return majority;
+      if (configuration.isQuorum(quorum)) {
+        return quorum;
       }
     }
     return Set.of();
@@ -110,14 +110,14 @@ public final class HeartbeatRounds {
   }
 
   /**
-   * Advances {@link #confirmed()} to the newest round that a majority of {@code configuration} has
+   * Advances {@link #confirmed()} to the newest round that a quorum of {@code configuration} has
    * answered. The leader counts as having answered every round.
    */
   public void updateConfirmed(Configuration configuration) {
-    // Rounds are counted like log indexes: the result is the highest that a majority has reached.
+    // Rounds are counted like log indexes: the result is the highest that a quorum has reached.
     var round =
         configuration
-            .majorityMatch(peer -> LogIndex.of(peer.equals(self) ? last : answeredBy(peer)))
+            .quorumMatch(peer -> LogIndex.of(peer.equals(self) ? last : answeredBy(peer)))
             .value();
     if (round > confirmed) {
       confirm(round);
@@ -138,7 +138,7 @@ public final class HeartbeatRounds {
     return answered.getOrDefault(follower, 0L);
   }
 
-  /** The newest round that a majority has answered. */
+  /** The newest round that a quorum has answered. */
   public long confirmed() {
     return confirmed;
   }

@@ -33,7 +33,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * Lets a new peer found or join a group before the peer becomes a follower. A group is founded
  * once, by the founder with the lowest id (the first founder), after every founder has reported an
- * empty disk. A majority would not be enough: the other founders could hold entries that an earlier
+ * empty disk. A quorum would not be enough: the other founders could hold entries that an earlier
  * group has acknowledged. Only a founder that is being replaced need not report; see {@link
  * #awaitedFounders}.
  *
@@ -188,7 +188,7 @@ final class GroupFormation {
    * The other founders that have to report an empty disk. A founder that the placement driver is
    * replacing may never answer, but the replacement can only complete after the group is founded.
    * So after {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that
-   * founder, provided that the remaining founders are a majority. All founders remain voters, so
+   * founder, provided that the remaining founders are a quorum. All founders remain voters, so
    * two groups of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
@@ -197,8 +197,8 @@ final class GroupFormation {
     if (discoveryRounds > ROUNDS_BEFORE_REPORT) {
       remaining.removeIf(other -> network().isMoving(other) && !groupsOfOthers.containsKey(other));
     }
-    var isMajority = 2 * (remaining.size() + 1) > others.size() + 1;
-    return isMajority ? remaining : others;
+    var isQuorum = 2 * (remaining.size() + 1) > others.size() + 1;
+    return isQuorum ? remaining : others;
   }
 
   /**

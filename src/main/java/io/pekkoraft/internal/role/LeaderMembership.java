@@ -153,10 +153,10 @@ final class LeaderMembership {
     var answering = new TreeSet<>(replicator.recentlyHeard());
     answering.retainAll(knownIncarnations.keySet());
     answering.addAll(newVoters);
-    if (!next.isMajority(answering)) {
+    if (!next.isQuorum(answering)) {
       throw new ChangeRefused(
           ChangeRefused.Reason.NO_QUORUM,
-          "The change needs a majority of the voters "
+          "The change needs a quorum of the voters "
               + next.voters()
               + (next.isJoint() ? " and of the outgoing voters " + next.outgoing() : "")
               + ", but only "

@@ -216,7 +216,7 @@ final class Replicator {
    * one of these peers does not answer, the replies to the next heartbeat can confirm the round.
    */
   void beginRoundWithFastestQuorum() {
-    var fastest = rounds.fastestMajority(state.configuration());
+    var fastest = rounds.fastestQuorum(state.configuration());
     beginRound(fastest.isEmpty() ? followers.keySet() : fastest, false);
   }
 
@@ -250,7 +250,7 @@ final class Replicator {
     var shortestSilenceFirst =
         silentFor(since).entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
     for (var follower : shortestSilenceFirst) {
-      if (state.configuration().isMajority(answered)) {
+      if (state.configuration().isQuorum(answered)) {
         break;
       }
       answered.add(follower.getKey());

@@ -42,7 +42,7 @@ final class RoleTransitions {
     var voters = state.configuration().voters();
     if (peer.leasePromise().isValid()) {
       peer.electionTimer().restart();
-    } else if (state.configuration().isMajority(Set.of(state.id()))) {
+    } else if (state.configuration().isQuorum(Set.of(state.id()))) {
       peer.electionTimer().expireNow();
     } else if (state.term().equals(Term.ZERO) && voters.contains(state.id())) {
       peer.electionTimer()

@@ -339,7 +339,7 @@ public final class LeaderRouter {
           + (all.stream().anyMatch(peers::isReachable)
               ? " has served the request within "
                   + timeout.toMillis()
-                  + " ms. Check that a majority of them is running."
+                  + " ms. Check that a quorum of them is running."
               : " runs in this actor system or on a reachable node. If this node runs no peer of"
                   + " the group, the others may need pekko-raft.node.accept-newcomers = on.");
     }

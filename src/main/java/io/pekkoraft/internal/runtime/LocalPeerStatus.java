@@ -82,6 +82,6 @@ public final class LocalPeerStatus {
         configuration.allVoters().stream()
             .filter(peer -> registry.isReachable(status.group(), peer))
             .collect(Collectors.toSet());
-    return configuration.isMajority(reachable);
+    return configuration.isQuorum(reachable);
   }
 }

@@ -76,30 +76,30 @@ class EveryConfigurationTest {
   }
 
   /**
-   * For each set of peers, whether it is a majority. An array index encodes a set: bit i stands for
+   * For each set of peers, whether it is a quorum. An array index encodes a set: bit i stands for
    * peer i.
    */
-  private static boolean[] majorities(Configuration configuration, int peerCount) {
-    var majorities = new boolean[1 << peerCount];
-    for (var set = 0; set < majorities.length; set++) {
-      majorities[set] = configuration.isMajority(peersWithDigit(1, 2, set, peerCount));
+  private static boolean[] quorums(Configuration configuration, int peerCount) {
+    var quorums = new boolean[1 << peerCount];
+    for (var set = 0; set < quorums.length; set++) {
+      quorums[set] = configuration.isQuorum(peersWithDigit(1, 2, set, peerCount));
     }
-    return majorities;
+    return quorums;
   }
 
   /**
-   * Whether a majority of one configuration and a majority of the other have no peer in common.
-   * Every superset of a majority is a majority, so it is enough to compare each set with its
+   * Whether a quorum of one configuration and a quorum of the other have no peer in common.
+   * Every superset of a quorum is a quorum, so it is enough to compare each set with its
    * complement.
    */
-  private static boolean haveDisjointMajorities(boolean[] first, boolean[] second) {
+  private static boolean haveDisjointQuorums(boolean[] first, boolean[] second) {
     return IntStream.range(0, first.length)
         .anyMatch(set -> first[set] && second[first.length - 1 - set]);
   }
 
   @Test
-  @DisplayName("§6 majorities of consecutive configurations overlap")
-  void majoritiesOverlap() {
+  @DisplayName("§6 quorums of consecutive configurations overlap")
+  void quorumsOverlap() {
     var peerCount = 5;
     var votersOnly =
         nonJointConfigurations(peerCount).stream()
@@ -109,24 +109,24 @@ class EveryConfigurationTest {
 
     var unsafeWithoutJoint = 0;
     for (var old : votersOnly) {
-      var oldMajorities = majorities(old, peerCount);
+      var oldQuorums = quorums(old, peerCount);
       for (var next : votersOnly) {
         if (next.equals(old)) {
           continue;
         }
         var joint = Configuration.of(next.voters()).withOutgoing(old.voters());
-        var jointMajorities = majorities(joint, peerCount);
-        var nextMajorities = majorities(next, peerCount);
-        for (var other : List.of(oldMajorities, jointMajorities, nextMajorities)) {
-          assertThat(haveDisjointMajorities(jointMajorities, other))
-              .as("disjoint majorities of %s and itself, %s or %s", joint, old, next)
+        var jointQuorums = quorums(joint, peerCount);
+        var nextQuorums = quorums(next, peerCount);
+        for (var other : List.of(oldQuorums, jointQuorums, nextQuorums)) {
+          assertThat(haveDisjointQuorums(jointQuorums, other))
+              .as("disjoint quorums of %s and itself, %s or %s", joint, old, next)
               .isFalse();
         }
 
         assertThat(joint.mayFollow(old)).as("%s may follow %s", joint, old).isTrue();
         assertThat(next.mayFollow(joint)).as("%s may follow %s", next, joint).isTrue();
         assertThat(next.mayFollow(old)).as("%s may follow %s", next, old).isFalse();
-        unsafeWithoutJoint += haveDisjointMajorities(oldMajorities, nextMajorities) ? 1 : 0;
+        unsafeWithoutJoint += haveDisjointQuorums(oldQuorums, nextQuorums) ? 1 : 0;
       }
     }
     assertThat(unsafeWithoutJoint)
@@ -135,8 +135,8 @@ class EveryConfigurationTest {
   }
 
   @Test
-  @DisplayName("§6 configurations that may follow each other never allow two disjoint majorities")
-  void successorsShareMajorities() {
+  @DisplayName("§6 configurations that may follow each other never allow two disjoint quorums")
+  void successorsShareQuorums() {
     var peerCount = 3;
     var all = new ArrayList<>(nonJointConfigurations(peerCount));
     for (var old : nonJointConfigurations(peerCount)) {
@@ -147,14 +147,14 @@ class EveryConfigurationTest {
                 .withLearners(next.learners()));
       }
     }
-    var majorities =
-        all.stream().map(configuration -> majorities(configuration, peerCount)).toList();
+    var quorums =
+        all.stream().map(configuration -> quorums(configuration, peerCount)).toList();
     for (var i = 0; i < all.size(); i++) {
       for (var j = 0; j < all.size(); j++) {
         if (all.get(j).mayFollow(all.get(i))
-            && haveDisjointMajorities(majorities.get(i), majorities.get(j))) {
+            && haveDisjointQuorums(quorums.get(i), quorums.get(j))) {
           throw new AssertionError(
-              all.get(j) + " may follow " + all.get(i) + ", but they have disjoint majorities");
+              all.get(j) + " may follow " + all.get(i) + ", but they have disjoint quorums");
         }
       }
     }
@@ -228,8 +228,8 @@ class EveryConfigurationTest {
   }
 
   @Test
-  @DisplayName("majorityMatch returns the highest index that a majority has stored")
-  void majorityMatch() {
+  @DisplayName("quorumMatch returns the highest index that a quorum has stored")
+  void quorumMatch() {
     var peerCount = 3;
     for (var old : nonJointConfigurations(peerCount)) {
       for (var next : nonJointConfigurations(peerCount)) {
@@ -240,24 +240,24 @@ class EveryConfigurationTest {
         for (var number = 0; number < Math.pow(4, peerCount); number++) {
           var stored = number;
           var matched =
-              joint.majorityMatch(
+              joint.quorumMatch(
                   peer ->
                       LogIndex.of(digit(Integer.parseInt(peer.value().substring(1)), 4, stored)));
           assertThat(matched.value())
               .as("%s, match indexes %s", joint, Integer.toString(stored, 4))
-              .isEqualTo(highestOnAMajority(joint, stored, peerCount));
+              .isEqualTo(highestOnAQuorum(joint, stored, peerCount));
         }
       }
     }
   }
 
-  private static long highestOnAMajority(Configuration configuration, int stored, int peerCount) {
+  private static long highestOnAQuorum(Configuration configuration, int stored, int peerCount) {
     for (var index = 3; index > 0; index--) {
       var holders = new TreeSet<PeerId>();
       for (var digit = index; digit <= 3; digit++) {
         holders.addAll(peersWithDigit(digit, 4, stored, peerCount));
       }
-      if (configuration.isMajority(holders)) {
+      if (configuration.isQuorum(holders)) {
         return index;
       }
     }

@@ -211,7 +211,7 @@ class MembershipTest {
     membership.appended(index(13), ONLY_B);
 
     assertThat(membership.mayCampaign(A, index(12))).isTrue();
-    assertThat(membership.current().isMajority(setOf("a"))).isFalse();
+    assertThat(membership.current().isQuorum(setOf("a"))).isFalse();
     assertThat(membership.mayCampaign(A, index(13))).isFalse();
     assertThat(membership.mayCampaign(B, index(13))).isTrue();
     assertThat(membership.mayCampaign(PeerId.of("c"), index(12))).isFalse();

@@ -20,7 +20,7 @@ class CommitRuleTest {
   @ParameterizedTest(
       name = "terms [{0}], commit index {1}, term {2}, match indexes [{3}]: commits {4}")
   @DisplayName(
-      "§5.4.2 an entry is committed if a majority has stored it and it is of the leader's term")
+      "§5.4.2 an entry is committed if a quorum has stored it and it is of the leader's term")
   @CsvSource({
     "'1 1',     0, 1, '2 1 0', 1",
     "'1 1',     0, 1, '2 2 0', 2",

@@ -19,8 +19,8 @@ class HeartbeatRoundsTest {
   }
 
   @Test
-  @DisplayName("a round is confirmed by a majority, which includes the leader")
-  void majority() {
+  @DisplayName("a round is confirmed by a quorum, which includes the leader")
+  void quorum() {
     rounds.begin(200);
     answered(1, 1);
     assertThat(rounds.confirmed()).isZero();
@@ -33,27 +33,27 @@ class HeartbeatRoundsTest {
 
   @Test
   @DisplayName(
-      "the fastest majority consists of the first peers to answer a round that was sent to all"
+      "the fastest quorum consists of the first peers to answer a round that was sent to all"
           + " followers")
-  void fastestMajority() {
+  void fastestQuorum() {
     var configuration = Configuration.of(PEERS);
     rounds.begin(200);
     rounds.sentToAll();
     answered(3, 1);
-    assertThat(rounds.fastestMajority(configuration)).isEmpty();
+    assertThat(rounds.fastestQuorum(configuration)).isEmpty();
     answered(4, 1);
     answered(1, 1);
-    assertThat(rounds.fastestMajority(configuration))
+    assertThat(rounds.fastestQuorum(configuration))
         .containsExactlyInAnyOrder(PEERS.get(0), PEERS.get(3), PEERS.get(4));
 
     rounds.forget(PEERS.get(3));
-    assertThat(rounds.fastestMajority(configuration)).contains(PEERS.get(4), PEERS.get(1));
+    assertThat(rounds.fastestQuorum(configuration)).contains(PEERS.get(4), PEERS.get(1));
 
     rounds.begin(300);
     rounds.sentToAll();
     answered(2, 1);
     answered(2, 2);
-    assertThat(rounds.fastestMajority(configuration)).isEmpty();
+    assertThat(rounds.fastestQuorum(configuration)).isEmpty();
   }
 
   @Test
@@ -100,7 +100,7 @@ class HeartbeatRoundsTest {
   }
 
   @Test
-  @DisplayName("a single peer is its own majority")
+  @DisplayName("a single peer is its own quorum")
   void singlePeer() {
     rounds.begin(200);
     rounds.updateConfirmed(Configuration.of(PEERS.subList(0, 1)));

@@ -45,7 +45,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("become candidates in the next term when a majority would vote for them")
+    @DisplayName("become candidates in the next term when a quorum would vote for them")
     void becomesACandidate() {
       var peer = given().inTerm(3).preCandidate();
       peer.receives(preVoteReply(P2, Term.of(3)).granting(Term.of(3)));
@@ -153,7 +153,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("become leader with the votes of a majority")
+    @DisplayName("become leader with the votes of a quorum")
     void winsElection() {
       var peer = given().inTerm(3).candidate();
       peer.receives(vote(P2, 4));

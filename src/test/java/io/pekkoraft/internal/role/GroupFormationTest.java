@@ -125,7 +125,7 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a group is founded without a silent founder that is being replaced, if a majority of the"
+      "a group is founded without a silent founder that is being replaced, if a quorum of the"
           + " founders has reported an empty disk")
   void foundsWithoutAReplacedFounder() {
     var p0 = PeerId.of("p0");

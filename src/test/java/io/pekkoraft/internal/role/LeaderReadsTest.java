@@ -76,7 +76,7 @@ class LeaderReadsTest {
   @DisplayName(
       "with many reads, a round is sent only to the fastest quorum, and the next heartbeat reaches"
           + " the other followers")
-  void asksTheFastestMajority() {
+  void asksTheFastestQuorum() {
     var leader = leader("");
     leader.receivesRead("?");
     var reads = Stream.generate(() -> leader.receivesRead("?")).limit(20).toList();

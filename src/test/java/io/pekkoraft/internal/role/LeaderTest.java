@@ -116,7 +116,7 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("a majority of followers commits even while the leader's disk is stalled")
+    @DisplayName("a quorum of followers commits even while the leader's disk is stalled")
     void commitsWithAStalledDisk() {
       var leader = given().leader();
       leader.diskStalls();

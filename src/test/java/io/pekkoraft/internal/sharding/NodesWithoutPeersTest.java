@@ -66,7 +66,7 @@ class NodesWithoutPeersTest {
       depositInEachGroup(nodes, "web", 2);
       awaitReadinessProblems(nodes, "web", "[]"::equals);
       nodes.kill("n2");
-      awaitReadinessProblems(nodes, "web", problems -> problems.contains("can't reach a majority"));
+      awaitReadinessProblems(nodes, "web", problems -> problems.contains("can't reach a quorum"));
       assertThat(await(Health.get(nodes.system("web")).started()).isHealthy())
           .as("the node still counts as started, because a restart would not help")
           .isTrue();

@@ -251,24 +251,24 @@ public final class ClusterPlacement {
     }
 
     /**
-     * Reports a group whose majority this node can't reach. Checked only on a node without peers of
+     * Reports a group whose quorum this node can't reach. Checked only on a node without peers of
      * the type, because peers report a missing quorum themselves.
      */
     private Optional<ReadinessProblem> unreachableGroupProblem() {
       return ownGroups().isEmpty()
           ? IntStream.range(0, type.layout().groups())
-              .filter(group -> !isMajorityReachable(group))
+              .filter(group -> !isQuorumReachable(group))
               .mapToObj(
                   group ->
                       ReadinessProblem.external(
-                          "this node can't reach a majority of the peers of group "
+                          "this node can't reach a quorum of the peers of group "
                               + name(group)
                               + "."))
               .findFirst()
           : Optional.empty();
     }
 
-    private boolean isMajorityReachable(int group) {
+    private boolean isQuorumReachable(int group) {
       var peers = peers(group);
       var reachable =
           peers.stream().filter(peer -> nodeOf(peer).flatMap(node::uidOf).isPresent()).count();

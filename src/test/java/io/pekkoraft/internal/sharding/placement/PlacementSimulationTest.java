@@ -114,7 +114,7 @@ class PlacementSimulationTest {
     assertThat(table.groups().values()).allMatch(stores -> stores.size() == REPLICAS);
   }
 
-  /** The first running store of a group leads it, if a majority of the group's stores runs. */
+  /** The first running store of a group leads it, if a quorum of the group's stores runs. */
   private Map<String, Integer> leaders() {
     return table.groups().entrySet().stream()
         .filter(group -> 2 * count(group.getValue(), this::isRunning) > REPLICAS)

@@ -11,7 +11,7 @@ import java.util.Locale;
 public record Workload(Operation operation, int inFlight, int payloadBytes) {
   /** The operation that is measured. */
   public enum Operation {
-    /** Commands, each synced to the disks of a majority. */
+    /** Commands, each synced to the disks of a quorum. */
     WRITE,
     /** Linearizable reads. */
     READ,

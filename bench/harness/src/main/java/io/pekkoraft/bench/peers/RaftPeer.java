@@ -21,7 +21,7 @@ public interface RaftPeer extends AutoCloseable {
   boolean isLeader();
 
   /**
-   * Replicates a command. The callback is called when the command is on the disks of a majority and
+   * Replicates a command. The callback is called when the command is on the disks of a quorum and
    * the state machine has applied it.
    */
   void propose(byte[] command, Callback callback) throws Exception;
