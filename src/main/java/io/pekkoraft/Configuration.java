@@ -194,8 +194,8 @@ public record Configuration(
   // Quorums.
 
   /**
-   * Whether {@code agreeing} contains a quorum: a majority of the voters. A joint configuration needs a
-   * majority of the old and of the new voters (§6). Peers that do not vote are ignored.
+   * Whether {@code agreeing} contains a quorum: a majority of the voters. A joint configuration
+   * needs a majority of the old and of the new voters (§6). Peers that do not vote are ignored.
    */
   public boolean isQuorum(Set<PeerId> agreeing) {
     return Majority.agrees(voters, agreeing) && (!isJoint() || Majority.agrees(outgoing, agreeing));

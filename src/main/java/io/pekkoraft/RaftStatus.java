@@ -107,7 +107,7 @@ public record RaftStatus(
         LogIndex.of(1),
         LogIndex.ZERO,
         Collections.emptySortedMap(),
-        VersionedConfiguration.bootstrap(Configuration.NONE),
+        VersionedConfiguration.initial(Configuration.NONE),
         false,
         false,
         LogIndex.ZERO,

@@ -12,7 +12,7 @@ public record VersionedConfiguration(LogIndex version, Configuration configurati
    * The initial configuration, which a peer uses until its log or its snapshot contains a
    * configuration.
    */
-  public static VersionedConfiguration bootstrap(Configuration configuration) {
+  public static VersionedConfiguration initial(Configuration configuration) {
     return new VersionedConfiguration(LogIndex.ZERO, configuration);
   }
 

@@ -157,7 +157,7 @@ class ConfigurationTest {
   void removedIncarnation() {
     var known =
         Configuration.of(setOf("a", "b", "c")).withIncarnations(Map.of(A, FIRST_INCARNATION));
-    var joint = known.changedBy(VersionedConfiguration.bootstrap(known).change().remove(A));
+    var joint = known.changedBy(VersionedConfiguration.initial(known).change().remove(A));
     assertThat(joint.incarnationOf(A)).contains(FIRST_INCARNATION);
     assertThat(joint.mayFollow(known)).isTrue();
     assertThat(joint.leaveJoint().incarnationOf(A)).isEmpty();

@@ -15,7 +15,7 @@ class MembershipChangeTest {
       Configuration.of(setOf("a", "b", "c")).withLearners(setOf("d"));
 
   private static final MembershipChange EMPTY_CHANGE =
-      VersionedConfiguration.bootstrap(VOTERS_ABC_LEARNER_D).change();
+      VersionedConfiguration.initial(VOTERS_ABC_LEARNER_D).change();
 
   private static void assertRefused(
       Configuration configuration, MembershipChange change, Reason reason) {

@@ -22,7 +22,7 @@ class RaftStatusTest {
             Map.of(
                 P2,
                 new FollowerStatus(LogIndex.of(1), LogIndex.of(2), FollowerStatus.State.PROBE)));
-    var members = VersionedConfiguration.bootstrap(Configuration.of(PeerId.setOf("p1", "p2")));
+    var members = VersionedConfiguration.initial(Configuration.of(PeerId.setOf("p1", "p2")));
     assertThat(
             RaftStatus.recovering(P1, "group")
                 .withRole(RaftStatus.Role.LEADER)

@@ -49,7 +49,7 @@ final class DataVerifier {
    * @param unusedFiles incomplete or superseded snapshots
    */
   record Report(List<Peer> peers, List<String> damages, int otherActors, List<Path> unusedFiles) {
-    boolean isSound() {
+    boolean isIntact() {
       return damages.isEmpty() && peers.stream().allMatch(peer -> peer.damages().isEmpty());
     }
   }

@@ -63,8 +63,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
 
   /** Prints what {@code --yes} would do, and adds the affected peers to {@code peers}. */
   private int selectPeers(DataVerifier.Report report, List<Peer> peers) {
-    if (!report.isSound()) {
-      VerifyCommand.print(journal.out(), report);
+    if (!report.isIntact()) {
+      VerifyCommand.print(journal.out(), directory, report);
       return ExitCode.DAMAGED;
     }
     report.peers().stream().filter(ForceNewGroupCommand::hasGroup).forEach(peers::add);
@@ -93,8 +93,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
       journal
           .out()
           .println(
-              "Nothing was changed. First make sure that the disks of a quorum of the peers are"
-                  + " permanently lost, and that no other node of the group is running. Copy this"
+              "Nothing was changed. First make sure that so many disks are permanently lost that"
+                  + " no quorum is left, and that no other node of the group is running. Copy this"
                   + " directory. Then repeat the command with --yes.");
     }
     return ExitCode.OK;

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "repair",
     description = {
-      "Removes unused files from a sound directory.",
+      "Removes unused files from an intact data directory.",
       "Unused files are incomplete or superseded snapshots. If the directory is damaged, the"
           + " command changes nothing and prints how to recover. Without --yes it only prints what"
           + " it would do."
@@ -55,12 +55,14 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
   }
 
   private int repair(DataVerifier.Report report) {
-    if (!report.isSound()) {
-      VerifyCommand.print(journal.out(), report);
+    if (!report.isIntact()) {
+      VerifyCommand.print(journal.out(), directory, report);
       return ExitCode.DAMAGED;
     }
     if (report.unusedFiles().isEmpty()) {
-      journal.out().println("The directory is sound, and has no unused files.");
+      journal
+          .out()
+          .println("The data directory [" + directory + "] is intact, and has no unused files.");
       return ExitCode.OK;
     }
     report

@@ -8,6 +8,7 @@ import io.pekkoraft.cli.DataVerifier.Report;
 import io.pekkoraft.internal.storage.JournalVerifier.Summary;
 import io.pekkoraft.internal.util.PrintableText;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -36,12 +37,12 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     if (json) {
       journal.out().println(json(report).toPrettyString());
     } else {
-      print(journal.out(), report);
+      print(journal.out(), directory, report);
     }
-    return report.isSound() ? ExitCode.OK : ExitCode.DAMAGED;
+    return report.isIntact() ? ExitCode.OK : ExitCode.DAMAGED;
   }
 
-  static void print(PrintWriter out, Report report) {
+  static void print(PrintWriter out, Path directory, Report report) {
     var table =
         new Table(
             "GROUP", "PEER", "TERM", "VOTE", "FIRST", "LAST", "SNAPSHOT", "EVENTS", "BYTES", "");
@@ -62,7 +63,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
               damage -> out.println(PrintableText.line("DAMAGED: " + peer.name() + ": " + damage)));
     }
     report.unusedFiles().forEach(file -> out.println(PrintableText.line("Unused: " + file)));
-    out.println(report.isSound() ? "Sound." : "Damaged. " + RepairCommand.DAMAGE_ADVICE);
+    var verdict = report.isIntact() ? "intact." : "damaged.\n" + RepairCommand.DAMAGE_ADVICE;
+    out.println("The data directory [" + directory + "] is " + verdict);
   }
 
   private static void addRow(Table table, Peer peer) {
@@ -78,11 +80,11 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         summary.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
         peer.events(),
         peer.journalBytes() + peer.snapshotBytes(),
-        peer.damages().isEmpty() ? "sound" : "damaged");
+        peer.damages().isEmpty() ? "intact" : "damaged");
   }
 
   static ObjectNode json(Report report) {
-    var json = JsonNodeFactory.instance.objectNode().put("sound", report.isSound());
+    var json = JsonNodeFactory.instance.objectNode().put("sound", report.isIntact());
     var peers = json.putArray("peers");
     for (var peer : report.peers()) {
       var peerJson =

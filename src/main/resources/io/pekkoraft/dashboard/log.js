@@ -67,7 +67,7 @@ function build(peers, count) {
       ? Array.from({ length: count }, () => el('td'))
       : [el('td', { class: 'word', colspan: count }, peer.role
         ? 'It runs in another process, which does not send its log here.'
-        : 'No answer, so its log is not known.')]))));
+        : 'No reply, so its log is not known.')]))));
 }
 
 function drawRow(row, peer, first, count) {

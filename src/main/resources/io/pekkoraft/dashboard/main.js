@@ -59,7 +59,7 @@ function headline() {
     text($('subline'), `${size}.${change}${quiescent ? ' Quiescent: the group is idle and sends no heartbeats.' : ''}`);
   } else {
     const seconds = Math.max(0, Math.round((frame.at - leaderlessSince) / 1000));
-    text($('subline'), `For ${seconds} s. Nothing can be written until a quorum of ${size || 'the voters'} has elected a leader.`);
+    text($('subline'), `For ${seconds} s. Nothing can be written until a quorum of the voters has elected a leader.`);
   }
 }
 

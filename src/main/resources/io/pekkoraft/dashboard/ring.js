@@ -12,7 +12,7 @@ const COLORS = {
   HEARTBEAT: 'faint', APPEND: 'accent', ACCEPT: 'accent', REJECT: 'red', PRE_VOTE: 'amber', VOTE: 'amber',
   GRANT: 'amber', REFUSE: 'red', SNAPSHOT: 'violet', TRANSFER: 'violet', OTHER: 'faint',
 };
-const ANSWERS = new Set(['ACCEPT', 'REJECT', 'GRANT', 'REFUSE']);
+const REPLIES = new Set(['ACCEPT', 'REJECT', 'GRANT', 'REFUSE']);
 
 const nodes = new Map();
 let places = new Map();
@@ -197,7 +197,7 @@ function dot(context, sample, time) {
   }
   const size = sample.kind === 'HEARTBEAT' ? 3 : Math.min(8, 4.5 + Math.log2(1 + (sample.entries ?? 0)) / 2);
   context.arc(x, y, size, 0, 2 * Math.PI);
-  if (ANSWERS.has(sample.kind)) {
+  if (REPLIES.has(sample.kind)) {
     context.strokeStyle = palette[sample.kind];
     context.lineWidth = 1.8;
     context.stroke();

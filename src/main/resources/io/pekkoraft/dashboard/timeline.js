@@ -64,7 +64,7 @@ export function drawTimeline() {
   attribute(canvas, 'aria-label', description(elections, end));
 }
 
-/** Labels the starts of terms, the latest first, so that older ones are dropped when there is no room. */
+/** Labels the starts of terms, the latest first, so that older ones are dropped when there is no space. */
 function terms(context, elections, x, muted, width) {
   context.font = font(11);
   context.fillStyle = muted;

@@ -124,11 +124,13 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName("a sound directory is reported as sound and not changed")
-  void reportsSoundDirectory() {
+  @DisplayName("an intact directory is reported as intact and not changed")
+  void reportsIntactDirectory() {
     var before = fileFingerprints();
     var verified = verify().exits(ExitCode.OK);
-    assertThat(verified.out()).contains("GROUP", "p1", "p2", "p3", "Sound.").doesNotContain("\r");
+    assertThat(verified.out())
+        .contains("GROUP", "p1", "p2", "p3", "] is intact.")
+        .doesNotContain("\r");
     var json = verify("--json").exits(ExitCode.OK).json();
     assertThat(json.get("sound").asBoolean()).isTrue();
     assertThat(json.get("peers")).hasSize(3);

@@ -39,7 +39,7 @@ class GroupsRouteTest {
         .withLastIndex(LogIndex.of(10))
         .withFollowers(followers)
         .withConfiguration(
-            VersionedConfiguration.bootstrap(Configuration.of(PeerId.setOf("p1", "p2"))));
+            VersionedConfiguration.initial(Configuration.of(PeerId.setOf("p1", "p2"))));
   }
 
   @Test

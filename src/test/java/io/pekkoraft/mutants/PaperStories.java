@@ -223,7 +223,7 @@ final class PaperStories {
         reelected + " commits the entry at " + oldEntryIndex,
         () -> cluster.status(reelected).orElseThrow().commitIndex().isAtLeast(oldEntryIndex));
     // (d) The last term of S5 is newer than that of the old entry, so S5 can be elected, unless
-    // (e) an entry of the leader's own term is stored on the quorum as well.
+    // (e) an entry of the leader's own term is stored on a quorum as well.
     cluster.isolate(s1);
     cluster.isolate(s2);
     cluster.heal(s4);

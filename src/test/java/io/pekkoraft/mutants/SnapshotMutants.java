@@ -63,7 +63,7 @@ final class SnapshotMutants {
                 "internal/role/PeerSnapshots.java",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
                 "ConfigurationFormat.encode(state.groupId(), "
-                    + "io.pekkoraft.VersionedConfiguration.bootstrap(io.pekkoraft.Configuration.NONE))")));
+                    + "io.pekkoraft.VersionedConfiguration.initial(io.pekkoraft.Configuration.NONE))")));
   }
 
   private static List<Mutant> installing() {

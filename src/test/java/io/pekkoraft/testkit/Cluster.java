@@ -219,8 +219,8 @@ public final class Cluster {
     var node = processes.reachable(network.requirePeer(id));
     if (node.isPresent()) {
       shared.record(id, "receives messages of another group");
-      var foreign = new ForeignGroup(random, network.others(id)).messages();
-      world.as(node.get(), () -> foreign.forEach(processes.reference(node.get())::tell));
+      var messages = new OtherGroupMessages(random, network.others(id)).messages();
+      world.as(node.get(), () -> messages.forEach(processes.reference(node.get())::tell));
     }
   }
 
@@ -580,7 +580,7 @@ public final class Cluster {
 
   /**
    * Ends all faults, starts all peers, and requires that none is leader five virtual seconds later.
-   * This check is for a group in which a quorum has lost its disks.
+   * This check is for a group that has lost so many disks that no quorum is left.
    */
   void requireNoLeader() {
     endFaults();
@@ -591,7 +591,7 @@ public final class Cluster {
     var leader = leaderStatus();
     if (leader.isPresent()) {
       throw new AssertionError(
-          "A quorum has lost its disks, but there is a leader: " + leader.get());
+          "Too few disks are left for a quorum, but there is a leader: " + leader.get());
     }
   }
 

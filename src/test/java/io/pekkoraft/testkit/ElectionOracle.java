@@ -23,7 +23,7 @@ final class ElectionOracle {
   private final Disks disks;
   private final ConfigurationOracle configurations;
   private final TreeMap<Term, PeerId> leaders = new TreeMap<>();
-  private final Map<Ballot, PeerId> votes = new HashMap<>();
+  private final Map<VoterInTerm, PeerId> votes = new HashMap<>();
 
   /** The newest term in which each peer has sent a vote, an acknowledgement or entries. */
   private final Map<PeerId, Term> newestSentTerm = new TreeMap<>();
@@ -32,7 +32,7 @@ final class ElectionOracle {
    * Identifies a vote by the voter's disk instead of its id, because a voter that has lost its disk
    * may vote again.
    */
-  private record Ballot(PersistentState disk, Term term) {}
+  private record VoterInTerm(PersistentState disk, Term term) {}
 
   ElectionOracle(Oracles.Violations violations, Disks disks, ConfigurationOracle configurations) {
     this.violations = violations;
@@ -85,7 +85,7 @@ final class ElectionOracle {
   }
 
   private void requireOneVote(PeerId voter, Term term, PeerId candidate, String rule) {
-    var other = votes.putIfAbsent(new Ballot(disks.of(voter), term), candidate);
+    var other = votes.putIfAbsent(new VoterInTerm(disks.of(voter), term), candidate);
     violations.require(
         other == null || other.equals(candidate),
         "one vote a term (§5.2): %s voted in term %s for %s and for %s",
@@ -126,7 +126,7 @@ final class ElectionOracle {
   }
 
   private boolean hasVoted(PeerId voter, Term term, PeerId candidate) {
-    return candidate.equals(votes.get(new Ballot(disks.of(voter), term)))
+    return candidate.equals(votes.get(new VoterInTerm(disks.of(voter), term)))
         || (voter.equals(candidate) && disks.of(voter).holdsVote(term, candidate));
   }
 

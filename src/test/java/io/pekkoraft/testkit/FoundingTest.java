@@ -39,7 +39,7 @@ class FoundingTest {
   @Test
   @DisplayName(
       "if two of three disks are lost, no leader is elected, and the third peer keeps its data")
-  void quorumLosesDisks() {
+  void twoOfThreeDisksLost() {
     simulation()
         .run(
             cluster -> {

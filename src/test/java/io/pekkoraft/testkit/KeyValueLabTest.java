@@ -91,7 +91,7 @@ class KeyValueLabTest {
   }
 
   private long largestLogBytes;
-  private long answers;
+  private long replies;
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("stories")
@@ -107,7 +107,7 @@ class KeyValueLabTest {
         story.toString(),
         story.peers(),
         runs,
-        ", %d answers, log %d bytes at most".formatted(answers, largestLogBytes));
+        ", %d replies, log %d bytes at most".formatted(replies, largestLogBytes));
   }
 
   private void runStory(Story story, Cluster cluster) {
@@ -129,7 +129,7 @@ class KeyValueLabTest {
     cluster.runFor(Duration.ofSeconds(1));
     clients.forEach(LabClient::stop);
     assertThat(clients).allSatisfy(client -> assertThat(client.successes()).isPositive());
-    answers += clients.stream().mapToInt(LabClient::successes).sum();
+    replies += clients.stream().mapToInt(LabClient::successes).sum();
     cluster
         .peers()
         .forEach(

@@ -26,7 +26,7 @@ import io.pekkoraft.internal.session.SessionEntry;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
 import io.pekkoraft.internal.storage.StoreEvent.GroupJoined;
@@ -122,8 +122,8 @@ final class OracleTrials {
             oracles -> {
               var meta =
                   new SnapshotMeta(new LogPosition(Term.of(1), LogIndex.of(5)), Bytes.EMPTY, 0, 0);
-              var slice = new Slice(new SnapshotTransfer(Term.of(1), 1), 0, 0, 0);
-              var chunk = SnapshotChunk.of(meta, slice, Bytes.EMPTY);
+              var range = new ChunkRange(new SnapshotTransfer(Term.of(1), 1), 0, 0, 0);
+              var chunk = SnapshotChunk.of(meta, range, Bytes.EMPTY);
               oracles.sent(P2, P1, new InstallSnapshot(P2, Term.of(1), chunk));
               oracles.sent(
                   P1,

@@ -38,8 +38,7 @@ final class SimulatedFailureDetector {
       var from = detector.node.peer();
       for (var to : List.copyOf(detectors.keySet())) {
         if (!to.equals(from)) {
-          network.carryPing(
-              from, to, () -> detectors.get(to).receive(from, detector.node.uid()));
+          network.carryPing(from, to, () -> detectors.get(to).receive(from, detector.node.uid()));
         }
       }
       detector.notifyWatcher();

@@ -89,7 +89,7 @@ final class World {
     return event;
   }
 
-  /** Queues a task of a node. Tasks of a dead process are dropped. */
+  /** Queues a task of a node. Tasks of a process that has ended are dropped. */
   void execute(Node node, Runnable body) {
     requireOwnThread("a task");
     if (node.isAlive() && !node.park(body)) {

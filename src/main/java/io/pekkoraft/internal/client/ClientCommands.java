@@ -61,7 +61,8 @@ final class ClientCommands {
       return;
     }
     var commandSequence = session.current().get();
-    while (!waiting.isEmpty() && commandSequence.hasRoom(setup.settings().client().maxInFlight())) {
+    while (!waiting.isEmpty()
+        && commandSequence.hasCapacity(setup.settings().client().maxInFlight())) {
       send(commandSequence, waiting.remove(waiting.firstKey()));
     }
   }

@@ -31,7 +31,7 @@ final class CommandSequence {
    * Whether another command may be sent. The limit applies to the range from the lowest number
    * without a reply to the highest number, including answered commands in between.
    */
-  boolean hasRoom(int maxInFlight) {
+  boolean hasCapacity(int maxInFlight) {
     return next - lowestUnanswered() < maxInFlight;
   }
 

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 
 /**
  * Stores the events of one actor system in one directory. The sequence numbers of a persistence id
- * have no gaps and no duplicates: a write that would cause one is rejected, and a replay that finds
+ * have no gaps and no duplicates: a write that would cause one is refused, and a replay that finds
  * one fails.
  *
  * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be

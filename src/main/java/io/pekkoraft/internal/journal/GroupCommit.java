@@ -127,7 +127,7 @@ final class GroupCommit implements AutoCloseable {
     return syncedBatches.get();
   }
 
-  /** Rejects new writes, completes those that are waiting, and returns when they are done. */
+  /** Refuses new writes, completes those that are waiting, and returns when they are done. */
   @Override
   public void close() {
     lock.lock();

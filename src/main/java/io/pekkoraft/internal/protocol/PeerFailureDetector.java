@@ -7,7 +7,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Tells a peer whether the other peers of its group are running, so that a quiescent group notices
- * a failure without heartbeats. The answer may be late or wrong; no safety guarantee of Raft
+ * a failure without heartbeats. Its information may be late or wrong; no safety guarantee of Raft
  * depends on it.
  *
  * <p>Each peer has its own instance, which only that peer calls. The methods never block and never

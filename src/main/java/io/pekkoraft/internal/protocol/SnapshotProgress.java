@@ -5,7 +5,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Attempt;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import java.util.OptionalLong;
 
 /**
@@ -62,14 +62,14 @@ public sealed interface SnapshotProgress extends SelfMessage {
    */
   record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
 
-  /** The result of reading a slice: the byte range of a snapshot to send to a follower next. */
+  /** The result of reading a chunk of a snapshot for a follower. */
   sealed interface Reading extends SnapshotProgress {
-    Slice slice();
+    ChunkRange range();
   }
 
-  /** The slice was read, and {@code content} has its bytes. */
-  record SliceRead(Slice slice, Bytes content) implements Reading {}
+  /** The chunk was read, and {@code content} has its bytes. */
+  record ChunkRead(ChunkRange range, Bytes content) implements Reading {}
 
-  /** The slice could not be read. */
-  record SliceNotRead(Slice slice, String reason) implements Reading {}
+  /** The chunk could not be read. */
+  record ChunkNotRead(ChunkRange range, String reason) implements Reading {}
 }

@@ -23,7 +23,7 @@ final class InflightWindow {
   }
 
   /** Whether another message may be sent. That message may take the window above its byte limit. */
-  boolean hasRoom() {
+  boolean hasCapacity() {
     return inFlight.size() < maxMessages && bytes < maxBytes;
   }
 

@@ -69,7 +69,7 @@ public final class Progress {
   public boolean maySend() {
     return switch (state) {
       case PROBE -> !isProbeSent;
-      case REPLICATE -> window.hasRoom();
+      case REPLICATE -> window.hasCapacity();
       case SNAPSHOT -> false;
     };
   }

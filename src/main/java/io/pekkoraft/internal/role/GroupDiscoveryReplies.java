@@ -37,7 +37,7 @@ final class GroupDiscoveryReplies {
       // The sender is a removed founder with a new journal. It must not found another group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!role.isMember(from)) {
-      peer.foreignGroupDetector().onDiscoveryRequest(request);
+      peer.otherGroupDetector().onDiscoveryRequest(request);
       peer.outbox().now(from, new OtherGroup(state.id()));
     }
   }

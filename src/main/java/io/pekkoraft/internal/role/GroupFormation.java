@@ -188,8 +188,8 @@ final class GroupFormation {
    * The other founders that have to report an empty disk. A founder that the placement driver is
    * replacing may never answer, but the replacement can only complete after the group is founded.
    * So after {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that
-   * founder, provided that the remaining founders are a quorum. All founders remain voters, so
-   * two groups of the same founders can't both have a quorum.
+   * founder, provided that the remaining founders are a quorum. All founders remain voters, so two
+   * groups of the same founders can't both have a quorum.
    */
   private SortedSet<PeerId> awaitedFounders() {
     var others = founders.peersExcept(setup.id());

@@ -465,7 +465,7 @@ final class Leader extends Role {
     return this;
   }
 
-  /** Handles the result of reading a slice of a snapshot for a follower. */
+  /** Handles the result of reading a chunk of a snapshot for a follower. */
   Role onReading(SnapshotProgress.Reading result) {
     replicator.snapshots().done(result);
     return this;

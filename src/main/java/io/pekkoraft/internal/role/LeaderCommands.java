@@ -78,12 +78,12 @@ final class LeaderCommands {
         throw cannotApply();
       }
       requireDiskToKeepUp();
-      requireRoomInLog();
+      requireCapacityInLog();
       // Checked before serialization, so that refusing is cheap under overload.
-      pending.requireRoomFor(0);
+      pending.requireCapacityFor(0);
       var entry = newEntry.get();
       var size = entry.payload().size();
-      pending.requireRoomFor(size);
+      pending.requireCapacityFor(size);
       pending.add(replicator.append(entry), size, request.replyTo(), reply);
       peer.metrics().proposed(size);
     } catch (RaftException refusal) {
@@ -197,7 +197,7 @@ final class LeaderCommands {
   }
 
   /** Limits the size of the log, which is kept in memory, in case a snapshot is slow or fails. */
-  private void requireRoomInLog() {
+  private void requireCapacityInLog() {
     peer.snapshots().freeMemoryIfNeeded();
     if (peer.snapshots().isLogFull()) {
       throw new Overloaded(
@@ -209,7 +209,7 @@ final class LeaderCommands {
               + peer.settings().snapshots().maxLogBytes()
               + ". Try again after its next snapshot.");
     }
-    peer.sharedMemory().requireRoom();
+    peer.sharedMemory().requireCapacity();
   }
 
   /**

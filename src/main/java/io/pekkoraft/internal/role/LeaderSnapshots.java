@@ -5,13 +5,13 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkNotRead;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkRead;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Reading;
-import io.pekkoraft.internal.protocol.SnapshotProgress.SliceNotRead;
-import io.pekkoraft.internal.protocol.SnapshotProgress.SliceRead;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotSender;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import io.pekkoraft.internal.storage.SnapshotReader;
 import java.util.Collection;
@@ -67,32 +67,32 @@ final class LeaderSnapshots {
   }
 
   private void sendNextChunks(PeerId follower, SnapshotSender sender) {
-    for (var slice = sender.next(); slice.isPresent(); slice = sender.next()) {
-      if (slice.get().size() == 0) {
-        send(follower, sender, slice.get(), Bytes.EMPTY);
+    for (var range = sender.next(); range.isPresent(); range = sender.next()) {
+      if (range.get().size() == 0) {
+        send(follower, sender, range.get(), Bytes.EMPTY);
       } else {
         pendingReads.merge(sender.transfer(), 1, Integer::sum);
         peer.snapshots()
             .workers()
             .reader()
-            .tell(new SnapshotReader.Read(sender.meta().id(), slice.get()));
+            .tell(new SnapshotReader.Read(sender.meta().id(), range.get()));
       }
     }
   }
 
-  private void send(PeerId follower, SnapshotSender sender, Slice slice, Bytes content) {
-    var chunk = SnapshotChunk.of(sender.meta(), slice, content);
+  private void send(PeerId follower, SnapshotSender sender, ChunkRange range, Bytes content) {
+    var chunk = SnapshotChunk.of(sender.meta(), range, content);
     peer.outbox().now(follower, new InstallSnapshot(state.id(), state.term(), chunk));
   }
 
   void done(Reading result) {
-    pendingReads.computeIfPresent(result.slice().transfer(), (transfer, count) -> count - 1);
-    find(result.slice())
+    pendingReads.computeIfPresent(result.range().transfer(), (transfer, count) -> count - 1);
+    find(result.range())
         .ifPresent(
             to -> {
-              if (result instanceof SliceRead read) {
-                send(to.getKey(), to.getValue(), read.slice(), read.content());
-              } else if (result instanceof SliceNotRead failed) {
+              if (result instanceof ChunkRead read) {
+                send(to.getKey(), to.getValue(), read.range(), read.content());
+              } else if (result instanceof ChunkNotRead failed) {
                 replaceUnreadable(to.getKey(), to.getValue().meta(), failed.reason());
               }
             });
@@ -113,8 +113,8 @@ final class LeaderSnapshots {
     }
   }
 
-  private Optional<Map.Entry<PeerId, SnapshotSender>> find(Slice slice) {
-    return senders.entrySet().stream().filter(to -> to.getValue().isCurrent(slice)).findFirst();
+  private Optional<Map.Entry<PeerId, SnapshotSender>> find(ChunkRange range) {
+    return senders.entrySet().stream().filter(to -> to.getValue().isCurrent(range)).findFirst();
   }
 
   /**

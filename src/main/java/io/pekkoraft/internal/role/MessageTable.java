@@ -111,7 +111,7 @@ final class MessageTable {
     return ReceiveBuilder.<RaftMessage>create()
         .onMessage(
             AppendEntries.class,
-            m -> handle(m, asFollower(Follower::onAppendEntries), Role::refuseStale))
+            m -> handle(m, asFollower(Follower::onAppendEntries), Role::answerStaleTerm))
         .onMessage(
             AppendAccepted.class, m -> handle(m, only(Leader.class, Leader::onAppendAccepted)))
         .onMessage(
@@ -126,7 +126,7 @@ final class MessageTable {
             ReadIndexReply.class, m -> handle(m, only(Follower.class, Follower::onReadIndexReply)))
         .onMessage(TimeoutNow.class, m -> handle(m, only(Follower.class, Follower::onTimeoutNow)))
         .onMessage(
-            Quiesce.class, m -> handle(m, asFollower(Follower::onQuiesce), Role::refuseStale))
+            Quiesce.class, m -> handle(m, asFollower(Follower::onQuiesce), Role::answerStaleTerm))
         .onMessage(QuiesceAck.class, m -> handle(m, only(Leader.class, Leader::onQuiesceAck)))
         .onMessage(Wake.class, m -> handle(m, Role::onWake, Role::onWake))
         .onMessage(InstallSnapshot.class, m -> handle(m, asFollower(Follower::onInstallSnapshot)))
@@ -166,7 +166,7 @@ final class MessageTable {
     if (isDiscovery || envelope.group().equals(peer.state().groupId())) {
       return termCheck.accepts(role, message) ? peerMessages.receiveMessage(message) : role;
     }
-    peer.foreignGroupDetector().heard(envelope);
+    peer.otherGroupDetector().heard(envelope);
     return role;
   }
 

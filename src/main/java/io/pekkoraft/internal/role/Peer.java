@@ -42,7 +42,7 @@ final class Peer {
   private final LeaderContact leaderContact;
   private final LeasePromise leasePromise;
   private final ElectionTimer electionTimer;
-  private final ForeignGroupDetector foreignGroupDetector;
+  private final OtherGroupDetector otherGroupDetector;
   private final Applier<?> applier;
   private final ApplyRetry applyRetry;
   private final ApplyLoop applyLoop;
@@ -92,7 +92,7 @@ final class Peer {
             random(),
             this::electionTimeout,
             () -> leadership().priorities().rank(state.id(), state.configuration().voters()));
-    this.foreignGroupDetector = new ForeignGroupDetector(this);
+    this.otherGroupDetector = new OtherGroupDetector(this);
     this.lastNumber = random().nextLong() >>> 2; // Small enough never to overflow.
     this.applier = new Applier<>(setup.machine(), setup.codec());
     this.applyRetry = new ApplyRetry(this);
@@ -239,8 +239,8 @@ final class Peer {
     return setup.environment().failureDetector();
   }
 
-  ForeignGroupDetector foreignGroupDetector() {
-    return foreignGroupDetector;
+  OtherGroupDetector otherGroupDetector() {
+    return otherGroupDetector;
   }
 
   /**

@@ -35,7 +35,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         role.isQuiescent(),
         peer.applyLoop().catchUpTarget(),
         state.groupId(),
-        peer.foreignGroupDetector().problem());
+        peer.otherGroupDetector().problem());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */
@@ -63,7 +63,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         role.incomingSnapshot(),
         role.leaderFacts(),
         failures(),
-        peer.foreignGroupDetector().recent());
+        peer.otherGroupDetector().recent());
   }
 
   private List<Diagnostic> failures() {

@@ -75,8 +75,7 @@ final class PeerState {
             recovered
                 .snapshot()
                 .map(this::configurationIn)
-                .orElseGet(
-                    () -> VersionedConfiguration.bootstrap(identity.initialConfiguration())));
+                .orElseGet(() -> VersionedConfiguration.initial(identity.initialConfiguration())));
     log.forEach(
         LogEntry.Kind.CONFIGURATION,
         (index, entry) -> {

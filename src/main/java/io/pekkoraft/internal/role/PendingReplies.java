@@ -35,7 +35,7 @@ final class PendingReplies {
   /**
    * @throws Overloaded when a command of {@code size} bytes would exceed the limits
    */
-  void requireRoomFor(int size) {
+  void requireCapacityFor(int size) {
     if (waiting.size() >= limits.maxPending()) {
       throw new Overloaded(
           "The leader has "

@@ -164,7 +164,9 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     // leader, a leader of an earlier term may still rely on this peer's lease promise.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
     var isDisruptive = mayDepose && mayHaveActiveLeader() && !request.transfer();
-    return isDisruptive ? this : termCheck.handle(this, request, Role::voteOn, Role::refuseStale);
+    return isDisruptive
+        ? this
+        : termCheck.handle(this, request, Role::voteOn, Role::answerStaleTerm);
   }
 
   /** Returns whether the sender has the incarnation that the group knows, if it knows one. */
@@ -181,20 +183,20 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return state.configuration().contains(other);
   }
 
-  Role refuseStale(AppendEntries request) {
+  Role answerStaleTerm(AppendEntries request) {
     peer.leaderContact().heardDeposedLeader(request.term(), request.from());
     peer.outbox().now(request.from(), rejection(request));
     return this;
   }
 
-  Role refuseStale(RequestVote request) {
+  Role answerStaleTerm(RequestVote request) {
     peer.outbox()
         .now(request.from(), new VoteReply(state.id(), state.term(), false, state.incarnation()));
     return this;
   }
 
   /** Wakes a leader of an older term, which learns from the newer term that it was deposed. */
-  Role refuseStale(Quiesce request) {
+  Role answerStaleTerm(Quiesce request) {
     peer.outbox().now(request.from(), new Wake(state.id(), state.term()));
     return this;
   }

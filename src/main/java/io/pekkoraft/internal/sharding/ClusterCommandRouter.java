@@ -90,8 +90,8 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
   }
 
   @Override
-  public boolean hasRoom(PeerId peer) {
-    return placement.nodeOf(peer).filter(node::hasRoom).isPresent();
+  public boolean hasCapacity(PeerId peer) {
+    return placement.nodeOf(peer).filter(node::hasCapacity).isPresent();
   }
 
   @SuppressWarnings("unchecked") // The service replies with this type.

@@ -67,11 +67,11 @@ final class CommandBuffer {
     WAIT_FOR_EARLIER,
     /** All commands of the group wait until a leader is known. */
     WAIT_FOR_LEADER,
-    /** All commands of the group wait until the send queue to the leader's node has room. */
-    WAIT_FOR_ROOM;
+    /** All commands of the group wait until the send queue to the leader's node has capacity. */
+    WAIT_FOR_CAPACITY;
 
     private boolean blocksGroup() {
-      return this == WAIT_FOR_LEADER || this == WAIT_FOR_ROOM;
+      return this == WAIT_FOR_LEADER || this == WAIT_FOR_CAPACITY;
     }
   }
 

@@ -31,7 +31,7 @@ public interface CommandRouter {
         }
 
         @Override
-        public boolean hasRoom(PeerId peer) {
+        public boolean hasCapacity(PeerId peer) {
           return false;
         }
 
@@ -57,8 +57,8 @@ public interface CommandRouter {
   /** Whether the peer runs on another node, and that node is known and reachable. */
   boolean isReachable(PeerId peer);
 
-  /** Whether the send queue to the node of a reachable peer has room for one more command. */
-  boolean hasRoom(PeerId peer);
+  /** Whether the send queue to the node of a reachable peer has capacity for one more command. */
+  boolean hasCapacity(PeerId peer);
 
   /**
    * Sends a command to the node of the peer that leads its group.

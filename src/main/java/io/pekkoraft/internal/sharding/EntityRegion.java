@@ -265,18 +265,18 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   /**
    * Forwards a command, or buffers it behind the waiting commands of its group. If the leader is
-   * known and the send queue has room, the command may bypass the buffer. This is safe because
+   * known and the send queue has capacity, the command may bypass the buffer. This is safe because
    * every command that is still buffered then waits only for earlier commands to its own entity.
    */
   private void forward(CommandDelivery delivery) {
     var group = groupOf(delivery);
-    var canBeSent = group.hasLeader() && !group.isWaitingForRoom();
+    var canBeSent = group.hasLeader() && !group.isWaitingForCapacity();
     var waitReason =
-        group.isWaitingForRoom() ? SendResult.WAIT_FOR_ROOM : SendResult.WAIT_FOR_LEADER;
+        group.isWaitingForCapacity() ? SendResult.WAIT_FOR_CAPACITY : SendResult.WAIT_FOR_LEADER;
     var result =
         canBeSent || !commandBuffer.hasWaiting(group.number()) ? send(group, delivery) : waitReason;
-    if (result == SendResult.WAIT_FOR_ROOM) {
-      group.setWaitingForRoom(true);
+    if (result == SendResult.WAIT_FOR_CAPACITY) {
+      group.setWaitingForCapacity(true);
     }
     if (result != SendResult.DONE) {
       buffer(group, delivery, result);
@@ -317,8 +317,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       leaderCache.markSilent(receiver.get(), now);
       return sendToOtherNode(group, delivery);
     }
-    if (!commandRouter.hasRoom(receiver.get())) {
-      return SendResult.WAIT_FOR_ROOM;
+    if (!commandRouter.hasCapacity(receiver.get())) {
+      return SendResult.WAIT_FOR_CAPACITY;
     }
     if (!delivery.start()) {
       return SendResult.DONE; // It was cancelled at its deadline.
@@ -360,8 +360,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     finish(group, outcome);
     var isSameLeader =
         previousLeader.isPresent() && previousLeader.equals(group.leaderCache().known());
-    // A leader change or new room in the send queue may unblock the commands to all entities.
-    if (isCurrent && !isSameLeader || group.isWaitingForRoom()) {
+    // A leader change or free capacity in the send queue may unblock the commands to all entities.
+    if (isCurrent && !isSameLeader || group.isWaitingForCapacity()) {
       sendWaiting(group);
     } else {
       sendWaiting(group, entityId);
@@ -458,7 +458,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private void sendWaiting(GroupRoute group) {
     var lastResult =
         commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
-    group.setWaitingForRoom(lastResult == SendResult.WAIT_FOR_ROOM);
+    group.setWaitingForCapacity(lastResult == SendResult.WAIT_FOR_CAPACITY);
   }
 
   /**
@@ -469,8 +469,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var lastResult =
         commandBuffer.sendWaiting(
             group.number(), entityId, delivery -> sendOrExpire(group, delivery));
-    if (lastResult == SendResult.WAIT_FOR_ROOM) {
-      group.setWaitingForRoom(true);
+    if (lastResult == SendResult.WAIT_FOR_CAPACITY) {
+      group.setWaitingForCapacity(true);
     }
   }
 

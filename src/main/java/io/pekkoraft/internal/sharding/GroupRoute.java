@@ -33,7 +33,7 @@ final class GroupRoute {
   /** The latest streams that other nodes have opened since this node began to lead the group. */
   private final Set<Long> acceptedStreams = new LinkedHashSet<>();
 
-  private boolean isWaitingForRoom;
+  private boolean isWaitingForCapacity;
 
   /**
    * The number of {@code LeadershipLost} messages that the processor has not answered with {@code
@@ -120,13 +120,13 @@ final class GroupRoute {
     return streamId.equals(Optional.of(id));
   }
 
-  /** Whether commands wait for room in the send queue to the leader. */
-  boolean isWaitingForRoom() {
-    return isWaitingForRoom;
+  /** Whether commands wait for capacity in the send queue to the leader. */
+  boolean isWaitingForCapacity() {
+    return isWaitingForCapacity;
   }
 
-  void setWaitingForRoom(boolean isWaiting) {
-    isWaitingForRoom = isWaiting;
+  void setWaitingForCapacity(boolean isWaiting) {
+    isWaitingForCapacity = isWaiting;
   }
 
   // Commands from other nodes.

@@ -19,19 +19,20 @@ public record SnapshotChunk(
     Bytes content,
     int checksum) {
 
-  public static SnapshotChunk of(SnapshotMeta meta, SnapshotSender.Slice slice, Bytes content) {
-    if (content.size() != slice.size()) {
+  public static SnapshotChunk of(
+      SnapshotMeta meta, SnapshotSender.ChunkRange range, Bytes content) {
+    if (content.size() != range.size()) {
       throw new IllegalArgumentException(
           "Expected "
-              + slice.size()
+              + range.size()
               + " bytes of content for "
-              + slice
+              + range
               + ", but got "
               + content.size()
               + ".");
     }
     return new SnapshotChunk(
-        slice.transfer(), meta, slice.round(), slice.offset(), content, Checksum.of(content));
+        range.transfer(), meta, range.round(), range.offset(), content, Checksum.of(content));
   }
 
   boolean isProbe() {

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * The leader's side of one snapshot transfer: decides what to send next (§7). The caller reads each
- * slice asynchronously, and then sends it if {@link #isCurrent} still holds.
+ * chunk asynchronously, and then sends it if {@link #isCurrent} still holds.
  *
  * <p>Messages may be lost. A transfer starts with a probe, and so does each attempt to resume it
  * after a timeout. The reply to a probe contains the follower's progress.
@@ -29,8 +29,8 @@ public final class SnapshotSender {
   private int ticksWithoutReply;
   private boolean hasTimedOut;
 
-  /** The range of a snapshot to send next; a slice of size 0 is a probe. */
-  public record Slice(SnapshotTransfer transfer, long round, long offset, int size) {}
+  /** Which bytes of the snapshot a chunk carries; a chunk of size 0 is a probe. */
+  public record ChunkRange(SnapshotTransfer transfer, long round, long offset, int size) {}
 
   private enum State {
     /** A probe has to be sent. */
@@ -75,11 +75,11 @@ public final class SnapshotSender {
     return meta.length() == 0 ? 0 : (double) written / meta.length();
   }
 
-  /** The next slice to send. Call this method until the result is empty. */
-  public Optional<Slice> next() {
+  /** The range of the next chunk to send. Call this method until the result is empty. */
+  public Optional<ChunkRange> next() {
     if (state == State.PROBE) {
       state = State.PROBED;
-      return Optional.of(new Slice(transfer, round, 0, 0));
+      return Optional.of(new ChunkRange(transfer, round, 0, 0));
     }
     var space = Math.min(meta.length(), written + limits.windowBytes()) - sent;
     if (state != State.STREAM || space <= 0) {
@@ -91,14 +91,14 @@ public final class SnapshotSender {
     if (size > space) {
       return Optional.empty();
     }
-    var slice = new Slice(transfer, round, sent, (int) size);
+    var range = new ChunkRange(transfer, round, sent, (int) size);
     sent += size;
-    return Optional.of(slice);
+    return Optional.of(range);
   }
 
-  /** Whether {@code slice} should still be sent after it was read. */
-  public boolean isCurrent(Slice slice) {
-    return slice.transfer().equals(transfer) && slice.round() == round && !isInstalled();
+  /** Whether the chunk with this range should still be sent after it was read. */
+  public boolean isCurrent(ChunkRange range) {
+    return range.transfer().equals(transfer) && range.round() == round && !isInstalled();
   }
 
   /**

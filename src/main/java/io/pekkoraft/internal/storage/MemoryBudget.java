@@ -127,7 +127,7 @@ public final class MemoryBudget implements Extension {
    *
    * @throws RaftException.Overloaded if the whole budget is used
    */
-  public void requireRoom() {
+  public void requireCapacity() {
     if (isFull()) {
       if (askedPeers == 0) {
         askToFreeMemory(max / 2);

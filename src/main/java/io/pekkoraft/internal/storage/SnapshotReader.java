@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.storage;
 
 import io.pekkoraft.internal.protocol.SelfMessage;
-import io.pekkoraft.internal.protocol.SnapshotProgress.SliceNotRead;
-import io.pekkoraft.internal.protocol.SnapshotProgress.SliceRead;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkNotRead;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkRead;
 import io.pekkoraft.internal.snapshot.SnapshotException;
 import io.pekkoraft.internal.snapshot.SnapshotId;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.util.Collection;
 import java.util.SortedMap;
@@ -32,11 +32,8 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   /** The requests of the peer. */
   public sealed interface Command {}
 
-  /**
-   * Reads one chunk, whose offset and size the slice gives. The reply is {@link SliceRead} or
-   * {@link SliceNotRead}.
-   */
-  public record Read(SnapshotId id, Slice slice) implements Command {}
+  /** Reads one chunk. The reply is {@link ChunkRead} or {@link ChunkNotRead}. */
+  public record Read(SnapshotId id, ChunkRange range) implements Command {}
 
   /** Closes all open snapshots except those in {@code ids}. */
   public record KeepOpen(Collection<SnapshotId> ids) implements Command {}
@@ -63,12 +60,12 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   }
 
   private Behavior<Command> onRead(Read read) {
-    var slice = read.slice();
+    var range = read.range();
     try {
       var reading = openSnapshots.computeIfAbsent(read.id(), id -> store.get().read(id));
-      peer.tell(new SliceRead(slice, reading.read(slice.offset(), slice.size())));
+      peer.tell(new ChunkRead(range, reading.read(range.offset(), range.size())));
     } catch (RuntimeException e) {
-      peer.tell(new SliceNotRead(slice, SnapshotException.reason(e)));
+      peer.tell(new ChunkNotRead(range, SnapshotException.reason(e)));
     }
     return this;
   }

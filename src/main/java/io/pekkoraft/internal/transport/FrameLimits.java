@@ -49,7 +49,7 @@ record FrameLimits(int ordinary, int largest, String setting) {
    * @param bytes the value of the setting, a message size
    * @throws IllegalArgumentException when a message of this size can't be sent
    */
-  void requireRoomFor(String key, long bytes) {
+  void requireCapacityFor(String key, long bytes) {
     if (bytes + NodeTransport.MAX_OVERHEAD_BYTES > largest) {
       throw new IllegalArgumentException(
           key

@@ -55,7 +55,7 @@ final class HeartbeatCoalescer {
     private final Map<PeerPair, PeerDelivery> deliveries = new LinkedHashMap<>();
     private int bytes;
 
-    private boolean hasNoRoomFor(PeerDelivery delivery, int maxBytes) {
+    private boolean lacksCapacityFor(PeerDelivery delivery, int maxBytes) {
       return bytes + maxSize(delivery) > maxBytes && !deliveries.containsKey(PeerPair.of(delivery));
     }
 
@@ -82,7 +82,9 @@ final class HeartbeatCoalescer {
     synchronized (this) {
       previous = batches.get(node);
       current =
-          previous == null || previous.hasNoRoomFor(delivery, maxBytes) ? new Batch() : previous;
+          previous == null || previous.lacksCapacityFor(delivery, maxBytes)
+              ? new Batch()
+              : previous;
       batches.put(node, current);
       current.put(delivery);
     }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * @param unknownReceivers messages for a peer or service that does not run here
  * @param late replies to requests that were no longer in flight, for example after their timeout,
  *     and duplicate requests
- * @param malformed messages that could not be read, and refused connections
+ * @param malformed messages that could not be read, and rejected connections
  * @param failed messages whose handler threw an exception; they may have taken effect
  */
 public record NodeCounters(

@@ -18,7 +18,7 @@ final class NodeLiveness {
   private final long unreachableAfterNanos;
   private final long maxUnreachableAfterNanos;
 
-  private final RecentDelays responseTimes = new RecentDelays();
+  private final RecentDelays roundTripTimes = new RecentDelays();
 
   private final Map<Address, LastPong> lastPongs = new TreeMap<>(Address.addressOrdering());
 
@@ -39,9 +39,9 @@ final class NodeLiveness {
 
   /**
    * @param unreachableAfterNanos the time without a reply after which a node counts as unreachable,
-   *     as long as response times are short
-   * @param maxUnreachableAfterNanos the upper limit for that time. While nodes respond slowly, the
-   *     time is extended to twice the longest recent response time
+   *     as long as round-trip times are short
+   * @param maxUnreachableAfterNanos the upper limit for that time. While nodes answer slowly, the
+   *     time is extended to twice the longest recent round-trip time
    */
   NodeLiveness(long unreachableAfterNanos, long maxUnreachableAfterNanos) {
     this.unreachableAfterNanos = unreachableAfterNanos;
@@ -49,7 +49,7 @@ final class NodeLiveness {
   }
 
   private boolean isUnreachable(LastPong lastPong, long now) {
-    var extendedNanos = 2 * responseTimes.longest(now).toNanos();
+    var extendedNanos = 2 * roundTripTimes.longest(now).toNanos();
     return now - lastPong.sentAt()
         >= Math.min(Math.max(unreachableAfterNanos, extendedNanos), maxUnreachableAfterNanos);
   }
@@ -64,10 +64,10 @@ final class NodeLiveness {
     var sentAt = pong.sentAt();
     var previous = lastPongs.get(node);
     var lastPong = new LastPong(uid, sentAt);
-    // A response time above half of the upper limit is ignored: the node may have been paused or
+    // A round-trip time above half of the upper limit is ignored: the node may have been paused or
     // disconnected.
     if (2 * (now - sentAt) <= maxUnreachableAfterNanos) {
-      responseTimes.add(Duration.ofNanos(now - sentAt), now);
+      roundTripTimes.add(Duration.ofNanos(now - sentAt), now);
     }
     var isLate = isUnreachable(lastPong, now);
     // A ping from before this node's restart was timed by another clock, which may have been ahead.

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
  * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
- *     nodes respond slowly; never less than {@code unreachableAfter}
+ *     nodes answer slowly; never less than {@code unreachableAfter}
  * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
  * @param maxPending the maximum number of requests in flight. The limit applies separately to
  *     requests to other nodes and to requests from other nodes

@@ -66,7 +66,7 @@ interface NodeTransport {
 
   /**
    * Whether a small request to the node would be accepted now: there is a connection, and its send
-   * buffer has room.
+   * buffer has capacity.
    */
   boolean isReady(Address node);
 

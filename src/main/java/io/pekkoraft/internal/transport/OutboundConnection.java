@@ -74,10 +74,10 @@ final class OutboundConnection {
       connect();
       return false;
     }
-    var hasRoom =
+    var hasCapacity =
         currentChannel.isWritable()
             || isUrgent && currentChannel.bytesBeforeWritable() < maxQueuedBytes;
-    return hasRoom && queuedBytes.get() < maxQueuedBytes;
+    return hasCapacity && queuedBytes.get() < maxQueuedBytes;
   }
 
   boolean isConnected() {

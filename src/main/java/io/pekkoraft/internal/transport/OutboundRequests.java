@@ -182,7 +182,7 @@ final class OutboundRequests {
   }
 
   /** Whether another small request to the node would be accepted. */
-  boolean hasRoom(Address node) {
+  boolean hasCapacity(Address node) {
     var inFlightCount = inFlightByQueue.get(new SendQueue(node, false));
     return inFlight.size() < maxRequests
         && nodeTransport.isReady(node)

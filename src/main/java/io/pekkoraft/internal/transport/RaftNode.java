@@ -339,8 +339,8 @@ public final class RaftNode implements Extension {
   }
 
   /** Whether another small request to that node would be sent at once. */
-  public boolean hasRoom(Address node) {
-    return outboundRequests.hasRoom(node);
+  public boolean hasCapacity(Address node) {
+    return outboundRequests.hasCapacity(node);
   }
 
   /** Whether the node's process with this uid has certainly ended. */
@@ -376,11 +376,11 @@ public final class RaftNode implements Extension {
   public void requireSupported(RaftSettings group) {
     settings.requireValidHeartbeatWait(group.heartbeatInterval());
     var frameLimits = nodeTransport.frameLimits();
-    frameLimits.requireRoomFor(
+    frameLimits.requireCapacityFor(
         "pekko-raft.proposals.max-command-size", group.proposals().maxCommandBytes());
-    frameLimits.requireRoomFor(
+    frameLimits.requireCapacityFor(
         "pekko-raft.replication.max-batch-size", group.replication().maxBatchBytes());
-    frameLimits.requireRoomFor(
+    frameLimits.requireCapacityFor(
         "pekko-raft.snapshots.chunk-size", group.snapshots().transferLimits().chunkBytes());
   }
 }

@@ -152,7 +152,7 @@ class RequestRetrierTest {
   private void answerLeaderSearch() {
     sent.remove()
         .onReply()
-        .accept(StatusReply.success(VersionedConfiguration.bootstrap(Configuration.of(PEERS))));
+        .accept(StatusReply.success(VersionedConfiguration.initial(Configuration.of(PEERS))));
   }
 
   @Test

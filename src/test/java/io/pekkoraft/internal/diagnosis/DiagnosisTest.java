@@ -123,7 +123,8 @@ class DiagnosisTest {
   }
 
   @Test
-  @DisplayName("a silent follower is reported; too many silent followers are reported as a lost quorum")
+  @DisplayName(
+      "a silent follower is reported; too many silent followers are reported as a lost quorum")
   void silence() {
     p3SilentFor = ABOVE_TIMEOUT;
     assertProgressing(explainLeader(), new Diagnostic.FollowerSilent(P3, ABOVE_TIMEOUT));

@@ -175,7 +175,7 @@ class EmbeddedJournalTest {
   }
 
   @Test
-  @DisplayName("after the actor system has terminated, the store rejects late writes")
+  @DisplayName("after the actor system has terminated, the store refuses late writes")
   void afterTermination() {
     start();
     testKit.spawn(WordList.of("list", probe.ref()));

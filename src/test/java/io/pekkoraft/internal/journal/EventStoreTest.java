@@ -121,7 +121,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("closing completes waiting writes, and the closed store rejects all operations")
+  @DisplayName("closing completes waiting writes, and the closed store refuses all operations")
   void closeCompletesWrites() {
     EventStore store = open(directory);
     List<CompletableFuture<Void>> waiting = new ArrayList<>();

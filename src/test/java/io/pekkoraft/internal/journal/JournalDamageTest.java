@@ -153,8 +153,8 @@ class JournalDamageTest {
   }
 
   @Test
-  @DisplayName("the undamaged events of a damaged journal can still be read")
-  void readsUndamagedEvents() throws IOException {
+  @DisplayName("the intact events of a damaged journal can still be read")
+  void readsIntactEvents() throws IOException {
     try (EventStore store = open(directory)) {
       appendLarge(store, "a", 1, 20);
       append(store, "b", 1, 2);

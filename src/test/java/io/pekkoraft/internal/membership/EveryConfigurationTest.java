@@ -88,9 +88,8 @@ class EveryConfigurationTest {
   }
 
   /**
-   * Whether a quorum of one configuration and a quorum of the other have no peer in common.
-   * Every superset of a quorum is a quorum, so it is enough to compare each set with its
-   * complement.
+   * Whether a quorum of one configuration and a quorum of the other have no peer in common. Every
+   * superset of a quorum is a quorum, so it is enough to compare each set with its complement.
    */
   private static boolean haveDisjointQuorums(boolean[] first, boolean[] second) {
     return IntStream.range(0, first.length)
@@ -147,8 +146,7 @@ class EveryConfigurationTest {
                 .withLearners(next.learners()));
       }
     }
-    var quorums =
-        all.stream().map(configuration -> quorums(configuration, peerCount)).toList();
+    var quorums = all.stream().map(configuration -> quorums(configuration, peerCount)).toList();
     for (var i = 0; i < all.size(); i++) {
       for (var j = 0; j < all.size(); j++) {
         if (all.get(j).mayFollow(all.get(i))

@@ -27,7 +27,7 @@ class MembershipTest {
 
   private static final Configuration ONLY_B = Configuration.of(setOf("b"));
 
-  private final Membership membership = new Membership(VersionedConfiguration.bootstrap(AB));
+  private final Membership membership = new Membership(VersionedConfiguration.initial(AB));
 
   private static LogIndex index(long value) {
     return LogIndex.of(value);
@@ -116,7 +116,7 @@ class MembershipTest {
   @Test
   @DisplayName("a peer without a configuration accepts any first configuration")
   void newPeer() {
-    var newPeer = new Membership(VersionedConfiguration.bootstrap(Configuration.NONE));
+    var newPeer = new Membership(VersionedConfiguration.initial(Configuration.NONE));
     assertThat(newPeer.mayCampaign(A, LogIndex.ZERO)).isFalse();
 
     newPeer.appended(index(1), AB_TO_B);
@@ -235,7 +235,7 @@ class MembershipTest {
   void randomLogs() {
     for (var seed = 0; seed < 200; seed++) {
       var random = new Random(seed);
-      var tested = new Membership(VersionedConfiguration.bootstrap(AB));
+      var tested = new Membership(VersionedConfiguration.initial(AB));
       var log = new TreeMap<LogIndex, Configuration>();
       log.put(LogIndex.ZERO, AB);
       var last = 0;

@@ -156,7 +156,7 @@ class ChangeMembershipTest {
       leader.receives(accepted(P2, 1));
       assertThat(requestChange(leader, change().remove("p2")).receiveMessage().getError())
           .hasMessage(
-              "The change needs a majority of the voters [p1, p3] and of the outgoing voters"
+              "The change needs a quorum of the voters [p1, p3] and of the outgoing voters"
                   + " [p1, p2, p3], but only [p1, p2] answer. Start more of them first.");
     }
 

@@ -40,7 +40,7 @@ import io.pekkoraft.internal.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import java.util.Arrays;
 import java.util.List;
@@ -64,8 +64,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class EveryMessageTest {
   private static final Term TERM = Term.of(1);
   private static final SnapshotMeta META = SampleSnapshots.meta(5, SampleSnapshots.content(10));
-  private static final Slice SLICE = new Slice(new SnapshotTransfer(TERM, 1), 0, 0, 0);
-  private static final SnapshotChunk CHUNK = SnapshotChunk.of(META, SLICE, Bytes.EMPTY);
+  private static final ChunkRange CHUNK_RANGE =
+      new ChunkRange(new SnapshotTransfer(TERM, 1), 0, 0, 0);
+  private static final SnapshotChunk CHUNK = SnapshotChunk.of(META, CHUNK_RANGE, Bytes.EMPTY);
   private static final SnapshotReceiver.Attempt ATTEMPT = new SnapshotReceiver.Attempt(1);
 
   private static List<RaftMessage> messages() {
@@ -125,8 +126,8 @@ class EveryMessageTest {
         new SnapshotProgress.Appended(ATTEMPT, 0),
         new SnapshotProgress.NotReceived(ATTEMPT, "on purpose"),
         new SnapshotProgress.Received(ATTEMPT, META, new SnapshotProgress.State("", Bytes.EMPTY)),
-        new SnapshotProgress.SliceRead(SLICE, Bytes.EMPTY),
-        new SnapshotProgress.SliceNotRead(SLICE, "on purpose"),
+        new SnapshotProgress.ChunkRead(CHUNK_RANGE, Bytes.EMPTY),
+        new SnapshotProgress.ChunkNotRead(CHUNK_RANGE, "on purpose"),
         new ClientMessage.Explain(TestInbox.<Explanation>create().getRef()),
         new ClientMessage.Inspect(9, TestInbox.<PeerDetails>create().getRef()),
         new ClientMessage.GetStatus(TestInbox.<RaftStatus>create().getRef()),

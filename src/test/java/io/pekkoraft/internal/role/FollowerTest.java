@@ -259,10 +259,10 @@ class FollowerTest {
     @Test
     @DisplayName("replies of peers outside of the group are ignored")
     void ignoresOtherPeers() {
-      var outsider = PeerId.of("outsider");
+      var nonMember = PeerId.of("non-member");
       var follower = given().inTerm(1).follower();
       follower.receives(
-          refusal(outsider, 9), preVoteReply(outsider, Term.of(9)).refusing(Term.of(1)));
+          refusal(nonMember, 9), preVoteReply(nonMember, Term.of(9)).refusing(Term.of(1)));
       assertThat(follower.term()).isEqualTo(Term.of(1));
       follower.sendsNothing();
     }

@@ -469,7 +469,7 @@ class GroupFormationTest {
     for (var round = 0; round < 3; round++) {
       for (var i = 0; i < 2 * Configuration.MAX_PEERS; i++) {
         peer.receives(
-            envelope(GroupId.of(7), append(9, PeerId.of("foreign-" + i), at(term(0), index(0)))));
+            envelope(GroupId.of(7), append(9, PeerId.of("other-" + i), at(term(0), index(0)))));
       }
     }
     assertThat(peer.events(RaftEvent.OtherGroupDetected.class)).hasSize(Configuration.MAX_PEERS);

@@ -39,9 +39,9 @@ import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.protocol.PeerMessage.GroupDiscovered;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkNotRead;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkRead;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
-import io.pekkoraft.internal.protocol.SnapshotProgress.SliceNotRead;
-import io.pekkoraft.internal.protocol.SnapshotProgress.SliceRead;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
@@ -98,17 +98,17 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var slices = leader.snapshotReads(Read.class).stream().map(Read::slice).toList();
-      assertThat(slices).extracting(slice -> slice.offset()).containsExactly(0L, 4L);
+      var ranges = leader.snapshotReads(Read.class).stream().map(Read::range).toList();
+      assertThat(ranges).extracting(range -> range.offset()).containsExactly(0L, 4L);
 
-      leader.receives(new SliceRead(slices.get(0), bytes("a,b,")));
+      leader.receives(new ChunkRead(ranges.get(0), bytes("a,b,")));
       assertThat(chunksSentToP2(leader))
           .singleElement()
           .satisfies(chunk -> assertThat(chunk.content()).isEqualTo(bytes("a,b,")));
 
       leader.receives(reply(4, Decision.ACCEPTED));
       assertThat(leader.snapshotReads(Read.class))
-          .extracting(read -> read.slice().offset())
+          .extracting(read -> read.range().offset())
           .containsExactly(8L);
     }
 
@@ -151,15 +151,15 @@ class LeaderSnapshotsTest {
     void slowReading() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var slices = leader.snapshotReads(Read.class).stream().map(Read::slice).toList();
+      var ranges = leader.snapshotReads(Read.class).stream().map(Read::range).toList();
       leader.clearOutput();
       for (var i = 0; i < 5; i++) {
         leader.heartbeats();
       }
-      leader.receives(new SliceRead(slices.get(0), bytes("a,b,")));
+      leader.receives(new ChunkRead(ranges.get(0), bytes("a,b,")));
       leader.heartbeats();
       leader.heartbeats();
-      leader.receives(new SliceRead(slices.get(1), bytes("c,d,")));
+      leader.receives(new ChunkRead(ranges.get(1), bytes("c,d,")));
       assertThat(chunksSentToP2(leader))
           .extracting(SnapshotChunk::content)
           .containsExactly(bytes("a,b,"), bytes("c,d,"));
@@ -177,10 +177,10 @@ class LeaderSnapshotsTest {
     void chunkOfAnEndedTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var slice = leader.snapshotReads(Read.class).get(0).slice();
+      var range = leader.snapshotReads(Read.class).get(0).range();
       leader.receives(reply(LENGTH, Decision.INSTALLED));
       leader.clearOutput();
-      leader.receives(new SliceRead(slice, bytes("a,b,")));
+      leader.receives(new ChunkRead(range, bytes("a,b,")));
       assertThat(chunksSentToP2(leader)).isEmpty();
     }
 
@@ -285,7 +285,7 @@ class LeaderSnapshotsTest {
     void learnerLosesDisk() {
       var configuration =
           Configuration.of(PeerId.setOf("p1", "p2", "p3")).withLearners(PeerId.setOf("p4"));
-      var known = VersionedConfiguration.bootstrap(configuration);
+      var known = VersionedConfiguration.initial(configuration);
       var first = snapshot(at(term(1), index(5)), "a,b,c,d,e", known);
       var leader =
           given()
@@ -317,9 +317,9 @@ class LeaderSnapshotsTest {
     void replacesAnUnreadableSnapshot() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var slice = leader.snapshotReads(Read.class).get(0).slice();
+      var range = leader.snapshotReads(Read.class).get(0).range();
       leader.snapshotWrites();
-      leader.receives(new SliceNotRead(slice, "on purpose"));
+      leader.receives(new ChunkNotRead(range, "on purpose"));
       assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
 
       var another = snapshot(at(term(2), index(6)), "a,b,c,d,e");
@@ -340,9 +340,9 @@ class LeaderSnapshotsTest {
       leader.kit().clearLog();
       for (var number = 1; number <= 3; number++) {
         leader.receives(reply(transfer(number), 0, Decision.ACCEPTED));
-        var slice = leader.snapshotReads(Read.class).get(0).slice();
+        var range = leader.snapshotReads(Read.class).get(0).range();
         leader.receives(
-            new SliceNotRead(slice, "on purpose"),
+            new ChunkNotRead(range, "on purpose"),
             new NotTaken(at(term(2), index(6)), "on purpose"));
         leader.heartbeats();
       }
@@ -359,7 +359,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
       leader.receives(
-          new SliceNotRead(leader.snapshotReads(Read.class).get(0).slice(), "on purpose"));
+          new ChunkNotRead(leader.snapshotReads(Read.class).get(0).range(), "on purpose"));
       leader.receives(new NotTaken(at(term(2), index(6)), "on purpose"));
       leader.clearOutput();
       leader.receivesProposal("x");

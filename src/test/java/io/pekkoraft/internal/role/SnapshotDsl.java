@@ -20,7 +20,7 @@ import io.pekkoraft.internal.snapshot.SnapshotAck;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -36,7 +36,7 @@ final class SnapshotDsl {
 
   /** A snapshot with the founders' configuration and their incarnations. */
   static SnapshotMeta snapshot(LogPosition position, String content) {
-    return snapshot(position, content, VersionedConfiguration.bootstrap(founders()));
+    return snapshot(position, content, VersionedConfiguration.initial(founders()));
   }
 
   private static Configuration founders() {
@@ -77,8 +77,8 @@ final class SnapshotDsl {
 
   static InstallSnapshot chunk(
       SnapshotTransfer transfer, SnapshotMeta meta, long offset, String content) {
-    var slice = new Slice(transfer, 0, offset, content.length());
-    return new InstallSnapshot(P2, transfer.term(), SnapshotChunk.of(meta, slice, bytes(content)));
+    var range = new ChunkRange(transfer, 0, offset, content.length());
+    return new InstallSnapshot(P2, transfer.term(), SnapshotChunk.of(meta, range, bytes(content)));
   }
 
   /**

@@ -96,7 +96,7 @@ class RaftSerializerTest {
             TERM,
             SnapshotChunk.of(
                 META,
-                new SnapshotSender.Slice(new SnapshotTransfer(TERM, 2), 3, 70_000, 5),
+                new SnapshotSender.ChunkRange(new SnapshotTransfer(TERM, 2), 3, 70_000, 5),
                 new Bytes("hello".getBytes(StandardCharsets.UTF_8), 0, 5))),
         new PeerMessage.InstallSnapshotReply(
             P1,

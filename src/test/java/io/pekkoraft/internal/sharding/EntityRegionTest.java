@@ -314,12 +314,12 @@ class EntityRegionTest {
     router.next().handled();
     route("c1", Duration.ofSeconds(20));
     var first = router.next();
-    router.setHasRoom(false);
+    router.setHasCapacity(false);
     for (var i = 2; i < 5; i++) {
       route("c" + i, Duration.ofSeconds(20));
     }
     requireNothingSent();
-    router.setHasRoom(true);
+    router.setHasCapacity(true);
     first.handled();
     for (var i = 2; i < 5; i++) {
       assertThat(router.next().command()).isEqualTo("c" + i);

@@ -23,7 +23,7 @@ final class ManualRouter implements CommandRouter {
   private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
   private final Set<PeerId> unreachable = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean failsNext = new AtomicBoolean();
-  private volatile boolean hasRoom = true;
+  private volatile boolean hasCapacity = true;
 
   /** A command that the region has sent to the node of the peer {@code to}. */
   record Sent(
@@ -87,8 +87,8 @@ final class ManualRouter implements CommandRouter {
     failsNext.set(true);
   }
 
-  void setHasRoom(boolean value) {
-    hasRoom = value;
+  void setHasCapacity(boolean value) {
+    hasCapacity = value;
   }
 
   // Methods that the region calls.
@@ -114,8 +114,8 @@ final class ManualRouter implements CommandRouter {
   }
 
   @Override
-  public boolean hasRoom(PeerId peer) {
-    return hasRoom;
+  public boolean hasCapacity(PeerId peer) {
+    return hasCapacity;
   }
 
   @Override

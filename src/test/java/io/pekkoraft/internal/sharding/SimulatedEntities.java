@@ -272,7 +272,7 @@ public final class SimulatedEntities {
     }
 
     @Override
-    public boolean hasRoom(PeerId peer) {
+    public boolean hasCapacity(PeerId peer) {
       return inFlight < MAX_IN_FLIGHT;
     }
 

@@ -30,7 +30,7 @@ public final class SampleSnapshots {
         Checksum.of(Bytes.wrap(content)));
   }
 
-  public static Bytes piece(byte[] content, long from, int size) {
+  public static Bytes chunkContent(byte[] content, long from, int size) {
     return Bytes.wrap(Arrays.copyOfRange(content, (int) from, (int) from + size));
   }
 

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.snapshot;
 
 import static io.pekkoraft.internal.snapshot.AckProgress.inRound;
+import static io.pekkoraft.internal.snapshot.SampleSnapshots.chunkContent;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.content;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.meta;
-import static io.pekkoraft.internal.snapshot.SampleSnapshots.piece;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,7 +42,7 @@ class SnapshotReceiverTest {
     openedAt(0);
 
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
-        .isEqualTo(new Step.Write(FIRST_ATTEMPT, 0, piece(CONTENT, 0, 10)));
+        .isEqualTo(new Step.Write(FIRST_ATTEMPT, 0, chunkContent(CONTENT, 0, 10)));
     assertThat(receiver.onChunk(chunk(0, 10, 10))).isInstanceOf(Step.Write.class);
     assertThat(receiver.written(FIRST_ATTEMPT, 10))
         .contains(reply(inRound(0).accepted(20).written(10), Decision.ACCEPTED));
@@ -71,7 +71,8 @@ class SnapshotReceiverTest {
     assertThat(receiver.onChunk(probe(transfer(Term.of(3), 7), 9))).isInstanceOf(Step.Ignore.class);
 
     var damaged =
-        new SnapshotChunk(TRANSFER, META, 2, 10, piece(CONTENT, 10, 10), Checksum.of(Bytes.EMPTY));
+        new SnapshotChunk(
+            TRANSFER, META, 2, 10, chunkContent(CONTENT, 10, 10), Checksum.of(Bytes.EMPTY));
     assertThat(receiver.onChunk(damaged)).isInstanceOf(Step.Ignore.class);
 
     var tooLong = content(50);
@@ -98,7 +99,7 @@ class SnapshotReceiverTest {
   void anotherSnapshot() {
     openedAt(20);
     var other = meta(11, content(60));
-    var first = SnapshotChunk.of(other, slice(transfer(Term.of(4), 2), 0, 0, 0), Bytes.EMPTY);
+    var first = SnapshotChunk.of(other, range(transfer(Term.of(4), 2), 0, 0, 0), Bytes.EMPTY);
     assertThat(receiver.onChunk(first)).isEqualTo(new Step.Open(SECOND_ATTEMPT, other));
     assertThat(receiver.written(FIRST_ATTEMPT, 30)).isEmpty();
     assertThat(receiver.opened(FIRST_ATTEMPT, 20)).isEmpty();
@@ -132,7 +133,7 @@ class SnapshotReceiverTest {
   @DisplayName("an empty snapshot is complete as soon as its file is open")
   void empty() {
     var empty = meta(1, new byte[0]);
-    receiver.onChunk(SnapshotChunk.of(empty, slice(TRANSFER, 0, 0, 0), Bytes.EMPTY));
+    receiver.onChunk(SnapshotChunk.of(empty, range(TRANSFER, 0, 0, 0), Bytes.EMPTY));
     receiver.opened(FIRST_ATTEMPT, 0);
 
     assertThat(receiver.isComplete()).isTrue();
@@ -160,8 +161,8 @@ class SnapshotReceiverTest {
     var sent = 0;
     for (var next = sender.next(); next.isPresent() && sent < 100; next = sender.next()) {
       sent++;
-      var slice = next.get();
-      var step = receiver.onChunk(chunk(slice.round(), slice.offset(), slice.size()));
+      var range = next.get();
+      var step = receiver.onChunk(chunk(range.round(), range.offset(), range.size()));
       if (step instanceof Step.Open open) {
         receiver.opened(open.attempt(), 0).ifPresent(sender::onAck);
       } else if (step instanceof Step.Write write) {
@@ -185,17 +186,17 @@ class SnapshotReceiverTest {
   }
 
   private static SnapshotChunk probe(SnapshotTransfer transfer, long round) {
-    return SnapshotChunk.of(META, slice(transfer, round, 0, 0), Bytes.EMPTY);
+    return SnapshotChunk.of(META, range(transfer, round, 0, 0), Bytes.EMPTY);
   }
 
   private static SnapshotChunk chunk(long round, long offset, int size) {
     return SnapshotChunk.of(
-        META, slice(TRANSFER, round, offset, size), piece(CONTENT, offset, size));
+        META, range(TRANSFER, round, offset, size), chunkContent(CONTENT, offset, size));
   }
 
-  private static SnapshotSender.Slice slice(
+  private static SnapshotSender.ChunkRange range(
       SnapshotTransfer transfer, long round, long offset, int size) {
-    return new SnapshotSender.Slice(transfer, round, offset, size);
+    return new SnapshotSender.ChunkRange(transfer, round, offset, size);
   }
 
   private static SnapshotAck reply(AckProgress progress, Decision decision) {

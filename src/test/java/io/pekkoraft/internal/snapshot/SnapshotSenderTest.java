@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.SnapshotTransferLimits;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
-import io.pekkoraft.internal.snapshot.SnapshotSender.Slice;
+import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -24,8 +24,8 @@ class SnapshotSenderTest {
   @Test
   @DisplayName("a transfer starts with a probe, and no chunk is sent before the reply")
   void probesFirst() {
-    assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 0, 0, 0));
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).containsExactly(new ChunkRange(TRANSFER, 0, 0, 0));
+    assertThat(takeRanges()).isEmpty();
   }
 
   @Test
@@ -43,8 +43,8 @@ class SnapshotSenderTest {
   @DisplayName("the last chunk contains the remaining bytes")
   void lastChunk() {
     startAt(95);
-    assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 0, 95, 5));
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).containsExactly(new ChunkRange(TRANSFER, 0, 95, 5));
+    assertThat(takeRanges()).isEmpty();
   }
 
   @Test
@@ -53,13 +53,13 @@ class SnapshotSenderTest {
           + " same gap")
   void gap() {
     startAt(0);
-    takeSlices();
+    takeRanges();
     reply(inRound(0).accepted(10).written(0), Decision.GAP);
-    assertThat(takeSlices())
-        .containsExactly(new Slice(TRANSFER, 1, 10, 10), new Slice(TRANSFER, 1, 20, 10));
+    assertThat(takeRanges())
+        .containsExactly(new ChunkRange(TRANSFER, 1, 10, 10), new ChunkRange(TRANSFER, 1, 20, 10));
 
     reply(inRound(0).accepted(10).written(0), Decision.GAP);
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).isEmpty();
   }
 
   @Test
@@ -68,12 +68,12 @@ class SnapshotSenderTest {
           + " are dropped")
   void silentFollower() {
     startAt(0);
-    var read = takeSlices();
+    var read = takeRanges();
     sender.tick();
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).isEmpty();
 
     sender.tick();
-    assertThat(takeSlices()).containsExactly(new Slice(TRANSFER, 1, 0, 0));
+    assertThat(takeRanges()).containsExactly(new ChunkRange(TRANSFER, 1, 0, 0));
     assertThat(read).noneMatch(sender::isCurrent);
 
     reply(inRound(1).accepted(20).written(10), Decision.ACCEPTED);
@@ -83,10 +83,10 @@ class SnapshotSenderTest {
   @Test
   @DisplayName("a late reply to an earlier probe is accepted")
   void slowReplies() {
-    takeSlices();
+    takeRanges();
     sender.tick();
     sender.tick();
-    takeSlices();
+    takeRanges();
     reply(inRound(0).accepted(0).written(0), Decision.ACCEPTED);
 
     assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
@@ -96,13 +96,13 @@ class SnapshotSenderTest {
   @DisplayName("if a follower lost the written chunks, the transfer starts again after a timeout")
   void startsOver() {
     startAt(50);
-    takeSlices();
+    takeRanges();
     reply(inRound(0).accepted(0).written(0), Decision.GAP);
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).isEmpty();
 
     sender.tick();
     sender.tick();
-    assertThat(takeSlices()).hasSize(1);
+    assertThat(takeRanges()).hasSize(1);
 
     reply(inRound(1).accepted(0).written(0), Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(0L, 10L, 20L);
@@ -112,14 +112,14 @@ class SnapshotSenderTest {
   @Test
   @DisplayName("replies to an earlier transfer and replies with invalid offsets are ignored")
   void ignoresInvalidReplies() {
-    takeSlices();
+    takeRanges();
     sender.onAck(new SnapshotAck(transfer(Term.of(4), 0), 0, 100, 100, Decision.INSTALLED));
     sender.onAck(new SnapshotAck(transfer(Term.of(3), 1), 0, 10, 10, Decision.ACCEPTED));
     reply(inRound(0).accepted(101).written(0), Decision.ACCEPTED);
     reply(inRound(0).accepted(10).written(20), Decision.ACCEPTED);
     reply(inRound(0).accepted(10).written(-1), Decision.ACCEPTED);
 
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).isEmpty();
     assertThat(sender.isInstalled()).isFalse();
   }
 
@@ -128,19 +128,19 @@ class SnapshotSenderTest {
       "a transfer ends when the follower has installed the snapshot, even if that reply is late")
   void endsWhenInstalled() {
     startAt(100);
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).isEmpty();
     assertThat(sender.isInstalled()).isFalse();
 
     sender.tick();
     sender.tick();
-    takeSlices();
+    takeRanges();
     reply(inRound(0).accepted(100).written(100), Decision.INSTALLED);
     assertThat(sender.isInstalled()).isTrue();
     assertThat(sender.progress()).isEqualTo(1);
 
     sender.tick();
     sender.tick();
-    assertThat(takeSlices()).isEmpty();
+    assertThat(takeRanges()).isEmpty();
   }
 
   @Test
@@ -151,7 +151,7 @@ class SnapshotSenderTest {
   }
 
   private void startAt(long offset) {
-    takeSlices();
+    takeRanges();
     reply(inRound(0).accepted(offset).written(offset), Decision.ACCEPTED);
   }
 
@@ -160,14 +160,14 @@ class SnapshotSenderTest {
   }
 
   private List<Long> takeOffsets() {
-    return takeSlices().stream().map(Slice::offset).toList();
+    return takeRanges().stream().map(ChunkRange::offset).toList();
   }
 
-  private List<Slice> takeSlices() {
-    var slices = new ArrayList<Slice>();
+  private List<ChunkRange> takeRanges() {
+    var ranges = new ArrayList<ChunkRange>();
     for (var next = sender.next(); next.isPresent(); next = sender.next()) {
-      slices.add(next.get());
+      ranges.add(next.get());
     }
-    return slices;
+    return ranges;
   }
 }

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.snapshot;
 
+import static io.pekkoraft.internal.snapshot.SampleSnapshots.chunkContent;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.content;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.meta;
-import static io.pekkoraft.internal.snapshot.SampleSnapshots.piece;
 import static io.pekkoraft.internal.snapshot.SampleSnapshots.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,7 +43,7 @@ class TransferOverBadNetworkTest {
     private final int faultPercent;
     private final String description;
     private final List<Object> network = new ArrayList<>();
-    private final Deque<SnapshotSender.Slice> pendingReads = new ArrayDeque<>();
+    private final Deque<SnapshotSender.ChunkRange> pendingReads = new ArrayDeque<>();
     private final Deque<Object> diskJobs = new ArrayDeque<>();
     private byte[] content;
     private SnapshotSender sender;
@@ -138,9 +138,11 @@ class TransferOverBadNetworkTest {
     }
 
     private void readAndSendChunk() {
-      var slice = pendingReads.pollFirst();
-      if (slice != null && sender.isCurrent(slice)) {
-        send(SnapshotChunk.of(sender.meta(), slice, piece(content, slice.offset(), slice.size())));
+      var range = pendingReads.pollFirst();
+      if (range != null && sender.isCurrent(range)) {
+        send(
+            SnapshotChunk.of(
+                sender.meta(), range, chunkContent(content, range.offset(), range.size())));
       }
     }
 

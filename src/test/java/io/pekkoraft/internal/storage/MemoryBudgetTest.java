@@ -90,7 +90,7 @@ class MemoryBudgetTest {
     var last = open("last");
     last.setUsedBytes(20 * MIB);
     last.finishedFreeing();
-    assertThatThrownBy(budget::requireRoom).isInstanceOf(Overloaded.class);
+    assertThatThrownBy(budget::requireCapacity).isInstanceOf(Overloaded.class);
     assertThat(asked).containsExactly("large", "last", "stopping");
     closingThread.join();
     blocking.finishedFreeing();
@@ -98,7 +98,7 @@ class MemoryBudgetTest {
     large.setUsedBytes(69 * MIB);
     large.finishedFreeing();
     asked.clear();
-    assertThatThrownBy(budget::requireRoom).isInstanceOf(Overloaded.class);
+    assertThatThrownBy(budget::requireCapacity).isInstanceOf(Overloaded.class);
     assertThat(asked).isNotEmpty();
   }
 
@@ -144,7 +144,7 @@ class MemoryBudgetTest {
                 account.setUsedBytes(0);
                 account.finishedFreeing();
               });
-      assertThatCode(budget::requireRoom).doesNotThrowAnyException();
+      assertThatCode(budget::requireCapacity).doesNotThrowAnyException();
     }
   }
 
@@ -168,16 +168,16 @@ class MemoryBudgetTest {
     var one = open("one");
     var two = open("two");
     one.setUsedBytes(60 * MIB);
-    assertThatCode(budget::requireRoom).doesNotThrowAnyException();
+    assertThatCode(budget::requireCapacity).doesNotThrowAnyException();
     two.setUsedBytes(40 * MIB);
-    assertThatThrownBy(budget::requireRoom)
+    assertThatThrownBy(budget::requireCapacity)
         .isInstanceOf(Overloaded.class)
         .hasMessageContaining(100 * MIB + " bytes (pekko-raft.memory-budget)");
     assertThat(budget.isFarExceeded()).isFalse();
 
     one.close();
     assertThat(budget.used()).isEqualTo(40 * MIB);
-    assertThatCode(budget::requireRoom).doesNotThrowAnyException();
+    assertThatCode(budget::requireCapacity).doesNotThrowAnyException();
   }
 
   @Test
@@ -188,7 +188,7 @@ class MemoryBudgetTest {
     one.finishedFreeing();
     asked.clear();
     for (var i = 0; i < 4; i++) {
-      assertThatThrownBy(budget::requireRoom).isInstanceOf(Overloaded.class);
+      assertThatThrownBy(budget::requireCapacity).isInstanceOf(Overloaded.class);
     }
 
     assertThat(asked).containsExactly("one");

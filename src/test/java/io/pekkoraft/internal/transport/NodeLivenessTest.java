@@ -82,15 +82,15 @@ class NodeLivenessTest {
   }
 
   @Test
-  @DisplayName("while responses are slow, a node may be silent for twice the longest response time")
-  void slowResponsesExtendAllowedSilence() {
+  @DisplayName("while replies are slow, a node may be silent for twice the longest round-trip time")
+  void slowRepliesExtendAllowedSilence() {
     liveness.onPong(NODE, pong(7, ofNanos(100)), 450);
     assertThat(liveness.tick(799)).isEmpty();
     assertThat(liveness.tick(800)).containsExactly(new NodeEvent.Unreachable(NODE));
   }
 
   @Test
-  @DisplayName("the long response time of a paused node does not extend the allowed silence")
+  @DisplayName("the long round-trip time of a paused node does not extend the allowed silence")
   void pauseDoesNotExtendAllowedSilence() {
     liveness.onPong(NODE, pong(7, ofNanos(1000)), 2900);
     assertThat(liveness.uidOf(NODE, 2900)).isEmpty();

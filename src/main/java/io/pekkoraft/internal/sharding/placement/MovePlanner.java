@@ -240,7 +240,7 @@ final class MovePlanner {
     return applied;
   }
 
-  private boolean hasRoomForMove(StoreLoad store) {
+  private boolean hasCapacityForMove(StoreLoad store) {
     return !isBusy(store) && store.allowedMoves > 0;
   }
 
@@ -263,7 +263,7 @@ final class MovePlanner {
   private Optional<Move> moveOffStores(Predicate<StoreState> mustLeave) {
     return stores.values().stream()
         .filter(from -> mustLeave.test(from.store.state()))
-        .filter(from -> from.store.state().isLost() || hasRoomForMove(from))
+        .filter(from -> from.store.state().isLost() || hasCapacityForMove(from))
         .flatMap(from -> from.groups.stream().flatMap(group -> moveAway(group, from).stream()))
         .findFirst();
   }
@@ -275,7 +275,7 @@ final class MovePlanner {
   private Optional<Move> moveAway(String group, StoreLoad from) {
     return canMove(group, from)
         ? bestTarget(group, otherStores(group, from))
-            .filter(this::hasRoomForMove)
+            .filter(this::hasCapacityForMove)
             .map(to -> move(group, from, to))
         : Optional.empty();
   }
@@ -291,7 +291,7 @@ final class MovePlanner {
   /** Moves a replica out of a zone that has other replicas of the group. */
   private Optional<Move> moveOutOfZone(String group, StoreLoad from) {
     var inZone = from.countInZone(members.get(group));
-    return inZone > 0 && hasRoomForMove(from)
+    return inZone > 0 && hasCapacityForMove(from)
         ? moveAway(group, from)
             .filter(move -> stores.get(move.to()).countInZone(otherStores(group, from)) < inZone)
         : Optional.empty();
@@ -311,8 +311,8 @@ final class MovePlanner {
       var from = byLoad.get(last);
       for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small store, while a larger store later
-        // in the order still has room.
-        if (from.exceedsLoadAfterAdding(to) && hasRoomForMove(from) && hasRoomForMove(to)) {
+        // in the order still has capacity.
+        if (from.exceedsLoadAfterAdding(to) && hasCapacityForMove(from) && hasCapacityForMove(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
             return Optional.of(move(group.get(), from, to));

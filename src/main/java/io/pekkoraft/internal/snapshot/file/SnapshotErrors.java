@@ -12,11 +12,7 @@ final class SnapshotErrors {
 
   static SnapshotException damaged(Path file, String reason) {
     return new SnapshotException(
-        "the snapshot ["
-            + file
-            + "] "
-            + reason
-            + ". Restore an undamaged copy, or replace the peer");
+        "the snapshot [" + file + "] " + reason + ". Restore an intact copy, or replace the peer");
   }
 
   static SnapshotException unsupportedVersion(Path file, int version) {
@@ -28,7 +24,7 @@ final class SnapshotErrors {
             + ", but this peer supports version "
             + SnapshotFileFormat.VERSION
             + ". If a newer version of Pekko Raft wrote the snapshot, use that version. Otherwise"
-            + " the snapshot is damaged. Restore an undamaged copy");
+            + " the snapshot is damaged. Restore an intact copy");
   }
 
   static SnapshotException unreadable(Path file, IOException cause) {

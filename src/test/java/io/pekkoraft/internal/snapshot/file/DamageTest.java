@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that damaged snapshot files are detected, and that the errors say what to do. */
 class DamageTest {
-  private static final String ADVICE = "Restore an undamaged copy";
+  private static final String ADVICE = "Restore an intact copy";
 
   @TempDir Path directory;
   private FileSnapshotStore store;

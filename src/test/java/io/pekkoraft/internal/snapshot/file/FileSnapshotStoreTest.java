@@ -67,7 +67,8 @@ class FileSnapshotStoreTest {
 
     try (var reading = store.read(meta.id())) {
       assertThat(reading.read(size / 2, 100_000))
-          .isEqualTo(SampleSnapshots.piece(content, size / 2, Math.min(100_000, size - size / 2)));
+          .isEqualTo(
+              SampleSnapshots.chunkContent(content, size / 2, Math.min(100_000, size - size / 2)));
       assertThat(reading.read(size, 10)).isEqualTo(Bytes.EMPTY);
     }
   }
@@ -127,7 +128,7 @@ class FileSnapshotStoreTest {
   @DisplayName(
       "a partly received snapshot is deleted when another snapshot is received, or when a retained"
           + " snapshot is at least as new")
-  void deletesObsoletePartialSnapshot() throws IOException {
+  void deletesOutdatedPartialSnapshot() throws IOException {
     var first = meta(9, content(100));
     store.receive(first).close();
     var second = meta(10, content(100));

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * misconfiguration. Either the other peer belongs to a different group, or it waits to found a new
  * group with this peer, although this peer already belongs to a group.
  */
-final class ForeignGroupDetector {
+final class OtherGroupDetector {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** How long a message counts as recent, in election timeouts. */
@@ -26,21 +26,21 @@ final class ForeignGroupDetector {
 
   private final Peer peer;
   private final PeerState state;
-  private final SortedMap<PeerId, ForeignPeer> foreignPeers = new TreeMap<>();
+  private final SortedMap<PeerId, OtherGroupPeer> otherGroupPeers = new TreeMap<>();
 
   /** The last discovery request that indicates a {@link #problem}. */
   private Optional<Discovery> discovery = Optional.empty();
 
   /** A peer of another group: when it was last reported and last heard from, in nanoseconds. */
-  private record ForeignPeer(GroupId group, long reportedAt, long heardAt) {
-    ForeignPeer heardAgain(long now) {
-      return new ForeignPeer(group, reportedAt, now);
+  private record OtherGroupPeer(GroupId group, long reportedAt, long heardAt) {
+    OtherGroupPeer heardAgain(long now) {
+      return new OtherGroupPeer(group, reportedAt, now);
     }
   }
 
   private record Discovery(DiscoverGroup request, long heardAt) {}
 
-  ForeignGroupDetector(Peer peer) {
+  OtherGroupDetector(Peer peer) {
     this.peer = peer;
     this.state = peer.state();
   }
@@ -52,17 +52,17 @@ final class ForeignGroupDetector {
   void heard(Envelope envelope) {
     var from = envelope.message().from();
     var now = peer.nanoTime();
-    foreignPeers.values().removeIf(foreign -> now - foreign.heardAt() > REPORT_INTERVAL_NANOS);
-    var before = foreignPeers.get(from);
-    if (before == null && foreignPeers.size() >= Configuration.MAX_PEERS) {
+    otherGroupPeers.values().removeIf(sender -> now - sender.heardAt() > REPORT_INTERVAL_NANOS);
+    var before = otherGroupPeers.get(from);
+    if (before == null && otherGroupPeers.size() >= Configuration.MAX_PEERS) {
       return;
     }
     var mustReport =
         before == null
             || !before.group().equals(envelope.group())
             || now - before.reportedAt() > REPORT_INTERVAL_NANOS;
-    foreignPeers.put(
-        from, mustReport ? new ForeignPeer(envelope.group(), now, now) : before.heardAgain(now));
+    otherGroupPeers.put(
+        from, mustReport ? new OtherGroupPeer(envelope.group(), now, now) : before.heardAgain(now));
     if (mustReport) {
       peer.publish(
           new RaftEvent.OtherGroupDetected(
@@ -76,10 +76,10 @@ final class ForeignGroupDetector {
   /** The peers of other groups that have sent a message recently, each with its group. */
   SortedMap<PeerId, GroupId> recent() {
     var recent = new TreeMap<PeerId, GroupId>();
-    foreignPeers.forEach(
-        (from, foreign) -> {
-          if (isRecent(foreign.heardAt())) {
-            recent.put(from, foreign.group());
+    otherGroupPeers.forEach(
+        (from, sender) -> {
+          if (isRecent(sender.heardAt())) {
+            recent.put(from, sender.group());
           }
         });
     return Collections.unmodifiableSortedMap(recent);

@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
  * Creates messages of another group whose peers have the same ids as those of the simulated group.
  * A peer that receives these messages must ignore them.
  */
-record ForeignGroup(RandomGenerator random, List<PeerId> senders) {
+record OtherGroupMessages(RandomGenerator random, List<PeerId> senders) {
   private static final GroupId GROUP = GroupId.of(0xF0E1);
   private static final Incarnation INCARNATION = Incarnation.of(0xF0E1);
 
