@@ -42,7 +42,7 @@ export function attribute(element, name, value) {
   }
 }
 
-/** A colour of the theme. */
+/** A color of the theme. */
 export const color = (name) => getComputedStyle(document.documentElement).getPropertyValue('--' + name).trim();
 
 /** A canvas in the resolution of the screen; coordinates are in CSS pixels. */

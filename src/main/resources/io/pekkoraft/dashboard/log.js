@@ -71,7 +71,7 @@ function build(peers, count) {
 }
 
 function drawRow(row, peer, first, count) {
-  attribute(row, 'class', peer.role ? '' : 'away');
+  attribute(row, 'class', peer.role ? '' : 'down');
   if (!peer.tail) {
     return;
   }
@@ -94,7 +94,7 @@ function marks(peer, index, term, match) {
   } else if (index <= peer.applied) {
     all.push('committed', 'applied');
   } else {
-    all.push(index <= peer.commit ? 'committed' : 'open');
+    all.push(index <= peer.commit ? 'committed' : 'uncommitted');
   }
   if (peer.snapshot !== undefined && index <= peer.snapshot && term !== undefined) {
     all.push('snap');

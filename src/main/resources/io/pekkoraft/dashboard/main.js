@@ -24,7 +24,7 @@ function applyTheme() {
   const dark = theme === 'dark' || (theme === 'auto' && systemDark.matches);
   document.documentElement.dataset.theme = dark ? 'dark' : 'light';
   text($('theme'), theme[0].toUpperCase() + theme.slice(1));
-  attribute($('theme'), 'aria-label', `Colours: ${THEMES[theme]}`);
+  attribute($('theme'), 'aria-label', `Colors: ${THEMES[theme]}`);
   recolor();
   initPlots();
   draw();
@@ -48,7 +48,7 @@ function headline() {
   const up = frame.peers.filter((peer) => peer.role);
   leaderlessSince = frame.leader ? null : leaderlessSince ?? frame.at;
   const title = $('headline');
-  title.classList.toggle('open', !frame.leader);
+  title.classList.toggle('leaderless', !frame.leader);
   text(title, frame.leader ? `${frame.leader} leads` : up.length ? 'No leader' : 'No peer answers');
   document.title = `${title.textContent} \u2013 Pekko Raft`;
   const members = frame.members;

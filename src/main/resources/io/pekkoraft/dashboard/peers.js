@@ -3,7 +3,7 @@
 import { $, attribute, el, number, text } from './dom.js';
 import { getJson } from './api.js';
 import { act, confirmed } from './actions.js';
-import { OPEN, roleOf, state } from './state.js';
+import { TRANSITIONAL_ROLES, roleOf, state } from './state.js';
 
 const EXPLAIN_MILLIS = 2000;
 
@@ -45,10 +45,10 @@ function create(id) {
   const row = { id, peer: null, opened: false };
   const control = (verb) => () => act(row.power, `/demo/peers/${encodeURIComponent(id)}/${verb}`, undefined, DONE[verb](id));
   row.badge = el('span', { class: 'role' });
-  row.cutBadge = el('span', { class: 'role isolated', hidden: true }, 'isolated');
+  row.isolatedBadge = el('span', { class: 'role isolated', hidden: true }, 'isolated');
   row.facts = el('div', { class: 'facts' });
   row.power = button('Stop', 'power', () => control(row.peer.role ? 'stop' : 'start')());
-  row.cut = button('Isolate', 'isolate', (e) => act(e.currentTarget, `/demo/peers/${encodeURIComponent(id)}/${row.peer.isolated ? 'heal' : 'isolate'}`, undefined, DONE[row.peer.isolated ? 'heal' : 'isolate'](id)));
+  row.isolate = button('Isolate', 'isolate', (e) => act(e.currentTarget, `/demo/peers/${encodeURIComponent(id)}/${row.peer.isolated ? 'heal' : 'isolate'}`, undefined, DONE[row.peer.isolated ? 'heal' : 'isolate'](id)));
   row.toggle = el('button', { type: 'button', class: 'quiet', 'aria-expanded': 'false', 'aria-controls': 'more-' + id, 'aria-label': `More about ${id}`, onclick: () => open(row, !row.opened) }, 'More');
   row.restart = button('Restart', 'restart', (e) => act(e.currentTarget, `/demo/peers/${encodeURIComponent(id)}/restart`, undefined, DONE.restart(id)));
   row.transfer = button('Make leader', 'transfer', (e) => act(e.currentTarget, '/raft/transfer', { to: id }, `Leadership transferred to ${id}.`));
@@ -60,8 +60,8 @@ function create(id) {
   row.item = el('li', { class: 'peer', 'data-peer': id },
     el('div', { class: 'peer-row' },
       el('span', { class: 'peer-id' }, id),
-      el('div', { class: 'peer-main' }, row.badge, row.cutBadge, row.facts),
-      el('div', { class: 'peer-buttons' }, row.power, row.cut, row.toggle)),
+      el('div', { class: 'peer-main' }, row.badge, row.isolatedBadge, row.facts),
+      el('div', { class: 'peer-buttons' }, row.power, row.isolate, row.toggle)),
     row.more);
   return row;
 }
@@ -105,21 +105,21 @@ function draw(row, peer) {
   }
   attribute(row.item, 'data-role', role);
   attribute(row.item, 'data-controls', controls);
-  attribute(row.badge, 'class', `role ${role === 'leader' ? 'leader' : role === 'down' ? 'down' : OPEN.has(peer.role) ? 'open' : ''}`);
+  attribute(row.badge, 'class', `role ${role === 'leader' ? 'leader' : role === 'down' ? 'down' : TRANSITIONAL_ROLES.has(peer.role) ? 'transitional' : ''}`);
   text(row.badge, role === 'down' && !controls ? 'no reply' : role);
-  row.cutBadge.hidden = !peer.isolated;
+  row.isolatedBadge.hidden = !peer.isolated;
   text(row.facts, facts(peer));
-  for (const part of [row.power, row.cut, row.restart]) {
+  for (const part of [row.power, row.isolate, row.restart]) {
     part.hidden = !controls;
   }
   if (row.power.getAttribute('aria-busy') !== 'true') {
     text(row.power, peer.role ? 'Stop' : 'Start');
     attribute(row.power, 'aria-label', `${peer.role ? 'Stop' : 'Start'} ${peer.id}`);
   }
-  if (row.cut.getAttribute('aria-busy') !== 'true') {
-    text(row.cut, peer.isolated ? 'Heal' : 'Isolate');
-    attribute(row.cut, 'aria-label', `${peer.isolated ? 'Heal' : 'Isolate'} ${peer.id}`);
-    row.cut.disabled = !peer.role && !peer.isolated;
+  if (row.isolate.getAttribute('aria-busy') !== 'true') {
+    text(row.isolate, peer.isolated ? 'Heal' : 'Isolate');
+    attribute(row.isolate, 'aria-label', `${peer.isolated ? 'Heal' : 'Isolate'} ${peer.id}`);
+    row.isolate.disabled = !peer.role && !peer.isolated;
   }
   row.transfer.hidden = role === 'leader';
   row.transfer.disabled = role !== 'follower';

@@ -2,7 +2,7 @@
 
 import { $, attribute, calm, color, number, sharp, svg, text } from './dom.js';
 import { plural, shorten } from './names.js';
-import { OPEN, roleOf, state } from './state.js';
+import { TRANSITIONAL_ROLES, roleOf, state } from './state.js';
 
 const WIDTH = 480;
 const CENTER = { x: WIDTH / 2, y: 200 };
@@ -14,7 +14,7 @@ const COLORS = {
 };
 const REPLIES = new Set(['ACCEPT', 'REJECT', 'GRANT', 'REFUSE']);
 
-const nodes = new Map();
+const circles = new Map();
 let places = new Map();
 let radius = 36;
 let view = { top: 0, height: 400 };
@@ -42,7 +42,7 @@ export function drawRing() {
   const { frame } = state;
   layout(frame.peers.map((peer) => peer.id));
   for (const peer of frame.peers) {
-    draw(nodes.get(peer.id), peer);
+    draw(circles.get(peer.id), peer);
   }
   const voters = frame.members?.voters ?? [];
   const up = frame.peers.filter((peer) => voters.includes(peer.id) && peer.role && !peer.isolated).length;
@@ -66,37 +66,37 @@ function layout(ids) {
   const margin = radius + 36; // For the text above and below.
   view = { top: Math.min(...heights) - margin, height: Math.max(...heights) - Math.min(...heights) + 2 * margin };
   $('ring-svg').setAttribute('viewBox', `0 ${view.top} ${WIDTH} ${view.height}`);
-  for (const [id, node] of nodes) {
+  for (const [id, circle] of circles) {
     if (!places.has(id)) {
-      node.group.remove();
-      nodes.delete(id);
+      circle.group.remove();
+      circles.delete(id);
     }
   }
   const names = shorten(ids);
   for (const [id, place] of places) {
-    if (!nodes.has(id)) {
-      nodes.set(id, create(id));
+    if (!circles.has(id)) {
+      circles.set(id, create(id));
     }
-    const node = nodes.get(id);
-    text(node.id, names.get(id));
-    node.group.setAttribute('transform', `translate(${place.x} ${place.y})`);
-    for (const [part, more] of [['disc', 0], ['wait', 6], ['cut', 11]]) {
-      node[part].setAttribute('r', radius + more);
+    const circle = circles.get(id);
+    text(circle.id, names.get(id));
+    circle.group.setAttribute('transform', `translate(${place.x} ${place.y})`);
+    for (const [part, more] of [['disc', 0], ['wait', 6], ['isolation', 11]]) {
+      circle[part].setAttribute('r', radius + more);
     }
   }
 }
 
 function create(id) {
-  const node = {
-    cut: svg('circle', { class: 'cut' }),
+  const circle = {
+    isolation: svg('circle', { class: 'isolation' }),
     wait: svg('circle', { class: 'wait', transform: 'rotate(-90)', pathLength: 100 }),
     disc: svg('circle', { class: 'disc' }),
     id: svg('text', { class: 'id', y: 5 }),
     sub: svg('text', { class: 'sub' }),
   };
   const pick = () => onPick(id);
-  node.group = svg('g', {
-    class: 'node', tabindex: 0, role: 'button', 'data-peer': id,
+  circle.group = svg('g', {
+    class: 'peer-circle', tabindex: 0, role: 'button', 'data-peer': id,
     onclick: pick,
     onkeydown: (event) => {
       if (event.key === 'Enter' || event.key === ' ') {
@@ -104,23 +104,23 @@ function create(id) {
         pick();
       }
     },
-  }, node.cut, node.wait, node.disc, node.id, node.sub);
-  $('ring-svg').append(node.group);
-  return node;
+  }, circle.isolation, circle.wait, circle.disc, circle.id, circle.sub);
+  $('ring-svg').append(circle.group);
+  return circle;
 }
 
-function draw(node, peer) {
+function draw(circle, peer) {
   const role = roleOf(peer);
-  const kind = role === 'leader' ? 'leader' : role === 'down' ? 'down' : OPEN.has(peer.role) ? 'open' : '';
-  attribute(node.group, 'class', `node ${kind} ${peer.isolated ? 'isolated' : ''}`);
-  attribute(node.group, 'aria-label', `${peer.id}, ${role}; show actions`);
-  attribute(node.sub, 'y', places.get(peer.id).y < CENTER.y - 60 ? -radius - 17 : radius + 27);
-  text(node.sub, peer.isolated ? `${role}, isolated` : role);
+  const kind = role === 'leader' ? 'leader' : role === 'down' ? 'down' : TRANSITIONAL_ROLES.has(peer.role) ? 'transitional' : '';
+  attribute(circle.group, 'class', `peer-circle ${kind} ${peer.isolated ? 'isolated' : ''}`);
+  attribute(circle.group, 'aria-label', `${peer.id}, ${role}; show actions`);
+  attribute(circle.sub, 'y', places.get(peer.id).y < CENTER.y - 60 ? -radius - 17 : radius + 27);
+  text(circle.sub, peer.isolated ? `${role}, isolated` : role);
   // The remaining election timeout, as last reported. It does not run while the peer is quiescent.
   const timer = peer.electionTimer;
   const part = timer && timer.totalMillis > 0 && !peer.quiescent ? Math.min(1, timer.remainingMillis / timer.totalMillis) : 0;
-  attribute(node.wait, 'stroke-dasharray', part > 0 ? `${(part * 100).toFixed(1)} 200` : '0 200');
-  node.wait.style.visibility = part > 0 ? 'visible' : 'hidden';
+  attribute(circle.wait, 'stroke-dasharray', part > 0 ? `${(part * 100).toFixed(1)} 200` : '0 200');
+  circle.wait.style.visibility = part > 0 ? 'visible' : 'hidden';
 }
 
 export function showSamples(message) {

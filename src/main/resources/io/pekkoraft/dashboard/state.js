@@ -14,7 +14,7 @@ export const state = {
 };
 
 /** The roles of peers that neither lead nor follow. */
-export const OPEN = new Set(['CANDIDATE', 'PRE_CANDIDATE', 'RECOVERING', 'JOINING']);
+export const TRANSITIONAL_ROLES = new Set(['CANDIDATE', 'PRE_CANDIDATE', 'RECOVERING', 'JOINING']);
 
 const ROLES = { LEADER: 'leader', FOLLOWER: 'follower', CANDIDATE: 'candidate', PRE_CANDIDATE: 'pre-candidate', RECOVERING: 'recovering' };
 

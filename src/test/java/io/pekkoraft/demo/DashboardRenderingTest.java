@@ -205,7 +205,7 @@ class DashboardRenderingTest {
         "the page shows the leader", () -> browser.text("h1").equals("pekko-raft-0 leads"));
     for (var i = 0; i < 3; i++) {
       var name = names.get(i);
-      assertThat(browser.text(".node[data-peer=" + name + "] .id")).isEqualTo("\u2026-" + i);
+      assertThat(browser.text(".peer-circle[data-peer=" + name + "] .id")).isEqualTo("\u2026-" + i);
       assertThat(browser.text("#log tr[data-peer=" + name + "] th")).isEqualTo("\u2026-" + i);
       assertThat(browser.text(row(name) + " .peer-id")).isEqualTo(name);
     }
