@@ -30,7 +30,7 @@ import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
  * A node of the ticket office demo, from its start until it stops; a restart creates a new
- * instance. The node is an actor system in the Pekko Cluster. It hosts Raft peers for the
+ * instance. The node is an actor system in the Pekko Cluster. It runs Raft peers for the
  * {@linkplain TicketOffice replicated shows}, and some of the {@linkplain PlainTicketOffice plain
  * shows}.
  */
@@ -193,13 +193,13 @@ final class TicketOfficeNode {
   void kill(Stream<Address> others) {
     stopped = true;
     RaftNode.get(system).disconnect();
-    NetworkCut.between(system, others);
+    NetworkPartition.between(system, others);
     pendingReplies.forEach(pendingReply -> pendingReply.completeExceptionally(outcomeUnknown()));
     system.terminate();
   }
 
   /**
-   * Leaves the cluster in an orderly way.
+   * Leaves the cluster gracefully.
    *
    * @return completes when the actor system has terminated
    */
@@ -224,8 +224,8 @@ final class TicketOfficeNode {
   /** Disconnects the network of an actor system. */
   @SuppressWarnings(
       "deprecation") // ThrottlerTransportAdapter belongs to the deprecated classic remoting.
-  static final class NetworkCut {
-    private NetworkCut() {}
+  static final class NetworkPartition {
+    private NetworkPartition() {}
 
     /**
      * Drops all messages to and from the other nodes. This needs {@code
@@ -255,7 +255,7 @@ final class TicketOfficeNode {
                 .get(null);
       } catch (ReflectiveOperationException e) {
         throw new IllegalStateException(
-            "The demo can't cut the network of a node: this version of Pekko has no"
+            "The demo can't disconnect a node: this version of Pekko has no"
                 + " ThrottlerTransportAdapter.Direction.Both. Use the version that Pekko Raft"
                 + " was built with.",
             e);

@@ -8,7 +8,7 @@ import java.util.function.Function;
  * Defines a type of entities, for {@link RaftSharding#init}.
  *
  * @param create creates the {@link RaftEntity} for an entity id. The function must be cheap,
- *     because it is called each time the entity is activated, such as after passivation or a leader
+ *     because it is called each time the entity is loaded, such as after passivation or a leader
  *     change
  */
 public record Entity<Command>(

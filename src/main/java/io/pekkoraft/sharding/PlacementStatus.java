@@ -25,7 +25,7 @@ public record PlacementStatus(
     UP,
     /** The store's replicas are being moved to other stores. */
     DRAINING,
-    /** The store has no replicas any more, so its node can be stopped for good. */
+    /** The store has no replicas any more, so its node can be stopped permanently. */
     DRAINED,
     /** The store's node does not answer. */
     AWAY,
@@ -38,7 +38,7 @@ public record PlacementStatus(
    *
    * @param node the name of the node
    * @param peer the peer id that this store's replicas have in their groups
-   * @param zone the failure domain, if one is configured
+   * @param zone the zone of the node, if one is configured
    * @param replicas the number of replicas on the store
    * @param leaders the number of these replicas that lead their groups
    */

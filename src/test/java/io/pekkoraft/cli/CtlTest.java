@@ -185,7 +185,7 @@ class CtlTest {
   @Test
   @DisplayName(
       "the status has a line for each peer and names the leader; without a terminal it has no"
-          + " colours")
+          + " colors")
   void printsStatusOfEachPeer() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     var table = ctl("status").exits(ExitCode.OK);

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The ticket office under load, while nodes are added and its founders are stopped for good. {@code
- * -Dnodes.seconds=600} adds ten minutes of random faults.
+ * The ticket office under load, while nodes are added and its founders are stopped permanently.
+ * {@code -Dnodes.seconds=600} adds ten minutes of random faults.
  */
 @Timeout(1800)
 class GrowingClusterTest {
@@ -109,7 +109,7 @@ class GrowingClusterTest {
 
   @Test
   @DisplayName(
-      "three nodes are added and the three founders are stopped for good, while each request is"
+      "three nodes are added and the three founders are stopped permanently, while each request is"
           + " answered and each seat is sold once")
   void replacesAllFounders() throws Exception {
     try (var cluster = new NodeCluster(data, SETTINGS)) {
@@ -132,7 +132,7 @@ class GrowingClusterTest {
           cluster, "n4", "n1 to n3 are drained", now -> storesThatAre(now, "drained").size() == 3);
       printP99("while groups move", load.takeP99());
       for (var id : List.of("n1", "n2", "n3")) {
-        cluster.retire(id);
+        cluster.stopPermanently(id);
       }
       await(cluster, "n4", "the other three are balanced", now -> isBalanced(now, 3));
 

@@ -134,7 +134,7 @@ final class NodeCluster implements AutoCloseable {
     return raftPorts.get(id);
   }
 
-  /** The nodes that have started and are not retired. Some may be down. */
+  /** The nodes that have started and were not stopped permanently. Some may be down. */
   List<String> serving() {
     return List.copyOf(serving);
   }
@@ -143,7 +143,7 @@ final class NodeCluster implements AutoCloseable {
    * Stops a node permanently. Like a load balancer, this method first takes the node out of {@link
    * #serving}, and waits until the node has answered the requests in flight.
    */
-  void retire(String id) {
+  void stopPermanently(String id) {
     serving.remove(id);
     // One idle poll is not enough: a client may have chosen the node, but not sent its request yet.
     for (var idlePolls = 0; idlePolls < 20; idlePolls++) {

@@ -36,7 +36,7 @@ final class SessionMutants {
                 "if (reply != null) {",
                 "if (reply != null && number.sequence() < 0) {")),
         mutant(
-            "a command below the lowest unanswered serial number is applied",
+            "a command below the lowest unanswered sequence number is applied",
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(

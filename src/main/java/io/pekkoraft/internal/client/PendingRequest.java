@@ -132,7 +132,7 @@ public final class PendingRequest<A> {
     return deadline - now;
   }
 
-  /** The peer whose reply to the last attempt is outstanding; empty if there is none. */
+  /** The receiver of the last attempt while that attempt is in flight; otherwise empty. */
   Optional<PeerId> asked() {
     return asked;
   }

@@ -35,16 +35,17 @@ import java.util.function.Supplier;
  *
  * <pre>
  *               deliver                loaded                  mismatch or failure
- *   UNLOADED ────────────▶ LOADING ────────────▶ READY ──────────────────────────▶ DRAINING
+ *   UNLOADED ────────────▶ LOADING ────────────▶ READY ──────────────────────────▶ UNLOADING
  *      ▲                                                                              │
  *      └──────────────── the group has answered all pending commands ─────────────────┘
  * </pre>
  *
  * <p>If the entity can't be loaded, the phase is UNLOADED again.
  *
- * <p>A mismatch means that a command was decided on an outdated version of the entity. In DRAINING,
- * the processor decides no commands and waits for the group's results of the pending ones. Commands
- * that certainly had no effect may then be decided again, after the entity has been reloaded.
+ * <p>A mismatch means that a command was decided on an outdated version of the entity. In
+ * UNLOADING, the processor decides no commands and waits for the group's results of the pending
+ * ones. Commands that certainly had no effect may then be decided again, after the entity has been
+ * reloaded.
  */
 final class EntityProcessor<Command, Event, State> {
   private final String id;
@@ -92,7 +93,7 @@ final class EntityProcessor<Command, Event, State> {
     UNLOADED,
     LOADING,
     READY,
-    DRAINING
+    UNLOADING
   }
 
   /**
@@ -227,7 +228,7 @@ final class EntityProcessor<Command, Event, State> {
         committedVersion = persisted.current();
       }
       if (command.outcome != Outcome.DONE) {
-        phase = Phase.DRAINING;
+        phase = Phase.UNLOADING;
       }
     }
     proceed();
@@ -277,11 +278,11 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   private void proceed() {
-    if (phase == Phase.DRAINING) {
+    if (phase == Phase.UNLOADING) {
       if (pending.values().stream().anyMatch(any -> any.outcome == Outcome.PENDING)) {
         return;
       }
-      drain();
+      resolvePending();
       phase = Phase.UNLOADED;
     }
     if (phase == Phase.READY) {
@@ -486,8 +487,8 @@ final class EntityProcessor<Command, Event, State> {
     }
   }
 
-  /** Ends DRAINING: each pending command gets its reply, fails, or waits to be decided again. */
-  private void drain() {
+  /** Ends UNLOADING: each pending command gets its reply, fails, or waits to be decided again. */
+  private void resolvePending() {
     var commands = new ArrayList<>(pending.values());
     pending.clear();
     var lastCommittedWrite = -1;
@@ -526,7 +527,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Returns the command if it has to be decided again; empty if it has failed for good.
+   * Returns the command if it has to be decided again; empty if it has failed permanently.
    *
    * @param isConflict whether another writer has changed the entity; only then does the retry count
    *     towards {@code max-retries}

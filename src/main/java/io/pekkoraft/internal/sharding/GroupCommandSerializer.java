@@ -35,8 +35,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Serializes the commands and results of groups of entities. The format is compact, because every
- * write to an entity is kept in the Raft log, in memory and on disk. The format of a manifest never
+ * Serializes the commands and results of entity groups. The format is compact, because every write
+ * to an entity is kept in the Raft log, in memory and on disk. The format of a manifest never
  * changes: a record that changes gets a new manifest, and the old manifest stays readable. Below,
  * {@code epoch:8} is a field of 8 bytes, and {@code event*} is any number of events. {@code 0:1}
  * and {@code 1:1} are a tag of one byte with the value 0 or 1.

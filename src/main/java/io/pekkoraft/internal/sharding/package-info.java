@@ -1,5 +1,5 @@
 /**
- * Event-sourced entities that are distributed over Raft groups, modelled on Pekko Cluster Sharding.
+ * Event-sourced entities that are distributed over Raft groups, modeled on Pekko Cluster Sharding.
  * {@code EntityRegion} sends a command to the node that leads the entity's group, {@code
  * EntityProcessor} decides it there (runs the command handler), and {@code EntityStateMachine}
  * stores the result on every peer.

@@ -33,9 +33,9 @@ public final class PlacementAdmin {
   }
 
   /**
-   * Moves all replicas of a node to other nodes, so that the node can be stopped for good. {@link
-   * #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is stopped, the
-   * node can still send commands to entities.
+   * Moves all replicas of a node to other nodes, so that the node can be stopped permanently.
+   * {@link #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is
+   * stopped, the node can still send commands to entities.
    *
    * @param node the name of the node, {@code pekko-raft.sharding.node-name}
    * @return completes when the change is stored, before the replicas move; fails with an {@link

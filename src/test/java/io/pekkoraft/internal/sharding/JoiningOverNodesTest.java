@@ -106,7 +106,7 @@ class JoiningOverNodesTest {
   @DisplayName(
       "a disconnected node is downed when another node waits to join, and can rejoin after a"
           + " restart")
-  void downedForJoiner() throws Exception {
+  void downedForJoiningNode() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
       setNetwork(nodes, "n3", DISCONNECTED);
@@ -128,7 +128,7 @@ class JoiningOverNodesTest {
   @DisplayName(
       "a disconnected node is not downed if no node waits to join, and continues after"
           + " reconnection")
-  void notDownedWithoutJoiner() throws Exception {
+  void notDownedWithoutJoiningNode() throws Exception {
     try (var nodes = startThree()) {
       setNetwork(nodes, "n3", DISCONNECTED);
       awaitUnreachable(nodes, "n1", 1);

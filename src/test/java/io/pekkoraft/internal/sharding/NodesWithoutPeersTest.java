@@ -61,7 +61,7 @@ class NodesWithoutPeersTest {
       assertThat(directory.resolve("web")).doesNotExist();
       assertThat(nodes.decided("web")).isZero();
 
-      // After an orderly stop of a node, no command fails.
+      // After a graceful stop of a node, no command fails.
       nodes.stop("n1");
       depositInEachGroup(nodes, "web", 2);
       awaitReadinessProblems(nodes, "web", "[]"::equals);

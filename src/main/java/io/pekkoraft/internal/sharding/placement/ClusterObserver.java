@@ -197,7 +197,7 @@ final class ClusterObserver {
   }
 
   /**
-   * The store that leads each group of entities. Only recent reports count, because a node that has
+   * The store that leads each entity group. Only recent reports count, because a node that has
    * failed may remain a member of the cluster for a long time.
    */
   Map<String, Integer> leaders(PlacementTable table, NodeDirectory directory, long now) {

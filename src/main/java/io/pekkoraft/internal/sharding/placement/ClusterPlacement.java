@@ -5,7 +5,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.runtime.PeerFactory;
-import io.pekkoraft.internal.sharding.placement.HostedTypes.HostedType;
+import io.pekkoraft.internal.sharding.placement.StartedTypes.StartedType;
 import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.RaftDispatchers;
@@ -33,7 +33,7 @@ public final class ClusterPlacement {
   private final ActorSystem<?> system;
   private final RaftNode node;
   private final PlacementView placementView = new PlacementView();
-  private final HostedTypes types = new HostedTypes();
+  private final StartedTypes types = new StartedTypes();
   private final GroupClients groups;
   private final PlacementGroup placement;
 
@@ -110,7 +110,7 @@ public final class ClusterPlacement {
       PeerFactory.requireReady(system, PlacementTable.groupName(type, 0), machine.get(), raft);
     }
     return new TypePlacement(
-        new HostedType(type, settings, machine, raft, new CompletableFuture<>()));
+        new StartedType(type, settings, machine, raft, new CompletableFuture<>()));
   }
 
   /**
@@ -128,9 +128,9 @@ public final class ClusterPlacement {
 
   /** The groups of one entity type. */
   public final class TypePlacement {
-    private final HostedType type;
+    private final StartedType type;
 
-    private TypePlacement(HostedType type) {
+    private TypePlacement(StartedType type) {
       this.type = type;
     }
 

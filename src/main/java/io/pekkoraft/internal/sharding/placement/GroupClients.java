@@ -4,7 +4,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.runtime.PeerRegistry;
-import io.pekkoraft.internal.sharding.placement.HostedTypes.HostedType;
+import io.pekkoraft.internal.sharding.placement.StartedTypes.StartedType;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +16,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 final class GroupClients {
   private final ActorSystem<?> system;
   private final PlacementView placementView;
-  private final HostedTypes types;
+  private final StartedTypes types;
   private final RaftSettings defaults;
   private final ConcurrentMap<String, RaftGroup> groups = new ConcurrentHashMap<>();
 
@@ -26,7 +26,7 @@ final class GroupClients {
   GroupClients(
       ActorSystem<?> system,
       PlacementView placementView,
-      HostedTypes types,
+      StartedTypes types,
       RaftSettings defaults) {
     this.system = system;
     this.placementView = placementView;
@@ -35,7 +35,7 @@ final class GroupClients {
   }
 
   RaftSettings settingsOf(String group) {
-    return types.of(group).map(HostedType::raft).orElse(defaults);
+    return types.of(group).map(StartedType::raft).orElse(defaults);
   }
 
   RaftGroup of(String group) {

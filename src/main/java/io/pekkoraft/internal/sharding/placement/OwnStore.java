@@ -43,7 +43,7 @@ final class OwnStore {
   private final String id;
 
   private final PlacementView placementView;
-  private final HostedTypes types;
+  private final StartedTypes types;
   private final GroupClients groups;
   private final PeerShards shards;
   private final StartThrottle startThrottle =
@@ -76,7 +76,7 @@ final class OwnStore {
       ActorSystem<?> system,
       StoreFiles files,
       PlacementView placementView,
-      HostedTypes types,
+      StartedTypes types,
       GroupClients groups,
       PeerShards shards) {
     this.system = system;
@@ -167,7 +167,7 @@ final class OwnStore {
 
   /** The peer of a group; empty when it can't run on this node. Called on any thread. */
   static Optional<Behavior<Void>> createPeer(
-      String group, PlacementView placementView, HostedTypes types, GroupClients groups) {
+      String group, PlacementView placementView, StartedTypes types, GroupClients groups) {
     if (!placementView.ownGroups().contains(group)) {
       return Optional.empty();
     }

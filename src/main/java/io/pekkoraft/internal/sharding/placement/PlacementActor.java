@@ -97,7 +97,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   record Setup(
       PlacementSettings settings,
       PlacementView placementView,
-      HostedTypes types,
+      StartedTypes types,
       Optional<OwnStore> ownStore,
       GroupClients groups,
       PlacementGroup placement) {}

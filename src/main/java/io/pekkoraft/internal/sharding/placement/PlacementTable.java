@@ -95,7 +95,7 @@ record PlacementTable(
    *
    * @param id the id of the store, which is saved in its data directory
    * @param node the name of its node
-   * @param zone the failure domain of its node; may be empty
+   * @param zone the zone of its node; may be empty
    * @param capacity how many replicas it should have, relative to other stores
    */
   record Store(String id, String node, String zone, int capacity, StoreState state) {

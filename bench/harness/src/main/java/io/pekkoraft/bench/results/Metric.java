@@ -17,7 +17,7 @@ public enum Metric {
   COMPILERS("CPU time of the JVMs' compilers, % of one processor", 0, false),
   FAILURES("Failed requests", 0, false),
   /** The time from the kill to the reply of the next command. */
-  FAIL_OVER("Fail-over, ms", 0, false),
+  FAIL_OVER("Failover, ms", 0, false),
   /** 0 if the reads of the system are linearizable. */
   READS_WITHOUT_QUORUM("Reads served while all followers were stopped", 0, false),
   RECOVERY("Recovery, s", 2, false);

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
 /** The entity types that this node has started. Thread-safe. */
-final class HostedTypes {
-  private final Map<String, HostedType> types = new ConcurrentHashMap<>();
+final class StartedTypes {
+  private final Map<String, StartedType> types = new ConcurrentHashMap<>();
 
   /** Why this node must not use its store; empty if it may. */
   private volatile Optional<String> refusalReason = Optional.empty();
@@ -28,7 +28,7 @@ final class HostedTypes {
    * @param ready completes when the placement table contains the type; fails if the table has a
    *     different number of groups, or if this node must not use its store
    */
-  record HostedType(
+  record StartedType(
       String name,
       ShardingSettings settings,
       Supplier<? extends StateMachine<?>> machine,
@@ -54,13 +54,13 @@ final class HostedTypes {
     }
   }
 
-  void add(HostedType type) {
+  void add(StartedType type) {
     types.put(type.name(), type);
     refusalReason.ifPresent(type::refuse);
   }
 
   /** The type of a group; empty while this node has not started it. */
-  Optional<HostedType> of(String group) {
+  Optional<StartedType> of(String group) {
     return Optional.ofNullable(types.get(PlacementTable.typeOf(group)));
   }
 
