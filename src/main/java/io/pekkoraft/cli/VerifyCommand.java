@@ -84,7 +84,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
   }
 
   static ObjectNode json(Report report) {
-    var json = JsonNodeFactory.instance.objectNode().put("sound", report.isIntact());
+    var json = JsonNodeFactory.instance.objectNode().put("intact", report.isIntact());
     var peers = json.putArray("peers");
     for (var peer : report.peers()) {
       var peerJson =

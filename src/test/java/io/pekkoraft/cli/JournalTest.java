@@ -132,7 +132,7 @@ class JournalTest {
         .contains("GROUP", "p1", "p2", "p3", "] is intact.")
         .doesNotContain("\r");
     var json = verify("--json").exits(ExitCode.OK).json();
-    assertThat(json.get("sound").asBoolean()).isTrue();
+    assertThat(json.get("intact").asBoolean()).isTrue();
     assertThat(json.get("peers")).hasSize(3);
     for (var peer : json.get("peers")) {
       assertThat(peer.get("lastIndex").asLong()).isGreaterThanOrEqualTo(120);

@@ -212,7 +212,9 @@ class DashboardBrowserTest {
         () -> browser.count("#log tr[data-peer=" + successor + "] td.snapend") == 1);
     browser.run("document.getElementById('add-id').value = 'p4'");
     browser.click("#add-form button");
-    browser.await("there are four voters", () -> browser.text("#subline").startsWith("4 voters"));
+    browser.await(
+        "there are four voters, and the change is complete",
+        () -> browser.text("#subline").equals("4 voters."));
     browser.click(row("p4") + " .peer-buttons .quiet");
     press("p4", "remove");
     browser.await(

@@ -151,7 +151,7 @@ public final class Chaos {
 
   /**
    * Random settings for {@link Simulation#settings}, often with limits so low that a run reaches
-   * them. Some seeds enable quiescence; with {@code -Dsim.quiet=true}, all do.
+   * them. Some seeds enable quiescence; with {@code -Dsim.quiescence=true}, all do.
    */
   public static String settings(long seed) {
     return RandomSettings.of(new SplittableRandom(seed));

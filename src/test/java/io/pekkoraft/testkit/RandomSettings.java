@@ -17,7 +17,7 @@ final class RandomSettings {
         + (random.nextInt(3) > 0 ? snapshots(random) : "")
         + (random.nextBoolean() ? sessions(random) : "")
         + "monitoring.state-check.interval = %d ms\n".formatted(oneOf(random, 20, 500, 60000))
-        + (random.nextBoolean() || Boolean.getBoolean("sim.quiet") ? quiescence(random) : "");
+        + (random.nextBoolean() || Boolean.getBoolean("sim.quiescence") ? quiescence(random) : "");
   }
 
   /**
