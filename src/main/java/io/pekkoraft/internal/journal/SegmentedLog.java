@@ -34,7 +34,12 @@ final class SegmentedLog implements AutoCloseable {
    */
   private static final String SPARE_SUFFIX = ".spare";
 
-  private static final int MAX_SPARES = 2;
+  /**
+   * No further file is recycled once the spare files have this total size. A snapshot frees several
+   * segments at once, by default up to {@code snapshots.max-log-size} = 128 MiB.
+   */
+  private static final long MAX_SPARE_BYTES = 128 * 1024 * 1024;
+
   private static final int MIN_SEGMENTS_TO_COPY = 4;
   private static final int BUFFER_BYTES = 256 * 1024;
 
@@ -224,7 +229,7 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   private void deleteOrRecycle(Path file) throws IOException {
-    if (spares.size() < MAX_SPARES && Files.size(file) == segmentBytes) {
+    if ((long) spares.size() * segmentBytes < MAX_SPARE_BYTES && Files.size(file) == segmentBytes) {
       Path spare = file.resolveSibling(file.getFileName() + SPARE_SUFFIX);
       spares.add(Files.move(file, spare, StandardCopyOption.ATOMIC_MOVE));
     } else {

@@ -218,6 +218,22 @@ class EventStoreTest {
   }
 
   @Test
+  @DisplayName("if many segments are freed at once, all their files are kept for later segments")
+  void reusesAllFreedFiles() throws IOException {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
+      appendLarge(store, "a", 1, 100);
+      await(store.deleteThrough("a", 100));
+      appendLarge(store, "a", 101, 120);
+      var files = List.of(directory.toFile().list());
+      assertThat(files).filteredOn(name -> name.endsWith(".spare")).hasSizeGreaterThan(8);
+
+      appendLarge(store, "a", 121, 170);
+
+      assertThat(directory.toFile().list()).hasSameSizeAs(files);
+    }
+  }
+
+  @Test
   @DisplayName(
       "events of an idle actor are copied to the newest segment, so that old files can be deleted")
   void copiesEventsOfIdleActor() throws IOException {
