@@ -30,10 +30,12 @@ public final class PekkoCommandCodec implements CommandCodec {
   private static final int MAX_MANIFEST_BYTES = 0xFFFF;
 
   private final Serialization serialization;
+  private final ReadBackCheck readBackCheck;
   private final ManifestCache manifests = new ManifestCache();
 
   public PekkoCommandCodec(Serialization serialization) {
     this.serialization = serialization;
+    this.readBackCheck = new ReadBackCheck(serialization);
   }
 
   @Override
@@ -41,12 +43,6 @@ public final class PekkoCommandCodec implements CommandCodec {
     return ApplicationCode.call(() -> write(value, false));
   }
 
-  /**
-   * {@inheritDoc}
-   *
-   * <p>The library's own types are not read back, because tests already check that each of them can
-   * be deserialized.
-   */
   @Override
   public Bytes encodeReadable(Object value) {
     return ApplicationCode.call(() -> write(value, true));
@@ -57,8 +53,7 @@ public final class PekkoCommandCodec implements CommandCodec {
       return Bytes.EMPTY;
     }
     var serializer = serialization.findSerializerFor(value);
-    var manifestText = Serializers.manifestFor(serializer, value);
-    var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
+    var manifest = Serializers.manifestFor(serializer, value).getBytes(StandardCharsets.UTF_8);
     if (manifest.length > MAX_MANIFEST_BYTES) {
       throw new IllegalArgumentException(
           "The manifest of "
@@ -76,8 +71,8 @@ public final class PekkoCommandCodec implements CommandCodec {
             .putShort((short) manifest.length)
             .put(manifest)
             .put(bytes);
-    if (mustReadBack && !(serializer instanceof ManifestSerializer)) {
-      serialization.deserialize(bytes, serializer.identifier(), manifestText).get();
+    if (mustReadBack) {
+      readBackCheck.requireReadable(value, serializer, bytes);
     }
     return Bytes.wrap(payload.array());
   }

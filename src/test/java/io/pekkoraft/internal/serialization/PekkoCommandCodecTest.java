@@ -32,6 +32,13 @@ class PekkoCommandCodecTest {
     }
   }
 
+  /** A command that Jackson can't deserialize if it has content, whose class is not stored. */
+  record AbstractContent(Content content) implements CborSerializable {}
+
+  interface Content {}
+
+  record Word(String word) implements Content {}
+
   /** A command without a serializer. */
   record UnboundCommand(String word) {}
 
@@ -67,6 +74,37 @@ class PekkoCommandCodecTest {
         .isInstanceOf(RuntimeException.class);
     assertThatThrownBy(() -> codec.decode(Bytes.wrap(new byte[3])))
         .isInstanceOf(RuntimeException.class);
+  }
+
+  @Test
+  @DisplayName("each value is read back, even if an earlier value of its class was readable")
+  void readsBackEachValue() {
+    codec.encodeReadable(new AbstractContent(null));
+    codec.encodeReadable(new AbstractContent(null));
+
+    assertThatThrownBy(() -> codec.encodeReadable(new AbstractContent(new Word("a"))))
+        .hasMessageContaining("abstract types");
+  }
+
+  @Test
+  @DisplayName("a value that Pekko has compressed can be read back")
+  void readsBackCompressedValue() {
+    var compressingKit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(
+                    "pekko.serialization.jackson.jackson-cbor.compression"
+                        + " { algorithm = gzip, compress-larger-than = 100 B }")
+                .withFallback(ConfigFactory.load("in-memory.conf")));
+    try {
+      var compressing = new PekkoCommandCodec(SerializationExtension.get(compressingKit.system()));
+      compressing.encodeReadable(new SerializableCommand("a"));
+
+      var payload = compressing.encodeReadable(new SerializableCommand("a".repeat(10_000)));
+
+      assertThat(payload.size()).isLessThan(1000);
+    } finally {
+      compressingKit.shutdownTestKit();
+    }
   }
 
   private Bytes payloadWithManifest(String type) {
