@@ -22,8 +22,6 @@ import io.pekkoraft.sharding.ShardingSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -56,7 +54,7 @@ final class EntityProcessor<Command, Event, State> {
   private final ShardingSettings settings;
 
   /** Commands that are not decided yet. */
-  private final Deque<CommandDelivery> waiting = new ArrayDeque<>();
+  private final Deque<CommandDelivery> waiting = new ArrayDeque<>(2);
 
   /**
    * Returns a command to its sender after this node has lost the leadership. It is present from
@@ -64,10 +62,8 @@ final class EntityProcessor<Command, Event, State> {
    */
   private Optional<Consumer<CommandDelivery>> returnToSender = Optional.empty();
 
-  /**
-   * Commands that are decided and not answered yet, by the number of their request to the group.
-   */
-  private final Map<Long, Pending> pending = new LinkedHashMap<>();
+  /** Commands that are decided and not answered yet, oldest first. */
+  private final Deque<Pending> pending = new ArrayDeque<>(2);
 
   private Phase phase = Phase.UNLOADED;
   private long lastRequest;
@@ -110,13 +106,17 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   private static final class Pending {
+    /** The number of the command's request to the group. */
+    private final long request;
+
     private final CommandDelivery delivery;
     private final boolean isWrite;
     private final Runnable reply;
     private Outcome outcome = Outcome.PENDING;
     private Throwable failure;
 
-    private Pending(CommandDelivery delivery, boolean isWrite, Runnable reply) {
+    private Pending(long request, CommandDelivery delivery, boolean isWrite, Runnable reply) {
+      this.request = request;
       this.delivery = delivery;
       this.isWrite = isWrite;
       this.reply = reply;
@@ -178,7 +178,7 @@ final class EntityProcessor<Command, Event, State> {
    */
   boolean isReleased() {
     return (returnToSender.isEmpty() || waiting.isEmpty())
-        && pending.keySet().stream().noneMatch(request -> request <= lastRequestBeforeStop);
+        && (pending.isEmpty() || pending.getFirst().request > lastRequestBeforeStop);
   }
 
   /**
@@ -221,7 +221,7 @@ final class EntityProcessor<Command, Event, State> {
     if (phase == Phase.LOADING) {
       onLoadResult(result, asReadFailure(failure));
     } else {
-      var command = pending.get(request);
+      var command = pendingCommand(request);
       command.failure = command.isWrite ? asWriteFailure(failure) : asReadFailure(failure);
       command.outcome = failure == null ? outcomeOf(result) : Outcome.FAILED;
       if (result instanceof Persisted persisted) {
@@ -232,6 +232,16 @@ final class EntityProcessor<Command, Event, State> {
       }
     }
     proceed();
+  }
+
+  /** Finds a pending command. The group usually answers the oldest one first. */
+  private Pending pendingCommand(long request) {
+    for (var command : pending) {
+      if (command.request == request) {
+        return command;
+      }
+    }
+    throw new IllegalStateException("Entity " + id + " has no pending request " + request + ".");
   }
 
   /**
@@ -279,7 +289,7 @@ final class EntityProcessor<Command, Event, State> {
 
   private void proceed() {
     if (phase == Phase.UNLOADING) {
-      if (pending.values().stream().anyMatch(any -> any.outcome == Outcome.PENDING)) {
+      if (pending.stream().anyMatch(any -> any.outcome == Outcome.PENDING)) {
         return;
       }
       resolvePending();
@@ -377,14 +387,8 @@ final class EntityProcessor<Command, Event, State> {
    * committed.
    */
   private void sendReplies() {
-    var commands = pending.values().iterator();
-    while (commands.hasNext()) {
-      var command = commands.next();
-      if (command.outcome != Outcome.DONE) {
-        return;
-      }
-      commands.remove();
-      command.reply.run();
+    while (!pending.isEmpty() && pending.getFirst().outcome == Outcome.DONE) {
+      pending.removeFirst().reply.run();
     }
   }
 
@@ -423,8 +427,8 @@ final class EntityProcessor<Command, Event, State> {
     }
     state = after;
     decidedVersion = write.next();
-    pending.put(
-        ++lastRequest, new Pending(delivery, true, () -> sendReply(delivery, true, effect, after)));
+    pending.addLast(
+        new Pending(++lastRequest, delivery, true, () -> sendReply(delivery, true, effect, after)));
     group.write(this, lastRequest, write);
   }
 
@@ -463,7 +467,7 @@ final class EntityProcessor<Command, Event, State> {
    * state on which the command was decided is committed and current.
    */
   private void confirmRead(CommandDelivery delivery, Runnable reply) {
-    pending.put(++lastRequest, new Pending(delivery, false, reply));
+    pending.addLast(new Pending(++lastRequest, delivery, false, reply));
     group.read(this, lastRequest, new GroupCommand.GetVersion(id));
   }
 
@@ -489,7 +493,7 @@ final class EntityProcessor<Command, Event, State> {
 
   /** Ends UNLOADING: each pending command gets its reply, fails, or waits to be decided again. */
   private void resolvePending() {
-    var commands = new ArrayList<>(pending.values());
+    var commands = new ArrayList<>(pending);
     pending.clear();
     var lastCommittedWrite = -1;
     for (var i = 0; i < commands.size(); i++) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding;
 
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.pekkoraft.internal.serialization.ManifestSerializer;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
 import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
@@ -32,7 +33,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.util.ByteString;
 
 /**
  * Serializes the commands and results of entity groups. The format is compact, because every write
@@ -108,9 +108,9 @@ final class GroupCommandSerializer extends ManifestSerializer {
 
   @Override
   protected byte[] write(Object object) throws IOException {
-    var bytes = ByteString.createBuilder(); // Unlike a ByteArrayOutputStream, it takes no locks.
-    write(object, new DataOutputStream(bytes.asOutputStream()));
-    return bytes.result().toArray();
+    var out = new ByteArrayBuilder(); // Unlike a ByteArrayOutputStream, it takes no locks.
+    write(object, new DataOutputStream(out));
+    return out.toByteArray();
   }
 
   private static void write(Object object, DataOutputStream out) throws IOException {
