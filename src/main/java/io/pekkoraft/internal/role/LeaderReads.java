@@ -22,9 +22,10 @@ final class LeaderReads {
   private static final int MAX_ROUNDS_IN_FLIGHT = 4;
 
   /**
-   * A round for at least this many reads may be sent to only as many followers as a quorum needs,
-   * which saves CPU time. A round for fewer reads is sent to all followers, because latency then
-   * matters more, and the fastest replies confirm the round.
+   * If a round and the one before it together serve at least this many reads, the round may be sent
+   * to only as many followers as a quorum needs, which saves CPU time. Under a lower load, a round
+   * is sent to all followers, because latency then matters more, and the fastest replies confirm
+   * the round.
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 
@@ -36,6 +37,9 @@ final class LeaderReads {
 
   /** Whether a follower's {@code ReadIndexRequest} waits for the next round. */
   private boolean isFollowerWaiting;
+
+  /** The number of reads for which the last round was begun. */
+  private int previousRoundReads;
 
   private sealed interface Waiting {}
 
@@ -111,12 +115,13 @@ final class LeaderReads {
     if (reads.needsRound()) {
       // A follower that waits for a read index also needs the commit index, which the round's
       // messages carry. The round is then sent to all followers.
-      if (reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
+      if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
         replicator.beginRoundWithFastestQuorum();
       } else {
         replicator.beginRound();
       }
       isFollowerWaiting = false;
+      previousRoundReads = reads.waiting();
       reads.begin(replicator.rounds().last());
       answer(answerClient);
     }

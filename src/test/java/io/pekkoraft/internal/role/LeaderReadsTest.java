@@ -90,6 +90,24 @@ class LeaderReadsTest {
   }
 
   @Test
+  @DisplayName(
+      "a small round is sent only to the fastest quorum after a large round, but to all followers"
+          + " after another small round")
+  void smallRoundAfterLargeRound() {
+    var leader = leader("");
+    Stream.generate(() -> leader.receivesRead("?")).limit(21).toList();
+    leader.receives(inRound(1, accepted(P3, 1)), inRound(2, accepted(P3, 1)));
+
+    leader.receivesRead("?");
+    assertThat(leader.sentTo(P3, AppendEntries.class)).hasSize(3);
+    assertThat(leader.sentTo(P2, AppendEntries.class)).hasSize(1);
+
+    leader.receives(inRound(3, accepted(P3, 1)));
+    leader.receivesRead("?");
+    assertThat(leader.sentTo(P2, AppendEntries.class)).hasSize(2);
+  }
+
+  @Test
   @DisplayName("if the messages of a round are lost, the next heartbeat confirms the read")
   void lostRound() {
     var leader = leader("");
