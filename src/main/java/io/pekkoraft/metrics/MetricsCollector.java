@@ -10,6 +10,7 @@ import io.pekkoraft.RaftEvent.SnapshotTaken;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
+import io.pekkoraft.internal.runtime.PeerRegistry;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -105,6 +106,10 @@ final class MetricsCollector {
    * ended, so that polls can't accumulate.
    */
   private Behavior<Message> poll() {
+    if (!PeerRegistry.isUsed(context.getSystem())) {
+      // Asking would create the registry, which fails while the actor system terminates.
+      return update(List.of());
+    }
     context.pipeToSelf(
         LocalPeerStatus.ask(context.getSystem(), interval),
         (reports, failure) -> new Polled(failure == null ? reports : List.of()));
