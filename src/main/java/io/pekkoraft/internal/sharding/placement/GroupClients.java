@@ -6,6 +6,8 @@ import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.sharding.placement.StartedTypes.StartedType;
 import io.pekkoraft.javadsl.RaftGroup;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,15 +66,16 @@ final class GroupClients {
    * @return empty while the group has no leader or is changing its members
    */
   CompletionStage<Optional<VersionedConfiguration>> committedConfiguration(String group) {
-    return of(group)
-        .admin()
-        .leader()
-        .thenApply(
-            leader ->
-                leader
-                    .filter(
-                        status -> status.commitIndex().isAtLeast(status.configuration().version()))
-                    .map(RaftStatus::configuration)
-                    .filter(versioned -> !versioned.configuration().isJoint()));
+    return of(group).admin().status().thenApply(all -> committedConfiguration(all.values()));
+  }
+
+  /** Like {@link #committedConfiguration(String)}, from the statuses of the group's peers. */
+  static Optional<VersionedConfiguration> committedConfiguration(Collection<RaftStatus> statuses) {
+    return statuses.stream()
+        .filter(RaftStatus::isLeader)
+        .max(Comparator.comparing(RaftStatus::term))
+        .filter(leader -> leader.commitIndex().isAtLeast(leader.configuration().version()))
+        .map(RaftStatus::configuration)
+        .filter(versioned -> !versioned.configuration().isJoint());
   }
 }

@@ -105,6 +105,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   /** The planning round between two ticks. */
   private record ExtraRound() implements Message {}
 
+  private record RequestReport(ClusterMember member) implements Message {}
+
   private record ReportReceived(Report report) implements Message {}
 
   /**
@@ -152,6 +154,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
         .onMessage(ExtraRound.class, round -> onExtraRound())
+        .onMessage(RequestReport.class, this::onRequestReport)
         .onMessage(ReportReceived.class, this::onReport)
         .onMessage(TableResult.class, this::onTableResult)
         .onMessage(MoveStepEnded.class, this::onMoveStepEnded)
@@ -173,7 +176,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                     + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
                     + " are down, start them. Cause: "
                     + reason));
-    reachableMembers().forEach(member -> send(member, new GetReport(reportAdapter)));
+    scheduleReportRequests();
     if (table.filter(known -> !known.moves().isEmpty()).isPresent()) {
       continueMoves();
       timers.startSingleTimer(new ExtraRound(), ROUND_INTERVAL);
@@ -338,6 +341,23 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   private void send(ClusterMember member, PlacementMessage message) {
     PlacementMessage.actorOn(getContext().getSystem(), member.address()).tell(message);
+  }
+
+  /**
+   * Spreads the requests for reports over the tick interval. If all nodes answered at once, their
+   * replies and the tables that follow would delay the commands of that moment.
+   */
+  private void scheduleReportRequests() {
+    var members = reachableMembers();
+    for (var i = 0; i < members.size(); i++) {
+      var delay = TICK_INTERVAL.multipliedBy(i).dividedBy(members.size());
+      getContext().scheduleOnce(delay, getContext().getSelf(), new RequestReport(members.get(i)));
+    }
+  }
+
+  private Behavior<Message> onRequestReport(RequestReport request) {
+    send(request.member(), new GetReport(reportAdapter));
+    return this;
   }
 
   private Behavior<Message> onReport(ReportReceived received) {

@@ -5,7 +5,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.javadsl.RaftAdmin;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -40,16 +40,21 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
 
   /** Takes the next step. The future fails when the group refuses a change or does not answer. */
   CompletionStage<StepResult> step() {
-    return groups
-        .committedConfiguration(move.group())
-        .thenCompose(members -> members.map(this::step).orElseGet(() -> resultOf(StepResult.WAIT)));
+    return admin()
+        .status()
+        .thenCompose(
+            statuses ->
+                GroupClients.committedConfiguration(statuses.values())
+                    .map(members -> step(members, statuses))
+                    .orElseGet(() -> resultOf(StepResult.WAIT)));
   }
 
   private RaftAdmin admin() {
     return groups.of(move.group()).admin();
   }
 
-  private CompletionStage<StepResult> step(VersionedConfiguration members) {
+  private CompletionStage<StepResult> step(
+      VersionedConfiguration members, Map<PeerId, RaftStatus> statuses) {
     var configuration = members.configuration();
     var isTargetVoter = configuration.voters().contains(to());
     if (isTargetVoter && !configuration.contains(from())) {
@@ -58,38 +63,20 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     if (!isTargetVoter && isTargetLost) {
       return resultOf(StepResult.CANCELLED);
     }
-    return admin()
-        .status(to())
-        .thenCompose(
-            status ->
-                isReady(status)
-                    ? transferLeadershipOrChangeMembership(members)
-                    : resultOf(StepResult.WAIT));
+    var target = statuses.get(to());
+    if (target == null || target.role() == RaftStatus.Role.RECOVERING) {
+      return resultOf(StepResult.WAIT);
+    }
+    var source = statuses.get(from());
+    if (source != null && source.isLeader() && configuration.voters().size() > 1) {
+      // A leader that removes itself would leave the group without a leader until an election.
+      return admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE);
+    }
+    return changeMembership(members);
   }
 
   private static CompletionStage<StepResult> resultOf(StepResult result) {
     return CompletableFuture.completedStage(result);
-  }
-
-  private static boolean isReady(Optional<RaftStatus> status) {
-    return status.filter(known -> known.role() != RaftStatus.Role.RECOVERING).isPresent();
-  }
-
-  /**
-   * Changes the membership. If the old peer is the leader and there are other voters, this step
-   * only transfers leadership: a leader that removes itself would leave the group without a leader
-   * until an election.
-   */
-  private CompletionStage<StepResult> transferLeadershipOrChangeMembership(
-      VersionedConfiguration members) {
-    return admin()
-        .status(from())
-        .thenCompose(
-            status ->
-                status.filter(RaftStatus::isLeader).isPresent()
-                        && members.configuration().voters().size() > 1
-                    ? admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE)
-                    : changeMembership(members));
   }
 
   private CompletionStage<StepResult> changeMembership(VersionedConfiguration members) {
