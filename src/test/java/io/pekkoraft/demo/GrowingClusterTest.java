@@ -36,6 +36,12 @@ class GrowingClusterTest {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
+  /**
+   * The poll interval while the latency of requests is measured. Each poll makes all nodes report
+   * their state, so frequent polls would themselves delay requests.
+   */
+  private static final Duration SLOW_POLL_INTERVAL = Duration.ofSeconds(3);
+
   private static final String[] SETTINGS =
       Stream.concat(
               Stream.of(DemoProcess.LONG_TIMEOUTS),
@@ -61,12 +67,22 @@ class GrowingClusterTest {
   private static Duration await(
       NodeCluster cluster, String node, String description, Predicate<JsonNode> condition)
       throws InterruptedException {
+    return await(cluster, node, description, condition, POLL_INTERVAL);
+  }
+
+  private static Duration await(
+      NodeCluster cluster,
+      String node,
+      String description,
+      Predicate<JsonNode> condition,
+      Duration pollInterval)
+      throws InterruptedException {
     var began = System.nanoTime();
     for (var now = placement(cluster, node); !condition.test(now); now = placement(cluster, node)) {
       assertThat(System.nanoTime() - began)
           .as("waiting until %s; placement: %s%n%s", description, now, cluster.logs())
           .isLessThan(TIMEOUT.toNanos());
-      TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
+      TimeUnit.NANOSECONDS.sleep(pollInterval.toNanos());
     }
     var took = Duration.ofNanos(System.nanoTime() - began);
     System.out.println(description + " after " + took.toMillis() + " ms");
@@ -118,19 +134,27 @@ class GrowingClusterTest {
       var load = new SeatLoad(cluster, SEED, Duration.ofSeconds(30));
 
       TimeUnit.SECONDS.sleep(BASELINE_SECONDS); // The JIT compilers are busy at first.
-      printBaselineP99(load);
-      addNodes(cluster, load, List.of("n4", "n5", "n6"));
+      printBaselineP99("before nodes are added", load);
+      var whileAdding = addNodes(cluster, load, List.of("n4", "n5", "n6"));
       if (FAULT_SECONDS > 0) {
         surviveFaults(cluster);
       }
 
-      printBaselineP99(load);
+      printBaselineP99("before the drain", load);
       for (var id : List.of("n1", "n2", "n3")) {
         post(cluster, "n4", "drain", "{\"node\": \"" + id + "\"}");
       }
       await(
-          cluster, "n4", "n1 to n3 are drained", now -> storesThatAre(now, "drained").size() == 3);
-      printP99("while groups move", load.takeP99());
+          cluster,
+          "n4",
+          "n1 to n3 are drained",
+          now -> storesThatAre(now, "drained").size() == 3,
+          SLOW_POLL_INTERVAL);
+      var whileDraining = load.takeLatencies();
+      printP99("while groups move off the founders", whileDraining);
+      printP99(
+          "while groups move, in both periods",
+          Stream.concat(whileAdding.stream(), whileDraining.stream()).toList());
       for (var id : List.of("n1", "n2", "n3")) {
         cluster.stopPermanently(id);
       }
@@ -148,8 +172,10 @@ class GrowingClusterTest {
   /**
    * Starts nodes and waits until they have their share of the replicas and leaders. The new nodes
    * get requests as soon as they listen.
+   *
+   * @return the latencies of the requests that were answered while groups moved
    */
-  private static void addNodes(NodeCluster cluster, SeatLoad load, List<String> added)
+  private static List<Duration> addNodes(NodeCluster cluster, SeatLoad load, List<String> added)
       throws InterruptedException {
     var startedAt = System.nanoTime();
     for (var id : added) {
@@ -160,22 +186,35 @@ class GrowingClusterTest {
     await(cluster, "n1", "a move has begun", GrowingClusterTest::hasMoveBegun);
     // The first move began up to a poll interval ago, and n1 may have learned of it 2 s late.
     var beforeFirstMove = System.nanoTime() - POLL_INTERVAL.plusSeconds(2).toNanos();
-    printP99("while the new processes start", load.takeP99Until(beforeFirstMove));
-    await(cluster, "n5", "six nodes are balanced", placement -> isBalanced(placement, 6));
-    printP99("while groups move", load.takeP99());
+    printP99("while the new processes start", load.takeLatenciesUntil(beforeFirstMove));
+    await(
+        cluster,
+        "n5",
+        "six nodes are balanced",
+        placement -> isBalanced(placement, 6),
+        SLOW_POLL_INTERVAL);
+    var latencies = load.takeLatencies();
+    printP99("while groups move to the new nodes", latencies);
     System.out.println(
         "balanced "
             + Duration.ofNanos(System.nanoTime() - startedAt).toSeconds()
             + " s after the new processes were started");
+    return latencies;
   }
 
-  private static void printBaselineP99(SeatLoad load) throws InterruptedException {
-    load.takeP99();
+  private static void printBaselineP99(String phase, SeatLoad load) throws InterruptedException {
+    load.takeLatencies();
     TimeUnit.SECONDS.sleep(BASELINE_SECONDS);
-    printP99("before", load.takeP99());
+    printP99(phase, load.takeLatencies());
   }
 
-  private static void printP99(String phase, Duration p99) {
+  private static void printP99(String phase, List<Duration> latencies) {
+    var p99 =
+        latencies.stream()
+            .sorted()
+            .skip(latencies.size() * 99L / 100)
+            .findFirst()
+            .orElse(Duration.ZERO);
     System.out.println("p99 " + phase + ": " + p99.toMillis() + " ms");
   }
 

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -41,7 +40,7 @@ abstract class Load<Request> {
   private final AtomicInteger acknowledged = new AtomicInteger();
   private final Queue<String> unanswered = new ConcurrentLinkedQueue<>();
 
-  /** The latencies that no p99 has included yet, in the order of the responses. */
+  /** The latencies that were not taken yet, in the order of the responses. */
   private final Queue<Latency> latencies = new ConcurrentLinkedQueue<>();
 
   private volatile boolean stopped;
@@ -135,19 +134,18 @@ abstract class Load<Request> {
     return List.copyOf(unanswered);
   }
 
-  /** The 99th percentile of the latencies since the previous p99; zero if there are none. */
-  final Duration takeP99() {
-    return takeP99Until(System.nanoTime());
+  /** Removes and returns the latencies that were recorded so far. */
+  final List<Duration> takeLatencies() {
+    return takeLatenciesUntil(System.nanoTime());
   }
 
-  /** Like {@link #takeP99}, but leaves the responses after the given time to the next p99. */
-  final Duration takeP99Until(long endNanos) {
+  /** Like {@link #takeLatencies}, but leaves the latencies of responses after the given time. */
+  final List<Duration> takeLatenciesUntil(long endNanos) {
     var taken = new ArrayList<Duration>();
     while (!latencies.isEmpty() && latencies.element().answeredAtNanos() - endNanos <= 0) {
       taken.add(latencies.remove().duration());
     }
-    Collections.sort(taken);
-    return taken.isEmpty() ? Duration.ZERO : taken.get(taken.size() * 99 / 100);
+    return taken;
   }
 
   final int acknowledged() {
