@@ -43,7 +43,6 @@ import org.apache.pekko.stream.javadsl.Source;
  * DELETE on {@code /shows/{show}/seats/{seat}?customer=NAME} sell and cancel a seat.
  */
 final class ShowsRoute extends AllDirectives {
-  private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
@@ -57,13 +56,15 @@ final class ShowsRoute extends AllDirectives {
   }
 
   private final Shows shows;
+  private final Duration askTimeout;
 
-  private ShowsRoute(Shows shows) {
+  private ShowsRoute(Shows shows, Duration askTimeout) {
     this.shows = shows;
+    this.askTimeout = askTimeout;
   }
 
-  static Route of(Shows shows) {
-    return new ShowsRoute(shows).route();
+  static Route of(Shows shows, Duration askTimeout) {
+    return new ShowsRoute(shows, askTimeout).route();
   }
 
   private Route route() {
@@ -100,14 +101,14 @@ final class ShowsRoute extends AllDirectives {
   private CompletionStage<HttpResponse> ask(
       String show, Function<ActorRef<Reply>, Command> command) {
     return shows
-        .ask(requireValidName(NameKind.SHOW, show), command, ASK_TIMEOUT)
+        .ask(requireValidName(NameKind.SHOW, show), command, askTimeout)
         .handle(ShowsRoute::replyOrThrow)
         .thenApply(ShowsRoute::response);
   }
 
   private CompletionStage<HttpResponse> view(String name) {
     return shows
-        .ask(requireValidName(NameKind.SHOW, name), View::new, ASK_TIMEOUT)
+        .ask(requireValidName(NameKind.SHOW, name), View::new, askTimeout)
         .handle(ShowsRoute::replyOrThrow)
         .thenApply(show -> RaftJson.ok(json(name, show)));
   }

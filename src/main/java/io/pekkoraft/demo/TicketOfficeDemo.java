@@ -122,6 +122,7 @@ public final class TicketOfficeDemo {
     var route =
         Directives.concat(
             TicketOfficeRoutes.of(
+                httpSystem,
                 new RetryingShows(nodes, Variant.REPLICATED),
                 Optional.of(new RetryingShows(nodes, Variant.PLAIN)),
                 TicketOfficeRoutes.WITH_NODE_CONTROL),

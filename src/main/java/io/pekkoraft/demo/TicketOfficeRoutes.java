@@ -1,11 +1,13 @@
 package io.pekkoraft.demo;
 
+import io.pekkoraft.RaftSettings;
 import io.pekkoraft.demo.Shows.Variant;
 import io.pekkoraft.http.RaftJson;
 import io.pekkoraft.http.StaticFiles;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
@@ -26,15 +28,19 @@ final class TicketOfficeRoutes {
   private TicketOfficeRoutes() {}
 
   /**
+   * @param system the actor system whose {@code pekko-raft.client.timeout} limits each request
    * @param plain the shows of {@link PlainTicketOffice}; empty without a database
    */
-  static Route of(Shows replicated, Optional<Shows> plain, boolean nodeControl) {
+  static Route of(
+      ActorSystem<?> system, Shows replicated, Optional<Shows> plain, boolean nodeControl) {
+    var timeout = RaftSettings.create(system).client().timeout();
     var variants = EnumSet.of(Variant.REPLICATED);
     plain.ifPresent(shows -> variants.add(Variant.PLAIN));
     var route =
-        Directives.concat(ShowsRoute.of(replicated), TicketOfficePage.of(variants, nodeControl));
+        Directives.concat(
+            ShowsRoute.of(replicated, timeout), TicketOfficePage.of(variants, nodeControl));
     return plain
-        .map(shows -> Directives.pathPrefix("plain", () -> ShowsRoute.of(shows)))
+        .map(shows -> Directives.pathPrefix("plain", () -> ShowsRoute.of(shows, timeout)))
         .map(plainRoute -> Directives.concat(route, plainRoute))
         .orElse(route);
   }

@@ -56,7 +56,7 @@ final class TicketOfficeService implements DemoService {
     var route =
         Directives.concat(
             TicketOfficeRoutes.of(
-                Shows.replicated(system), plain, TicketOfficeRoutes.WITHOUT_NODE_CONTROL),
+                system, Shows.replicated(system), plain, TicketOfficeRoutes.WITHOUT_NODE_CONTROL),
             TicketOfficeAdmin.of(system));
     return new Running(
         route, MAX_BODY_BYTES, USAGE, () -> CompletableFuture.completedStage(Done.done()));

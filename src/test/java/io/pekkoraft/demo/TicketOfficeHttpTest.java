@@ -46,6 +46,7 @@ class TicketOfficeHttpTest {
                 "127.0.0.1",
                 0,
                 TicketOfficeRoutes.of(
+                    kit.system(),
                     Shows.replicated(kit.system()),
                     Optional.empty(),
                     TicketOfficeRoutes.WITHOUT_NODE_CONTROL),
