@@ -66,9 +66,14 @@ class CommandLineDocTest {
         .replaceAll(" +", " ");
   }
 
-  private static void assertOutput(Example example, String... arguments) {
+  private void assertOutput(Example example, String... arguments) {
     var outcome = Shell.run(arguments).exits(ExitCode.OK);
-    assertThat(outcome.out().lines().map(CommandLineDocTest::withPlaceholders))
+    assertThat(
+            outcome
+                .out()
+                .replace(data.toString(), "DIR")
+                .lines()
+                .map(CommandLineDocTest::withPlaceholders))
         .describedAs("%s%n%s", example.command(), outcome.out())
         .isEqualTo(example.output().stream().map(CommandLineDocTest::withPlaceholders).toList());
   }

@@ -181,7 +181,7 @@ class DashboardRenderingTest {
     browser.await("the page shows the leader", () -> browser.text("h1").equals("n2 leads"));
     assertThat(browser.text("#log tr[data-peer=n1]")).endsWith("7");
     assertThat(browser.text("#log tr[data-peer=n2]")).contains("It runs in another process");
-    assertThat(browser.text("#log tr[data-peer=n3]")).contains("No answer");
+    assertThat(browser.text("#log tr[data-peer=n3]")).contains("No reply");
     assertThat(browser.text(row("n3"))).contains("no reply");
     assertThat(browser.find("#latency-note").isDisplayed()).isTrue();
     assertThat(browser.find("#put-form").isDisplayed()).isFalse();

@@ -13,7 +13,7 @@ final class RemovedPeerNotifier {
   private final LogIndex version;
   private int heartbeatsLeft;
 
-  /** The round in which the leader learned that the removal is committed. */
+  /** The heartbeat round in which the leader learned that the removal is committed. */
   private OptionalLong committedInRound = OptionalLong.empty();
 
   /**
@@ -27,9 +27,10 @@ final class RemovedPeerNotifier {
   }
 
   /**
-   * Records that the removal is committed. Messages of later rounds contain that commit index.
+   * Records that the removal is committed. Each {@code AppendEntries} of a later heartbeat round
+   * carries a commit index that includes the removal.
    *
-   * @param round the current round
+   * @param round the current heartbeat round
    */
   void committed(long round) {
     if (committedInRound.isEmpty()) {

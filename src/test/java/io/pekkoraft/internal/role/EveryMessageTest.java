@@ -198,7 +198,7 @@ class EveryMessageTest {
 
   @ParameterizedTest
   @MethodSource("roles")
-  @DisplayName("an unexpected message of the store stops the peer")
+  @DisplayName("an unexpected message from RaftStore stops the peer")
   void unexpectedMessageStopsThePeer(RaftStatus.Role role) {
     var peer = ROLES.get(role).get();
     assertThat(catchThrowable(() -> peer.kit().run(new SelfMessage.Stored(99))))
