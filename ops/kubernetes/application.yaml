@@ -31,6 +31,7 @@ data:
       # Pods share machines and networks with others, so timeouts are longer than the defaults.
       election-timeout { min = 500ms, max = 1s }
       heartbeat-interval = 100ms
+      node.unreachable-after = 500ms
       http {
         admin-token-file = "/secrets/admin/token"
         probes-port = 9400
