@@ -144,7 +144,7 @@ public enum RaftMeter {
           .map(millis -> Duration.ofNanos((long) (millis * 1e6)))
           .toArray(Duration[]::new);
 
-  private final String meter;
+  private final String meterName;
   private final Kind kind;
   private final Unit unit;
   private final String description;
@@ -155,7 +155,7 @@ public enum RaftMeter {
   }
 
   RaftMeter(String name, Kind kind, Unit unit, String description, String... additionalTags) {
-    this.meter = PREFIX + name;
+    this.meterName = PREFIX + name;
     this.kind = kind;
     this.unit = unit;
     this.description = description;
@@ -163,8 +163,8 @@ public enum RaftMeter {
   }
 
   /** The name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
-  public String meter() {
-    return meter;
+  public String meterName() {
+    return meterName;
   }
 
   public Kind kind() {
@@ -183,7 +183,7 @@ public enum RaftMeter {
   }
 
   Counter counter(MeterRegistry registry, Tags tags) {
-    return Counter.builder(meter)
+    return Counter.builder(meterName)
         .description(description)
         .baseUnit(unit.baseUnit)
         .tags(tags)
@@ -191,15 +191,15 @@ public enum RaftMeter {
   }
 
   void functionCounter(MeterRegistry registry, Tags tags, DoubleSupplier count) {
-    removeEarlier(registry, registry.find(meter).tags(tags).functionCounter());
-    FunctionCounter.builder(meter, count, DoubleSupplier::getAsDouble)
+    removeEarlier(registry, registry.find(meterName).tags(tags).functionCounter());
+    FunctionCounter.builder(meterName, count, DoubleSupplier::getAsDouble)
         .description(description)
         .tags(tags)
         .register(registry);
   }
 
   Timer timer(MeterRegistry registry, Tags tags) {
-    return Timer.builder(meter)
+    return Timer.builder(meterName)
         .description(description)
         .tags(tags)
         .serviceLevelObjectives(BUCKETS)
@@ -217,15 +217,15 @@ public enum RaftMeter {
   }
 
   Gauge gauge(MeterRegistry registry, DoubleSupplier value) {
-    removeEarlier(registry, registry.find(meter).gauge());
-    return Gauge.builder(meter, value::getAsDouble)
+    removeEarlier(registry, registry.find(meterName).gauge());
+    return Gauge.builder(meterName, value::getAsDouble)
         .description(description)
         .baseUnit(unit.baseUnit)
         .register(registry);
   }
 
   MultiGauge gauges(MeterRegistry registry) {
-    return MultiGauge.builder(meter)
+    return MultiGauge.builder(meterName)
         .description(description)
         .baseUnit(unit.baseUnit)
         .register(registry);

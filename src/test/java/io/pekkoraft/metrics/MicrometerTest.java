@@ -106,8 +106,8 @@ class MicrometerTest {
           () -> {
             var registry = MeterRegistration.get(node.kit().system()).registry();
             for (var meter : RaftMeter.values()) {
-              var found = registry.find(meter.meter()).meters();
-              assertThat(found).describedAs(meter.meter()).isNotEmpty();
+              var found = registry.find(meter.meterName()).meters();
+              assertThat(found).describedAs(meter.meterName()).isNotEmpty();
               assertThat(found)
                   .allSatisfy(
                       each ->
@@ -131,8 +131,8 @@ class MicrometerTest {
       RaftMeter.MEMORY.gauge(registry, value);
       RaftMeter.DROPPED.functionCounter(registry, dropped, value);
     }
-    assertThat(registry.get(RaftMeter.MEMORY.meter()).gauge().value()).isEqualTo(2);
-    assertThat(registry.get(RaftMeter.DROPPED.meter()).functionCounter().count()).isEqualTo(2);
+    assertThat(registry.get(RaftMeter.MEMORY.meterName()).gauge().value()).isEqualTo(2);
+    assertThat(registry.get(RaftMeter.DROPPED.meterName()).functionCounter().count()).isEqualTo(2);
   }
 
   @ParameterizedTest

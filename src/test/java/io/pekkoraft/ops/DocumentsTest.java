@@ -72,7 +72,7 @@ class DocumentsTest {
   @Test
   @DisplayName("monitoring.md names every metric of the code and no others")
   void metrics() throws IOException {
-    var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meter).toList();
+    var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meterName).toList();
     assertThat(codeSpans(MONITORING).filter(name -> METER.matcher(name).matches()).distinct())
         .containsExactlyInAnyOrderElementsOf(meters);
     var names = meters.stream().map(name -> name.replace('.', '_')).toList();

@@ -34,7 +34,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * Lets a new peer found or join a group before the peer becomes a follower. A group is founded
  * once, by the founder with the lowest id (the first founder), after every founder has reported an
  * empty disk. A quorum would not be enough: the other founders could hold entries that an earlier
- * group has acknowledged. Only a founder that is being replaced need not report; see {@link
+ * group has acknowledged. Only a founder that is being moved need not report; see {@link
  * #awaitedFounders}.
  *
  * <pre>
@@ -59,7 +59,7 @@ final class GroupFormation {
 
   /**
    * The number of rounds of discovery requests after which the peer logs why it belongs to no
-   * group, and no longer waits for founders that are being replaced.
+   * group, and no longer waits for founders that are being moved.
    */
   private static final int ROUNDS_BEFORE_REPORT = 10;
 
@@ -166,7 +166,7 @@ final class GroupFormation {
   private void admitOthers(PeerIdentity identity) {
     var initialConfiguration = identity.initialConfiguration();
     for (var other : initialConfiguration.peersExcept(setup.id())) {
-      // A founder that is being replaced has no recorded incarnation.
+      // A founder that is being moved has no recorded incarnation.
       Optional.ofNullable(initialConfiguration.incarnations().get(other))
           .map(known -> new GroupDiscovered(setup.id(), known, initialConfiguration))
           .ifPresent(message -> network().send(other, new Envelope(identity.group(), message)));
@@ -203,7 +203,7 @@ final class GroupFormation {
 
   /**
    * The configuration of founders, with the incarnations of those that have reported an empty disk
-   * and are not being replaced; {@link Configuration#NONE} if this peer does not found a group.
+   * and are not being moved; {@link Configuration#NONE} if this peer does not found a group.
    */
   private Configuration discoveredFounders() {
     if (hasIncarnationMismatch()) {

@@ -236,12 +236,19 @@ class DiagnosisTest {
   }
 
   @Test
-  @DisplayName("a peer that lost its journal and a peer that is not a member are reported")
-  void notAMember() {
+  @DisplayName("a peer that has lost its journal reports an incarnation mismatch")
+  void lostJournal() {
     incarnationMismatch = true;
     assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.IncarnationMismatch());
+  }
 
+  @Test
+  @DisplayName(
+      "a peer that is not a member reports that instead of problems with its journal, leader or"
+          + " disk")
+  void notAMember() {
     configuration = Configuration.of(PeerId.setOf("p2", "p3"));
+    incarnationMismatch = true;
     leaderlessFor = Optional.of(ABOVE_TIMEOUT);
     diskWaitingFor = ABOVE_TIMEOUT;
     assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NotAMember());

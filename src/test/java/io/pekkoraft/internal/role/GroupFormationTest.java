@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -123,39 +124,57 @@ class GroupFormationTest {
         .containsExactly(new GroupDiscovered(P1, incarnationOf(P3), initialConfiguration));
   }
 
-  @Test
-  @DisplayName(
-      "a group is founded without a silent founder that is being replaced, if a quorum of the"
-          + " founders has reported an empty disk")
-  void foundsWithoutAReplacedFounder() {
-    var p0 = PeerId.of("p0");
-    var founders = Configuration.of(List.of(p0, P1, P2));
-    var knownFounders =
+  @Nested
+  @DisplayName("if the founder with the lowest id does not found the group")
+  class WithoutFirstFounder {
+    private final PeerId p0 = PeerId.of("p0");
+    private final Configuration founders = Configuration.of(List.of(p0, P1, P2));
+    private final Configuration knownFounders =
         founders.withIncarnations(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2)));
-    var report =
+    private final Envelope reportOfP2 =
         new Envelope(
             GroupId.NONE,
             new DiscoverGroup(P2, incarnationOf(P2), knownFounders, Optional.of(P1_INCARNATION)));
-    var peer = newPeer(founders);
-    peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), report);
-    retriesFor(Duration.ofSeconds(10), peer);
-    peer.receives(report);
-    assertThat(peer.role()).isEqualTo(Role.JOINING);
+    private final PeerUnderTest peer = newPeer(founders);
 
-    peer.markAsMoving(p0);
-    peer.markAsMoving(P2);
-    peer.receives(report);
-    assertThat(peer.role()).as("both others are being replaced").isEqualTo(Role.JOINING);
+    @Test
+    @DisplayName("the next founder keeps waiting while the first one is not being moved")
+    void waitsForFirstFounder() {
+      peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), reportOfP2);
 
-    var secondPeer = newPeer(founders);
-    secondPeer.markAsMoving(p0);
-    secondPeer.receives(report);
-    assertThat(secondPeer.role()).as("the silent founder may still answer").isEqualTo(Role.JOINING);
-    retriesFor(Duration.ofSeconds(10), secondPeer);
-    secondPeer.receives(report);
-    assertThat(secondPeer.role()).isEqualTo(Role.FOLLOWER);
-    assertThat(secondPeer.status().configuration().configuration()).isEqualTo(knownFounders);
-    assertThat(secondPeer.sentTo(P2, GroupDiscovered.class)).hasSize(1);
+      retriesFor(Duration.ofSeconds(10), peer);
+      peer.receives(reportOfP2);
+
+      assertThat(peer.role()).isEqualTo(Role.JOINING);
+    }
+
+    @Test
+    @DisplayName("no group is founded while a quorum of the founders is being moved")
+    void needsQuorumThatStays() {
+      peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), reportOfP2);
+      retriesFor(Duration.ofSeconds(10), peer);
+
+      peer.markAsMoving(p0);
+      peer.markAsMoving(P2);
+      peer.receives(reportOfP2);
+
+      assertThat(peer.role()).isEqualTo(Role.JOINING);
+    }
+
+    @Test
+    @DisplayName("the other founders found the group after a wait, if the first one is being moved")
+    void foundsWithoutMovedFounder() {
+      peer.markAsMoving(p0);
+      peer.receives(reportOfP2);
+      assertThat(peer.role()).as("the first founder may still answer").isEqualTo(Role.JOINING);
+
+      retriesFor(Duration.ofSeconds(10), peer);
+      peer.receives(reportOfP2);
+
+      assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
+      assertThat(peer.status().configuration().configuration()).isEqualTo(knownFounders);
+      assertThat(peer.sentTo(P2, GroupDiscovered.class)).hasSize(1);
+    }
   }
 
   @Test
