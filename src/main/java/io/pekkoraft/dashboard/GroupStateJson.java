@@ -11,6 +11,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.http.RaftJson;
+import io.pekkoraft.internal.runtime.GroupPeers;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -35,12 +36,9 @@ record GroupStateJson(
     MessageSampler.BatchLatencies batchLatencies) {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
-  /** If two peers believe that they lead, the one with the higher term is the leader. */
   private Optional<RaftStatus> leader() {
-    return peerViews.stream()
-        .flatMap(peerView -> peerView.status().stream())
-        .filter(RaftStatus::isLeader)
-        .max(Comparator.comparing(RaftStatus::term));
+    return GroupPeers.leaderAmong(
+        peerViews.stream().flatMap(peerView -> peerView.status().stream()).toList());
   }
 
   ObjectNode json(EntryLabels labels) {

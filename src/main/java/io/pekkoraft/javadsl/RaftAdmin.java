@@ -31,7 +31,6 @@ import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -128,12 +127,7 @@ public final class RaftAdmin {
    * with the highest term is returned.
    */
   public CompletionStage<Optional<RaftStatus>> leader() {
-    return status()
-        .thenApply(
-            statuses ->
-                statuses.values().stream()
-                    .filter(RaftStatus::isLeader)
-                    .max(Comparator.comparing(RaftStatus::term)));
+    return status().thenApply(statuses -> GroupPeers.leaderAmong(statuses.values()));
   }
 
   /**

@@ -13,6 +13,8 @@ import io.pekkoraft.internal.client.PeerTransport;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -137,5 +139,15 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
             system, ref.get(), replyTo -> new Inspect(entries, replyTo), timeout)
         .thenApply(Optional::of)
         .exceptionally(noReply -> Optional.empty());
+  }
+
+  /**
+   * The status of the leader. If several peers claim to lead, the one with the newest term has
+   * deposed the others.
+   */
+  public static Optional<RaftStatus> leaderAmong(Collection<RaftStatus> statuses) {
+    return statuses.stream()
+        .filter(RaftStatus::isLeader)
+        .max(Comparator.comparing(RaftStatus::term));
   }
 }

@@ -3,11 +3,11 @@ package io.pekkoraft.internal.sharding.placement;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.sharding.placement.StartedTypes.StartedType;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,9 +71,7 @@ final class GroupClients {
 
   /** Like {@link #committedConfiguration(String)}, from the statuses of the group's peers. */
   static Optional<VersionedConfiguration> committedConfiguration(Collection<RaftStatus> statuses) {
-    return statuses.stream()
-        .filter(RaftStatus::isLeader)
-        .max(Comparator.comparing(RaftStatus::term))
+    return GroupPeers.leaderAmong(statuses)
         .filter(leader -> leader.commitIndex().isAtLeast(leader.configuration().version()))
         .map(RaftStatus::configuration)
         .filter(versioned -> !versioned.configuration().isJoint());
