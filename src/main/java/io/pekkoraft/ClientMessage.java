@@ -134,7 +134,7 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Prevents the session of an idle client from expiring. The reply is {@link
-   * RaftException.SessionExpired} if it has expired already.
+   * RaftException.SessionExpired} if the session has expired already.
    *
    * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
    *     at least 1. The group may discard the cached replies to all earlier commands
@@ -163,7 +163,7 @@ public sealed interface ClientMessage extends RaftMessage {
    * node. The leader accepts no commands during the transfer, and aborts a transfer that takes
    * longer than an election timeout.
    *
-   * @param to the successor; empty if the leader chooses it
+   * @param to the successor; empty to let the leader choose the successor
    * @param replyTo receives the successor when it has won the election
    */
   record TransferLeadership(Optional<PeerId> to, ActorRef<StatusReply<PeerId>> replyTo)

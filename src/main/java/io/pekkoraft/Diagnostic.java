@@ -21,7 +21,7 @@ public sealed interface Diagnostic {
    */
   String description();
 
-  /** Whether the diagnostic prevents the peer from working correctly. */
+  /** Whether the reported condition blocks the peer's progress or makes its results unreliable. */
   default boolean isObstacle() {
     return true;
   }
@@ -128,7 +128,7 @@ public sealed interface Diagnostic {
 
   /**
    * The group has recorded a different incarnation for this peer, because the peer has lost its
-   * disk or was started with another data directory. It neither votes nor leads.
+   * disk or was started with another data directory. The peer neither votes nor leads.
    */
   record IncarnationMismatch() implements Diagnostic {
     @Override
@@ -305,7 +305,11 @@ public sealed interface Diagnostic {
     }
   }
 
-  /** The leader refuses commands because too many are pending ({@code pekko-raft.proposals}). */
+  /**
+   * The leader refuses commands because it has reached {@code pekko-raft.proposals.max-pending}.
+   *
+   * @param pending the number of commands without a reply
+   */
   record TooManyPending(long pending) implements Diagnostic {
     @Override
     public String description() {
@@ -332,8 +336,7 @@ public sealed interface Diagnostic {
           + differentAt
           + ". Usually the peers run different versions of the state machine, or the state machine"
           + " is not deterministic. Run the same deterministic version on all nodes, then remove"
-          + " the peer"
-          + " with the wrong state from the group and add it again with an empty disk";
+          + " the peer with the wrong state from the group and add it again with an empty disk";
     }
   }
 
@@ -385,6 +388,9 @@ public sealed interface Diagnostic {
 
   /**
    * A follower is more than {@code pekko-raft.monitoring.lag-threshold} entries behind the leader.
+   *
+   * @param entries the number of entries that the follower is behind
+   * @param state how the leader replicates to the follower
    */
   record FollowerLagging(PeerId follower, long entries, FollowerStatus.State state)
       implements Diagnostic {

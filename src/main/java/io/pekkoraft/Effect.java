@@ -4,9 +4,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The outcome of a command: the reply, and the new state if the command changes the state.
+ * The outcome of a command: its result, and the new state if the command changes the state.
  *
  * @param newState empty if the command does not change the state
+ * @param result the result that the caller receives; not null
  */
 public record Effect<Result, State>(Optional<State> newState, Result result) {
   public Effect {
@@ -18,7 +19,7 @@ public record Effect<Result, State>(Optional<State> newState, Result result) {
   public static final class Factory<State> {
     Factory() {}
 
-    /** Replies and does not change the state. */
+    /** Replies with {@code result}, which must not be null, and does not change the state. */
     public <Result> Effect<Result, State> reply(Result result) {
       return new Effect<>(Optional.empty(), result);
     }
@@ -29,7 +30,7 @@ public record Effect<Result, State>(Optional<State> newState, Result result) {
     }
   }
 
-  /** A new state that still needs a reply. */
+  /** An incomplete effect: it has a new state, but no result yet. */
   public static final class Change<State> {
     private final State state;
 
@@ -37,7 +38,7 @@ public record Effect<Result, State>(Optional<State> newState, Result result) {
       this.state = Objects.requireNonNull(state, "state must not be null");
     }
 
-    /** Completes the effect with the reply, which must not be null. */
+    /** Completes the effect: replies with {@code result}, which must not be null. */
     public <Result> Effect<Result, State> thenReply(Result result) {
       return new Effect<>(Optional.of(state), result);
     }

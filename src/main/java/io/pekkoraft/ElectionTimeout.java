@@ -9,10 +9,11 @@ import org.apache.pekko.annotation.InternalApi;
  * The range of the election timeout. Each election timeout is drawn at random from this range, so
  * that peers rarely become candidates at the same time (§5.2).
  *
- * @param min the shortest timeout, inclusive
- * @param max the longest timeout, exclusive
+ * @param min the shortest timeout, inclusive; positive
+ * @param max the longest timeout, exclusive; greater than {@code min}
  * @param maxExtensionFactor the maximum factor by which {@code min} and {@code max} are extended
- *     when a busy machine delays messages or timers; 1 turns the extension off
+ *     when a busy machine delays messages or timers; at least 1. The value 1 turns the extension
+ *     off
  */
 public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
   /** A timeout that is not extended on a busy machine. */
@@ -80,7 +81,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);
     if (required.compareTo(min) <= 0) {
-      return this; // The usual case. It must be fast: it runs for each message from the leader.
+      return this; // Fast path: this method runs for each message from the leader.
     }
     var longest = min.multipliedBy(maxExtensionFactor);
     return atLeast(required.compareTo(longest) < 0 ? required : longest);

@@ -28,7 +28,7 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
   @InternalApi
   public int rank(PeerId peer, Set<PeerId> voters) {
     if (byPeer.isEmpty()) {
-      return 0; // The common case. It must be fast: it runs for each message from the leader.
+      return 0; // Fast path: this method runs for each message from the leader.
     }
     var ownPriority = priorityOf(peer);
     var rank = 0;

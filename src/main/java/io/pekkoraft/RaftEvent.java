@@ -15,8 +15,10 @@ import java.util.SortedSet;
  * needs a default branch.
  */
 public sealed interface RaftEvent {
+  /** The name of the peer's group. */
   String group();
 
+  /** The peer that the event is about. */
   PeerId peer();
 
   /**
@@ -214,8 +216,8 @@ public sealed interface RaftEvent {
    * The peer has ignored messages of another group. Published at most once a minute for each
    * sender.
    *
-   * @param senderGroup the group of the sender
-   * @param ownGroup the group of this peer
+   * @param senderGroup the id of the sender's group
+   * @param ownGroup the id of this peer's group
    */
   record OtherGroupDetected(
       String group, PeerId peer, PeerId from, GroupId senderGroup, GroupId ownGroup)
@@ -266,10 +268,10 @@ public sealed interface RaftEvent {
 
   /**
    * The group has recorded a different incarnation for this peer, because the peer has lost its
-   * disk or was started with another data directory. It neither votes nor leads until it is started
-   * with its former data, or is removed from the group and added again.
+   * disk or was started with another data directory. The peer neither votes nor leads until it is
+   * started with its former data, or is removed from the group and added again.
    *
-   * @param reporter the peer that has reported the other incarnation
+   * @param reporter the peer that has reported the mismatch
    */
   record IncarnationMismatch(String group, PeerId peer, PeerId reporter) implements RaftEvent {
     @Override

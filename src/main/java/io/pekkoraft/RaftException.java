@@ -28,10 +28,13 @@ public abstract sealed class RaftException extends RuntimeException {
   }
 
   /**
-   * No leader served the request. The request had no effect; send it again to {@link #leader()}.
+   * No leader served the request. The request had no effect; send it again to {@link #leader()}, or
+   * try again shortly if no leader is known.
    */
   public static final class NotLeader extends RaftException {
     private static final long serialVersionUID = 1L;
+
+    // Null after Java deserialization. The field is transient because Optional is not Serializable.
     private final transient @Nullable Optional<PeerId> leader;
 
     public NotLeader(Optional<PeerId> leader) {
@@ -121,7 +124,7 @@ public abstract sealed class RaftException extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private final Reason reason;
 
-    /** Why the command was refused. */
+    /** Why the command or read was refused. */
     public enum Reason {
       /**
        * The command, or the events or state that result from it, are too large for {@code

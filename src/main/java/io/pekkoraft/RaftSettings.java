@@ -20,7 +20,8 @@ import org.apache.pekko.annotation.InternalApi;
 /**
  * Settings of a peer and its clients. {@code reference.conf} describes each of them under {@code
  * pekko-raft}. Each {@code with} method returns a copy with one changed value, and throws an {@link
- * IllegalArgumentException} if the value is out of range.
+ * IllegalArgumentException} if the value is out of range. Numbers and durations must be positive,
+ * unless another range is given.
  *
  * @param electionTimeout how long a follower waits for its leader before it becomes a pre-candidate
  * @param heartbeatInterval how often a leader sends heartbeats; at most half of the shortest
@@ -243,7 +244,7 @@ public record RaftSettings(
    * @param maxCommandBytes the maximum size of one serialized command
    * @param maxPending the maximum number of commands without a reply
    * @param maxPendingBytes the maximum total size of the commands without a reply, and of the
-   *     entries that wait for the leader's disk
+   *     entries that wait for the leader's disk; at least {@code maxCommandBytes}
    */
   public record Proposals(int maxCommandBytes, int maxPending, long maxPendingBytes) {
     public Proposals {
@@ -292,7 +293,7 @@ public record RaftSettings(
      * leader for this long, measured by the follower's clock; zero if leases are off.
      */
     @InternalApi
-    public Duration leaseLength(ElectionTimeout timeout) {
+    public Duration leaseDuration(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
     }
 
@@ -344,8 +345,9 @@ public record RaftSettings(
    *
    * @param directory the directory of the snapshot files; each peer uses a subdirectory
    * @param policy when a peer takes a snapshot, and how much of the log it keeps
-   * @param maxLogBytes the maximum size of the log in memory. While the log is larger, a leader
-   *     refuses commands until it has taken a snapshot and discarded entries
+   * @param maxLogBytes the maximum size of the log in memory; at least {@link
+   *     SnapshotPolicy#maxBytes}. While the log is larger, a leader refuses commands until it has
+   *     taken a snapshot and discarded entries
    * @param retryAfter the wait after a failed snapshot; the next attempt starts earlier if {@link
    *     SnapshotPolicy#minEntries} more entries are applied
    * @param transferLimits limits for sending a snapshot to a follower
@@ -515,7 +517,7 @@ public record RaftSettings(
      * @param earlierFailures the number of consecutive failures before this one
      */
     @InternalApi
-    public Duration after(int earlierFailures) {
+    public Duration delayAfterFailure(int earlierFailures) {
       var wait = min;
       for (var i = 0; i < earlierFailures && wait.compareTo(max) < 0; i++) {
         wait = wait.multipliedBy(2);

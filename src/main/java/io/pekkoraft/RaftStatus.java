@@ -70,7 +70,7 @@ public record RaftStatus(
   }
 
   /**
-   * The progress of a follower, as its leader sees it (Figure 2).
+   * The progress of a follower, as its leader sees it (Figure 2 of the Raft paper).
    *
    * @param matchIndex the last index up to which the follower's log is known to be identical to the
    *     leader's

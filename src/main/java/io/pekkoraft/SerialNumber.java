@@ -7,7 +7,8 @@ import org.apache.pekko.annotation.InternalApi;
  * Identifies a command within a session (thesis §6.3). It is written to the log with the command.
  * The session and the sequence number stay the same when the client sends the command again.
  *
- * @param sequence 1, 2, 3, ... within the session; a number is never used for another command
+ * @param sequence the sequence number of the command within the session: 1, 2, 3, ... A number is
+ *     never used for another command
  * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
  *     from 1 to {@code sequence}. The client will not send any earlier command again, because it
  *     has received the reply or has stopped waiting for it
@@ -29,7 +30,7 @@ public record SerialNumber(SessionId session, long sequence, long lowestUnanswer
   /**
    * Checks that {@code sequence} is a valid sequence number.
    *
-   * @throws IllegalArgumentException if it is not from 1 to 2^63 - 2
+   * @throws IllegalArgumentException if {@code sequence} is not from 1 to 2^63 - 2
    */
   @InternalApi
   public static void requireValidSequence(long sequence) {

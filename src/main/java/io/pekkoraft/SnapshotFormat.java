@@ -52,8 +52,8 @@ public interface SnapshotFormat<State> {
   }
 
   /**
-   * Called when {@code frozen}, a result of {@link #freeze}, is no longer needed, whether it was
-   * written or not.
+   * Releases the resources of {@code frozen}, a result of {@link #freeze}. Called when the frozen
+   * state is no longer needed, whether it was written or not. The default does nothing.
    */
   default void release(State frozen) {}
 

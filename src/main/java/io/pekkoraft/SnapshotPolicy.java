@@ -10,14 +10,14 @@ import org.apache.pekko.annotation.InternalApi;
  *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
  *     minEntries}
- * @param maxBytes the number of bytes of applied entries after which a snapshot is taken. The
- *     threshold rises to a quarter of the last snapshot's size if that is larger
+ * @param maxBytes the number of bytes of applied entries after which a snapshot is taken; at least
+ *     1. If a quarter of the last snapshot's size is larger, that quarter is used instead
  * @param minEntries the minimum number of applied entries between two snapshots; at least 1. This
  *     minimum does not apply when the peer has to free memory, because its log or the memory budget
  *     of its node is full
  * @param keepEntries the number of entries before the snapshot that stay in the log, so that
- *     followers that are slightly behind do not need the snapshot. A peer that has to free memory
- *     keeps none of these entries
+ *     followers that are slightly behind do not need the snapshot; at least 0. A peer that has to
+ *     free memory keeps none of these entries
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepEntries) {
   private static final int SNAPSHOT_SIZE_DIVISOR = 4;

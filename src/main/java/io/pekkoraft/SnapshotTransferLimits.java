@@ -5,8 +5,8 @@ import static io.pekkoraft.internal.util.Records.with;
 /**
  * Limits for sending one snapshot to a follower.
  *
- * @param chunkBytes the maximum size of one chunk in bytes; must be smaller than the maximum frame
- *     size of the transport
+ * @param chunkBytes the maximum size of one chunk in bytes; at least 1, and smaller than the
+ *     maximum frame size of the transport
  * @param windowBytes the maximum number of bytes that have been sent and that the follower has not
  *     written yet; at least {@code chunkBytes}
  * @param resendAfterHeartbeats the number of heartbeats without a reply after which the leader asks

@@ -87,7 +87,7 @@ class ApplicationErrorTest {
   @DisplayName(
       "a handler that overflows the stack stops only its own group, until the entry is skipped")
   void stackOverflow() throws Exception {
-    var other = RaftGroup.spawn(kit.system(), "other", PeerId.setOf("p1"), SumMachine::new);
+    var otherGroup = RaftGroup.spawn(kit.system(), "other", PeerId.setOf("p1"), SumMachine::new);
     var peers = PeerId.setOf("p1", "p2", "p3");
     var group = RaftGroup.spawn(kit.system(), "parser", peers, Parser::new);
     assertThat(await(group.propose(new Parse("((")))).isEqualTo(2);
@@ -101,7 +101,7 @@ class ApplicationErrorTest {
             refused ->
                 assertThat(refused.getCause())
                     .isInstanceOfAny(Overloaded.class, RaftException.NotLeader.class));
-    assertThat(await(other.propose(new Add(1)))).isEqualTo(1);
+    assertThat(await(otherGroup.propose(new Add(1)))).isEqualTo(1);
 
     await(group.admin().skipEntry(index, Set.of()));
     assertThat(await(group.read(new GetDepth()))).isEqualTo(2);

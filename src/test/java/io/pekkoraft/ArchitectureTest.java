@@ -222,7 +222,7 @@ class ArchitectureTest {
               resideInAnyPackage("java..", "io.pekkoraft", "io.pekkoraft.internal.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 
-  static final ArchRule ONLY_THE_RUNTIME_CREATES_PEERS =
+  static final ArchRule ONLY_THE_RUNTIME_USES_THE_ROLE_PACKAGE =
       classes()
           .that()
           .resideInAPackage("io.pekkoraft.internal.role")
@@ -240,9 +240,9 @@ class ArchitectureTest {
                   "a role is created",
                   call ->
                       call.getTargetOwner().isAssignableTo("io.pekkoraft.internal.role.Role")
-                          && !callsItsSuperclass(call)));
+                          && !isSuperConstructorCall(call)));
 
-  private static boolean callsItsSuperclass(JavaConstructorCall call) {
+  private static boolean isSuperConstructorCall(JavaConstructorCall call) {
     return call.getOrigin().isConstructor()
         && call.getOriginOwner().getRawSuperclass().stream()
             .anyMatch(parent -> parent.equals(call.getTargetOwner()));
@@ -346,7 +346,7 @@ class ArchitectureTest {
           .resideInAPackage("org.apache.pekko.cluster..")
           .because("the safety of a group must not depend on cluster membership");
 
-  static final ArchRule ONLY_DEMOS_USE_PCOLLECTIONS =
+  static final ArchRule ONLY_THE_DEMO_USES_PCOLLECTIONS =
       noClasses()
           .that()
           .resideOutsideOfPackage("io.pekkoraft.demo")

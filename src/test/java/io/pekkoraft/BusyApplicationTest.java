@@ -26,7 +26,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class BusyApplicationTest {
-  private static final int THREADS = 2;
+  private static final int THREADS_PER_DISPATCHER = 2;
 
   private final CountDownLatch testEnded = new CountDownLatch(1);
   private ActorTestKit kit;
@@ -49,7 +49,7 @@ class BusyApplicationTest {
                       thread-pool-executor.fixed-pool-size = %1$d
                     }
                     """
-                        .formatted(THREADS))
+                        .formatted(THREADS_PER_DISPATCHER))
                 .withFallback(ConfigFactory.load("long-timeouts.conf")));
   }
 
@@ -61,7 +61,7 @@ class BusyApplicationTest {
 
   /** Blocks all threads of a dispatcher until the test ends. */
   private void block(DispatcherSelector dispatcher) {
-    for (var i = 0; i < THREADS; i++) {
+    for (var i = 0; i < THREADS_PER_DISPATCHER; i++) {
       kit.system()
           .dispatchers()
           .lookup(dispatcher)
@@ -77,7 +77,9 @@ class BusyApplicationTest {
   }
 
   @Test
-  @DisplayName("groups work while the application blocks the default dispatchers")
+  @DisplayName(
+      "commands, reads, administration, events and new groups work while the application blocks"
+          + " the default dispatchers")
   void groupsWork() throws Exception {
     var peers = PeerId.setOf("p1", "p2", "p3");
     var group = RaftGroup.spawn(kit.system(), "busy", peers, SumMachine::new);

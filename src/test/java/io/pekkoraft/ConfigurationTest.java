@@ -90,7 +90,13 @@ class ConfigurationTest {
         .isEqualTo(Configuration.of(setOf("a", "c", "d")).withLearners(setOf("b", "e")));
     assertThat(after.isVoter(B)).isFalse();
     assertThat(after.isLearner(B)).isTrue();
-    assertThatThrownBy(after::leaveJoint).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  @DisplayName("only a joint configuration can be left")
+  void leaveNonJoint() {
+    var nonJoint = JOINT.leaveJoint();
+    assertThatThrownBy(nonJoint::leaveJoint).isInstanceOf(IllegalStateException.class);
   }
 
   @Test
@@ -104,6 +110,11 @@ class ConfigurationTest {
     assertThat(JOINT.leaveJoint().mayFollow(JOINT)).isTrue();
     assertThat(otherJoint.mayFollow(JOINT)).isFalse();
     assertThat(Configuration.of(JOINT.voters()).mayFollow(JOINT)).isFalse();
+  }
+
+  @Test
+  @DisplayName("the empty configuration may precede a configuration, but never follows one")
+  void emptyConfigurationComesFirst() {
     assertThat(Configuration.NONE.mayFollow(JOINT)).isFalse();
     assertThat(Configuration.NONE.mayFollow(JOINT.leaveJoint())).isFalse();
     assertThat(Configuration.NONE.mayFollow(Configuration.NONE)).isFalse();
@@ -121,7 +132,7 @@ class ConfigurationTest {
   @Test
   @DisplayName(
       "a group without a voter, with a peer that is both voter and learner, or with more than 64"
-          + " peers is refused")
+          + " peers is rejected")
   void invalidConfigurations() {
     assertThatThrownBy(() -> Configuration.of(List.of()))
         .isInstanceOf(IllegalArgumentException.class)
@@ -136,7 +147,7 @@ class ConfigurationTest {
   }
 
   @Test
-  @DisplayName("the known incarnation of a member does not change")
+  @DisplayName("a configuration records incarnations only for its peers, and never changes them")
   void incarnations() {
     var abc = Configuration.of(setOf("a", "b", "c"));
     var known =

@@ -10,8 +10,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ElectionTimeoutTest {
+  private static final int MAX_EXTENSION_FACTOR = 8;
   private static final ElectionTimeout TIMEOUT =
-      new ElectionTimeout(ofMillis(150), ofMillis(300), 8);
+      new ElectionTimeout(ofMillis(150), ofMillis(300), MAX_EXTENSION_FACTOR);
 
   @Test
   @DisplayName("an election timeout is positive, and its maximum is above its minimum")
@@ -38,7 +39,9 @@ class ElectionTimeoutTest {
   }
 
   @Test
-  @DisplayName("the election timeout is not extended while heartbeats arrive on time")
+  @DisplayName(
+      "the election timeout is not extended if the gap between heartbeats is less than half of its"
+          + " minimum")
   void heartbeatsOnTime() {
     assertThat(TIMEOUT.extendedFor(ofMillis(65))).isEqualTo(TIMEOUT);
   }
@@ -58,10 +61,13 @@ class ElectionTimeoutTest {
   }
 
   @Test
-  @DisplayName("the delay of a staggered election grows with the peer's place in the order")
+  @DisplayName(
+      "the delay of a staggered election grows by a quarter of the minimum timeout for each earlier"
+          + " candidate")
   void staggeredDelay() {
     var timeout = new ElectionTimeout(ofMillis(1000), ofMillis(2000));
     var random = new Random(1);
+    // The first candidate waits for half of the minimum, plus a random time of up to an eighth.
     for (var i = 0; i < 1000; i++) {
       assertThat(timeout.staggeredDelay(0, timeout, random))
           .isBetween(ofMillis(500), ofMillis(625));

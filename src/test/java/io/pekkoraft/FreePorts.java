@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Ports for nodes that run on this machine. A node listens on its Artery port, and on a second port
- * for the library's TCP transport (see {@code pekko-raft.node.tcp.port-offset}). Both are outside
- * of Linux's default range of ephemeral ports.
+ * for the library's TCP transport (see {@code pekko-raft.node.tcp.port-offset}). Both ports are
+ * outside of Linux's default range of ephemeral ports.
  *
  * <p>Tests run in several processes, and a node may bind its port seconds after it was chosen. So
  * each process has a block of ports for itself. A process reserves its block by listening on the

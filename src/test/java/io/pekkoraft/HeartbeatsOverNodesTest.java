@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class HeartbeatsOverNodesTest {
   private static final int GROUPS = 30;
 
-  /** In each interval, the leader of each group sends two heartbeats and gets two replies. */
+  /** In each heartbeat interval, each leader sends two heartbeats and gets two replies. */
   private static final int MESSAGES_PER_INTERVAL = 4 * GROUPS;
 
   private static final List<String> IDS = List.of("p1", "p2", "p3");
@@ -72,8 +72,8 @@ class HeartbeatsOverNodesTest {
     IDS.forEach(id -> MessageListeners.get(nodes.system(id)).add(new HeartbeatCounter()));
   }
 
-  private static long sent(ConnectedNodes nodes, String kind) {
-    return IDS.stream().mapToLong(id -> NodeTraffic.messages(nodes.system(id), kind)).sum();
+  private static long sentMessages(ConnectedNodes nodes, String messageType) {
+    return IDS.stream().mapToLong(id -> NodeTraffic.messages(nodes.system(id), messageType)).sum();
   }
 
   private TreeMap<String, Term> termsOfLeaders() throws Exception {
@@ -95,12 +95,12 @@ class HeartbeatsOverNodesTest {
       spawnGroupsAndCountHeartbeats(nodes);
       var leaders = termsOfLeaders();
       heartbeatsAndReplies.reset();
-      var coalescedBefore = sent(nodes, "CoalescedMessages");
-      var separateBefore = sent(nodes, "PeerDelivery");
+      var coalescedBefore = sentMessages(nodes, "CoalescedMessages");
+      var separateBefore = sentMessages(nodes, "PeerDelivery");
 
       awaitUntil(() -> heartbeatsAndReplies.sum() > 10 * MESSAGES_PER_INTERVAL);
-      var coalesced = sent(nodes, "CoalescedMessages") - coalescedBefore;
-      var separate = sent(nodes, "PeerDelivery") - separateBefore;
+      var coalesced = sentMessages(nodes, "CoalescedMessages") - coalescedBefore;
+      var separate = sentMessages(nodes, "PeerDelivery") - separateBefore;
 
       assertThat(coalesced).isPositive();
       assertThat(coalesced + separate).isLessThan(heartbeatsAndReplies.sum() / 3);
@@ -115,12 +115,12 @@ class HeartbeatsOverNodesTest {
         new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = off", "p1", "p2", "p3")) {
       spawnGroupsAndCountHeartbeats(nodes);
       heartbeatsAndReplies.reset();
-      var before = sent(nodes, "PeerDelivery");
+      var before = sentMessages(nodes, "PeerDelivery");
 
       awaitUntil(() -> heartbeatsAndReplies.sum() > 2 * MESSAGES_PER_INTERVAL);
-      awaitUntil(() -> sent(nodes, "PeerDelivery") - before >= 2 * MESSAGES_PER_INTERVAL);
+      awaitUntil(() -> sentMessages(nodes, "PeerDelivery") - before >= 2 * MESSAGES_PER_INTERVAL);
 
-      assertThat(sent(nodes, "CoalescedMessages")).isZero();
+      assertThat(sentMessages(nodes, "CoalescedMessages")).isZero();
     }
   }
 }

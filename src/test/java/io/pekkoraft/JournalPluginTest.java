@@ -49,7 +49,7 @@ class JournalPluginTest {
    * Checks that a group keeps its state across a restart, after snapshots have compacted most of
    * its journal (§7).
    */
-  private void assertGroupSurvivesRestart(Config journal, Preparation preparation)
+  private void assertGroupSurvivesRestart(Config journalConfig, Preparation preparation)
       throws Exception {
     var config =
         ConfigFactory.parseString(
@@ -58,7 +58,7 @@ class JournalPluginTest {
                 pekko-raft.snapshots.dir = "%s"
                 """
                     .formatted(directory.resolve("snapshots")))
-            .withFallback(journal);
+            .withFallback(journalConfig);
     withGroup(
         config,
         preparation,

@@ -78,17 +78,17 @@ public final class LeadershipSoak {
   }
 
   public static void main(String[] args) throws Exception {
-    if (args[0].startsWith("p")) { // This is a child process.
+    if (args[0].startsWith("p")) { // A child process gets a peer id, such as p1.
       runPeer(PeerId.of(args[0]), Path.of(args[1]));
       return;
     }
     var seconds = Integer.parseInt(args[0]);
     var seed = args.length > 1 ? Long.parseLong(args[1]) : System.nanoTime();
-    var faults = args.length < 3 || Boolean.parseBoolean(args[2]);
+    var injectFaults = args.length < 3 || Boolean.parseBoolean(args[2]);
     var data = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "soak");
     var soak = new LeadershipSoak(data);
     try {
-      soak.run(Duration.ofSeconds(seconds), new Random(seed), faults);
+      soak.run(Duration.ofSeconds(seconds), new Random(seed), injectFaults);
     } finally {
       soak.killAll();
     }
@@ -97,16 +97,17 @@ public final class LeadershipSoak {
 
   // The parent process.
 
-  private void run(Duration duration, Random random, boolean faults) throws Exception {
+  private void run(Duration duration, Random random, boolean injectFaults) throws Exception {
     for (var id : IDS) {
       start(id);
     }
     while (System.nanoTime() - began < duration.toNanos()) {
       TimeUnit.MILLISECONDS.sleep(5_000 + random.nextInt(15_000));
-      if (faults && areAllRunning()) {
-        var target = random.nextBoolean() ? leader() : IDS.get(random.nextInt(IDS.size()));
+      if (injectFaults && areAllRunning()) {
+        var target =
+            random.nextBoolean() ? leaderOrFirstPeer() : IDS.get(random.nextInt(IDS.size()));
         if (random.nextBoolean()) {
-          kill(target, 100 + random.nextInt(5_000));
+          killAndRestart(target, 100 + random.nextInt(5_000));
         } else {
           pause(target, 50 + random.nextInt(3_000));
         }
@@ -114,7 +115,7 @@ public final class LeadershipSoak {
     }
   }
 
-  private synchronized String leader() {
+  private synchronized String leaderOrFirstPeer() {
     return leader.isEmpty() ? IDS.get(0) : leader;
   }
 
@@ -141,11 +142,11 @@ public final class LeadershipSoak {
     reader.start();
   }
 
-  private void kill(String id, int millis) throws Exception {
-    print("%s is killed, and restarts after %d ms", id, millis);
+  private void killAndRestart(String id, int downtimeMillis) throws Exception {
+    print("%s is killed, and restarts after %d ms", id, downtimeMillis);
     faultBegan(id);
     processes.get(id).destroyForcibly().waitFor();
-    TimeUnit.MILLISECONDS.sleep(millis);
+    TimeUnit.MILLISECONDS.sleep(downtimeMillis);
     start(id);
   }
 

@@ -51,7 +51,7 @@ class MajorityTest {
   }
 
   @Test
-  @DisplayName("peers outside of the group do not count")
+  @DisplayName("peers outside of the group do not count towards a majority")
   void nonMembers() {
     assertThat(Majority.agrees(peers(3), PeerId.setOf("p1", "x", "y"))).isFalse();
     assertThat(Majority.agrees(peers(3), PeerId.setOf("p1", "p2", "x"))).isTrue();

@@ -27,8 +27,8 @@ class MembershipChangeTest {
   @Test
   @DisplayName("a change names the version of the configuration on which it is based")
   void carriesVersion() {
-    var members = new VersionedConfiguration(LogIndex.of(7), VOTERS_ABC_LEARNER_D);
-    assertThat(members.change().add("d").add("e").remove("a").addLearner("b").addLearner("f"))
+    var versioned = new VersionedConfiguration(LogIndex.of(7), VOTERS_ABC_LEARNER_D);
+    assertThat(versioned.change().add("d").add("e").remove("a").addLearner("b").addLearner("f"))
         .isEqualTo(
             new MembershipChange(setOf("d", "e"), setOf("a"), setOf("b", "f"), LogIndex.of(7)));
   }

@@ -171,7 +171,7 @@ class PeerFailureTest {
   private static final int FAILURES = 12;
 
   /** Fails the first {@link #FAILURES} operations. */
-  private static final class Outage implements ProcessingPolicy<JournalOperation> {
+  private static final class FailingJournalPolicy implements ProcessingPolicy<JournalOperation> {
     private final AtomicInteger remainingFailures = new AtomicInteger(FAILURES);
 
     @Override
@@ -192,7 +192,7 @@ class PeerFailureTest {
     var group =
         RaftGroup.spawn(kit.system(), "outage", PeerId.setOf("p1"), SumMachine::new, settings);
     assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
-    journal.withPolicy(new Outage());
+    journal.withPolicy(new FailingJournalPolicy());
     try {
       assertThatThrownBy(() -> await(group.propose(new Add(3))))
           .hasCauseInstanceOf(RaftException.OutcomeUnknown.class);
@@ -233,7 +233,7 @@ class PeerFailureTest {
 
   @Test
   @DisplayName("a peer that already runs in the actor system does not start a second time")
-  void sameNameTwice() {
+  void samePeerTwice() {
     spawnLeader("twice", SumMachine::new);
     var probe = kit.<StatusReply<Long>>createTestProbe();
     LoggingTestKit.error("already running")
@@ -267,7 +267,7 @@ class PeerFailureTest {
   }
 
   @Test
-  @DisplayName("a replay filter that may drop events is refused, and the error names the setting")
+  @DisplayName("a replay filter that may drop events is rejected, and the error names the setting")
   void replayFilter() {
     var kitWithDefaultFilter =
         ActorTestKit.create(

@@ -62,9 +62,10 @@ class RaftGroupOverNodesTest {
     return spawn(PeerId.of(id), nodes.addresses());
   }
 
-  private RaftGroup spawn(PeerId self, Map<PeerId, Address> all) {
+  private RaftGroup spawn(PeerId self, Map<PeerId, Address> addresses) {
     var system = nodes.system(self.value());
-    return RaftGroup.spawn(system, "sum", self, all, SumMachine::new, RaftSettings.create(system));
+    return RaftGroup.spawn(
+        system, "sum", self, addresses, SumMachine::new, RaftSettings.create(system));
   }
 
   @Test
@@ -98,11 +99,21 @@ class RaftGroupOverNodesTest {
           .hasSize(3)
           .allSatisfy((id, explanation) -> assertThat(explanation.role()).isPresent());
       assertThat(await(group.admin().members()).configuration().peers()).hasSize(3);
-      assertThatThrownBy(() -> await(group.read(new Unhandled())))
-          .hasCauseInstanceOf(RaftException.CommandFailed.class);
     }
     for (var id : List.of("p1", "p2", "p3")) {
       assertThat(RaftNode.get(nodes.system(id)).counters().unknownSenders()).isZero();
+    }
+  }
+
+  @Test
+  @DisplayName("an exception keeps its type when it is sent to another node")
+  void exceptionType() throws Exception {
+    var groups = startGroup("");
+    await(groups.get(0).propose(new Add(1)));
+
+    for (var group : groups) {
+      assertThatThrownBy(() -> await(group.read(new Unhandled())))
+          .hasCauseInstanceOf(RaftException.CommandFailed.class);
     }
   }
 
@@ -162,14 +173,14 @@ class RaftGroupOverNodesTest {
     assertThat(await(groups.get(2).propose(new Add(1)))).isEqualTo(3);
 
     nodes.start(P1, (int) port);
-    // Its journal was in memory, so the peer has another incarnation and neither votes nor leads.
+    // The journal was in memory, so p1 has another incarnation and neither votes nor leads.
     var restarted = spawn("p1");
     assertThat(await(restarted.propose(new Add(1)))).isEqualTo(4);
     assertThat(await(restarted.read(new Get()))).isEqualTo(4);
   }
 
   @Test
-  @DisplayName("a node that the others do not list can join, if they accept newcomers")
+  @DisplayName("a node with an unknown address can join, if the other nodes accept newcomers")
   void joins() throws Exception {
     var group = startGroup("pekko-raft.node.accept-newcomers = on").get(0);
     await(group.propose(new Add(1)));
@@ -216,7 +227,7 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
-  @DisplayName("a node without a peer can use the group, if the others accept newcomers")
+  @DisplayName("a node without a peer can use the group, if the other nodes accept newcomers")
   void withoutPeer() throws Exception {
     startGroup("pekko-raft.node.accept-newcomers = on");
     var peers = nodes.addresses();
@@ -232,22 +243,25 @@ class RaftGroupOverNodesTest {
       "a quiescent group of several nodes elects a new leader when its leader's node stops")
   void quiescent() throws Exception {
     var groups = startGroup("pekko-raft.quiescence.after = 300ms");
-    var firstGroup = groups.get(0);
-    await(firstGroup.propose(new Add(1)));
+    var groupOnP1 = groups.get(0);
+    await(groupOnP1.propose(new Add(1)));
     awaitUntil(
         () ->
-            await(firstGroup.admin().status()).values().stream()
+            await(groupOnP1.admin().status()).values().stream()
                     .filter(RaftStatus::quiescent)
                     .count()
                 == 3);
 
-    var leader = await(firstGroup.admin().leader()).orElseThrow().id();
-    var other = groups.get(leader.value().equals("p3") ? 1 : 2);
+    var leader = await(groupOnP1.admin().leader()).orElseThrow().id();
+    var groupOnFollower = groups.get(leader.value().equals("p3") ? 1 : 2);
 
     nodes.stop(leader.value());
     awaitUntil(
-        () -> await(other.admin().leader()).filter(now -> !now.id().equals(leader)).isPresent());
-    assertThat(await(other.propose(new Add(1)))).isEqualTo(2);
+        () ->
+            await(groupOnFollower.admin().leader())
+                .filter(now -> !now.id().equals(leader))
+                .isPresent());
+    assertThat(await(groupOnFollower.propose(new Add(1)))).isEqualTo(2);
   }
 
   @Test
@@ -293,8 +307,8 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
-  @DisplayName("invalid arguments are refused at once")
-  void invalidArguments() {
+  @DisplayName("spawn and join reject a missing or wrong address of the local peer")
+  void invalidAddresses() {
     startNodes("");
     var wrongAddresses = new LinkedHashMap<>(nodes.addresses());
     wrongAddresses.put(P1, nodes.address("p2"));
@@ -316,6 +330,13 @@ class RaftGroupOverNodesTest {
                     RaftSettings.create(system)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("nodes must contain self (p4), but contains only [p1, p2, p3].");
+  }
+
+  @Test
+  @DisplayName("spawn rejects a maximum command size above the maximum frame size of 16 MiB")
+  void commandLargerThanFrame() {
+    startNodes("");
+    var system = nodes.system("p1");
     var oversizedCommands = TestSettings.of(system, "proposals.max-command-size = 17 MiB");
     assertThatThrownBy(
             () ->

@@ -13,6 +13,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class RaftMetricsTest {
+  private static final int REQUESTS = 10;
+  private static final int QUORUM_SIZE = 2;
+
   private static ActorTestKit kitWithMetrics(String factoryClass) {
     return ActorTestKit.create(
         ConfigFactory.parseString("pekko-raft.monitoring.metrics = \"" + factoryClass + "\"")
@@ -28,19 +31,19 @@ class RaftMetricsTest {
     try {
       var group =
           RaftGroup.spawn(kit.system(), "counted", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-      for (var i = 0; i < 10; i++) {
+      for (var i = 0; i < REQUESTS; i++) {
         await(group.propose(new Add(1)));
         await(group.read(new Get()));
       }
       await(group.stop());
 
       var counters = CountingMetrics.countersOf("counted");
-      assertThat(counters.proposed.sum()).isEqualTo(10);
-      assertThat(counters.read.sum()).isEqualTo(10);
+      assertThat(counters.proposed.sum()).isEqualTo(REQUESTS);
+      assertThat(counters.read.sum()).isEqualTo(REQUESTS);
       assertThat(counters.elected.sum()).isPositive();
-      assertThat(counters.applied.sum()).isGreaterThanOrEqualTo(10);
-      assertThat(counters.appended.sum()).isGreaterThanOrEqualTo(20);
-      assertThat(counters.written.sum()).isGreaterThanOrEqualTo(10);
+      assertThat(counters.applied.sum()).isGreaterThanOrEqualTo(REQUESTS);
+      assertThat(counters.appended.sum()).isGreaterThanOrEqualTo(QUORUM_SIZE * REQUESTS);
+      assertThat(counters.written.sum()).isGreaterThanOrEqualTo(REQUESTS);
       assertThat(counters.totalNanos.sum()).isPositive();
     } finally {
       kit.shutdownTestKit();

@@ -49,14 +49,14 @@ class RaftSettingsTest {
     for (var component : settings.getClass().getRecordComponents()) {
       var before = component.getAccessor().invoke(settings);
       var after = otherValue(before);
-      var changed = with(settings, component, after);
+      var changed = withValue(settings, component, after);
       assertThat(component.getAccessor().invoke(changed)).isEqualTo(after).isNotEqualTo(before);
-      assertThat(with(changed, component, before)).isEqualTo(settings);
+      assertThat(withValue(changed, component, before)).isEqualTo(settings);
     }
   }
 
   /** Calls the {@code with} method that belongs to {@code component}. */
-  private static Record with(Record settings, RecordComponent component, Object value)
+  private static Record withValue(Record settings, RecordComponent component, Object value)
       throws ReflectiveOperationException {
     var name = component.getName();
     var method = "with" + Character.toUpperCase(name.charAt(0)) + name.substring(1);
@@ -86,11 +86,11 @@ class RaftSettingsTest {
       return new LeaderPriorities(new TreeMap<>(Map.of(PeerId.of("p1"), 1)));
     }
     var first = value.getClass().getRecordComponents()[0];
-    return with((Record) value, first, otherValue(first.getAccessor().invoke(value)));
+    return withValue((Record) value, first, otherValue(first.getAccessor().invoke(value)));
   }
 
   @ParameterizedTest
-  @DisplayName("a value out of range is refused")
+  @DisplayName("a value out of range is rejected")
   @ValueSource(
       strings = {
         "heartbeat-interval = 100ms",
@@ -117,7 +117,7 @@ class RaftSettingsTest {
 
   @Test
   @DisplayName("the error for a value out of range names the setting and its value")
-  void namesTheValue() {
+  void errorNamesSettingAndValue() {
     assertThatThrownBy(() -> SETTINGS.withHeartbeatInterval(Duration.ofSeconds(1)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("pekko-raft.heartbeat-interval = 1000ms: ");

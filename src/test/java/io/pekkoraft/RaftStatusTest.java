@@ -22,7 +22,7 @@ class RaftStatusTest {
             Map.of(
                 P2,
                 new FollowerStatus(LogIndex.of(1), LogIndex.of(2), FollowerStatus.State.PROBE)));
-    var members = VersionedConfiguration.initial(Configuration.of(PeerId.setOf("p1", "p2")));
+    var configuration = VersionedConfiguration.initial(Configuration.of(PeerId.setOf("p1", "p2")));
     assertThat(
             RaftStatus.recovering(P1, "group")
                 .withRole(RaftStatus.Role.LEADER)
@@ -34,7 +34,7 @@ class RaftStatusTest {
                 .withFirstIndex(LogIndex.of(4))
                 .withLastIndex(LogIndex.of(5))
                 .withFollowers(followers)
-                .withConfiguration(members)
+                .withConfiguration(configuration)
                 .withIncarnationMismatch(true)
                 .withQuiescent(false)
                 .withCatchUpTarget(LogIndex.of(6))
@@ -53,7 +53,7 @@ class RaftStatusTest {
                 LogIndex.of(4),
                 LogIndex.of(5),
                 followers,
-                members,
+                configuration,
                 true,
                 false,
                 LogIndex.of(6),

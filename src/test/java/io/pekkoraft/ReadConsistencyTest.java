@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReadConsistencyTest {
   @Test
   @DisplayName("the maximum staleness of a stale read is from 0 to 36500 days")
-  void stale() {
+  void maxStalenessRange() {
     assertThatThrownBy(() -> ReadConsistency.stale(Duration.ofMillis(-1)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageEndingWith("but was -1ms.");
@@ -19,6 +19,7 @@ class ReadConsistencyTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("longer than 36500 days, but was PT2562047788015215H30M7S.");
     var longest = (Stale) ReadConsistency.stale(Duration.ofDays(36_500));
+    // The limit ensures that the staleness in nanoseconds fits into a long.
     assertThat(longest.maxStaleness().toNanos()).isPositive();
   }
 }

@@ -65,12 +65,12 @@ final class RealTimeCluster {
 
   private final class RecordingStateMachine extends StateMachine<Integer> {
     private final PeerId peer;
-    private final List<String> log = new CopyOnWriteArrayList<>();
+    private final List<String> commands = new CopyOnWriteArrayList<>();
     private long lastApplied;
 
     private RecordingStateMachine(PeerId peer) {
       this.peer = peer;
-      applied.put(peer, log);
+      applied.put(peer, commands);
     }
 
     @Override
@@ -98,7 +98,7 @@ final class RealTimeCluster {
           violations.add(peer + " applied index " + index + " after index " + lastApplied);
         }
         lastApplied = index;
-        log.add(name);
+        commands.add(name);
         return Effect().persist(count + 1).thenReply(count + 1);
       };
     }

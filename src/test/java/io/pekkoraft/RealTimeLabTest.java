@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Some tests of the Raft lab of MIT 6.824, run with real timers instead of the simulator. Each test
- * name begins with the part of the lab (2A to 2C) and the name of the original test.
+ * Some tests of the Raft lab of MIT 6.824, run with real timers instead of the simulator. Each
+ * display name begins with the part of the lab (2A to 2C) and the name of the original test.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RealTimeLabTest {
@@ -82,7 +82,7 @@ class RealTimeLabTest {
     var firstLeader = cluster.awaitLeader();
     cluster.isolate(firstLeader);
 
-    var lost = cluster.propose(firstLeader, "lost-1");
+    var lostReply = cluster.propose(firstLeader, "lost-1");
     cluster.propose(firstLeader, "lost-2");
     var secondLeader = cluster.awaitLeader();
     cluster.replicate("b", 2);
@@ -95,7 +95,8 @@ class RealTimeLabTest {
     cluster.awaitAgreement();
 
     assertThat(cluster.applied(firstLeader)).containsExactly("a", "b", "c", "d");
-    assertThat(lost.receiveMessage().getError()).isInstanceOf(RaftException.OutcomeUnknown.class);
+    assertThat(lostReply.receiveMessage().getError())
+        .isInstanceOf(RaftException.OutcomeUnknown.class);
   }
 
   @Test

@@ -51,7 +51,7 @@ class SharedBudgetTest {
     }
   }
 
-  private ActorTestKit start() {
+  private ActorTestKit startNode() {
     return ActorTestKit.create(
         "budget",
         ConfigFactory.parseString(
@@ -76,13 +76,13 @@ class SharedBudgetTest {
 
   @Test
   @DisplayName(
-      "the memory use of groups stays below twice their shared budget while they write more than"
-          + " three times the budget, and after a restart")
+      "groups that write more than three times their shared memory budget use less than twice the"
+          + " budget, before and after a restart")
   void memoryStaysBounded() throws Exception {
     var bytesPerGroup = (long) ROUNDS * IN_FLIGHT * LARGE_TEXT.length();
     assertThat(GROUPS * bytesPerGroup).isGreaterThan(3 * BUDGET_BYTES);
 
-    var kit = start();
+    var kit = startNode();
     try {
       var budget = MemoryBudget.get(kit.system());
       var clients = startGroups(kit);
@@ -105,7 +105,7 @@ class SharedBudgetTest {
       kit.shutdownTestKit();
     }
 
-    var restarted = start();
+    var restarted = startNode();
     try {
       for (var client : startGroups(restarted)) {
         assertThat(await(client.propose(new AddLength("x")))).isEqualTo(bytesPerGroup + 1);

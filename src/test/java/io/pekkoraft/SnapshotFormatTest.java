@@ -35,11 +35,14 @@ class SnapshotFormatTest {
   @Test
   @DisplayName("invalid bytes cause an IOException")
   void malformed() {
+    // An unregistered serializer id (4 bytes), the length of the manifest (2 bytes), the manifest.
     var unknownSerializer = new byte[] {0, 9, 9, 9, 0, 1, 'm'};
     assertThatThrownBy(() -> format.read(new ByteArrayInputStream(unknownSerializer)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("can't be read");
-    assertThatThrownBy(() -> format.read(new ByteArrayInputStream(new byte[3])))
+
+    var truncatedSerializerId = new byte[3];
+    assertThatThrownBy(() -> format.read(new ByteArrayInputStream(truncatedSerializerId)))
         .isInstanceOf(IOException.class);
   }
 }

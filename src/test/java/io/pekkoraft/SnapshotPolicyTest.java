@@ -26,6 +26,8 @@ class SnapshotPolicyTest {
   @DisplayName(
       "§7 applied entries, the last snapshot's size and the need to free memory decide when the"
           + " next snapshot is due")
+  // A snapshot is due by size when the applied bytes reach both maxBytes and a quarter of the size
+  // of the last snapshot.
   @CsvSource({
     "999,  4095, 0,     false, false",
     "1000, 0,    0,     false, true",
@@ -52,18 +54,18 @@ class SnapshotPolicyTest {
     "100, '80',    50",
     "100, '30 80', 30",
   })
-  void retainedEntries(long snapshot, String transfers, long through) {
+  void retainedEntries(long snapshotIndex, String transfers, long lastDiscardable) {
     var indexes =
         Arrays.stream(transfers.split(" "))
             .filter(text -> !text.isEmpty())
             .map(text -> LogIndex.of(Long.parseLong(text)))
             .toList();
-    assertThat(POLICY.lastDiscardable(LogIndex.of(snapshot), indexes))
-        .isEqualTo(LogIndex.of(through));
+    assertThat(POLICY.lastDiscardable(LogIndex.of(snapshotIndex), indexes))
+        .isEqualTo(LogIndex.of(lastDiscardable));
   }
 
   @Test
-  @DisplayName("contradictory limits are refused")
+  @DisplayName("a max-entries below min-entries is rejected, and the error names both settings")
   void contradictoryLimits() {
     assertThatThrownBy(() -> POLICY.withMaxEntries(5))
         .isInstanceOf(IllegalArgumentException.class)

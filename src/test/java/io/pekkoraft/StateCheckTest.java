@@ -64,15 +64,15 @@ class StateCheckTest {
 
   @Test
   @DisplayName(
-      "if one peer has an older handler, the state divergence is reported by events and by"
-          + " explain()")
+      "if one peer has an older handler, the leader reports the state divergence in an event and"
+          + " in explain(), and the next leader reports it again")
   void twoVersions() throws Exception {
     var events = kit.<RaftEvent.StateDiverged>createTestProbe();
     kit.system()
         .eventStream()
         .tell(new EventStream.Subscribe<>(RaftEvent.StateDiverged.class, events.getRef()));
     // The first state machine is created only to check the snapshot format, and the next three
-    // belong to the peers. The last of them is the old version.
+    // belong to the peers. The last peer gets the old version of the handler.
     var created = new AtomicInteger();
     var group =
         RaftGroup.spawn(

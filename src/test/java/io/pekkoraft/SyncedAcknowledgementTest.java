@@ -23,21 +23,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that a group syncs the disk before it acknowledges a command, using Linux's count of disk
- * flushes.
+ * syncs.
  */
 class SyncedAcknowledgementTest {
   private static final Path DISK_STATS = Path.of("/proc/diskstats");
 
-  /** The column with the number of completed flushes of a disk's cache. */
-  private static final int FLUSHES_COLUMN = 18;
+  /** The column with the number of completed syncs of a disk, which Linux calls flushes. */
+  private static final int SYNC_COUNT_COLUMN = 18;
 
   private static final int COMMANDS = 100;
 
   private static long syncCount() throws IOException {
     return Files.readAllLines(DISK_STATS).stream()
         .map(line -> line.trim().split("\\s+"))
-        .filter(fields -> fields.length > FLUSHES_COLUMN)
-        .mapToLong(fields -> Long.parseLong(fields[FLUSHES_COLUMN]))
+        .filter(fields -> fields.length > SYNC_COUNT_COLUMN)
+        .mapToLong(fields -> Long.parseLong(fields[SYNC_COUNT_COLUMN]))
         .sum();
   }
 

@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ValueTypesTest {
-  @ParameterizedTest(name = "{0}@{1} against {2}@{3}: {4}")
+  @ParameterizedTest(
+      name = "index {0}, term {1} is at least as up to date as index {2}, term {3}: {4}")
   @DisplayName("§5.4.1 log positions are compared by term, and then by index")
   @CsvSource({
     "5, 2,  5, 2, true",
@@ -21,16 +22,16 @@ class ValueTypesTest {
     "0, 0,  0, 0, true",
     "0, 0,  1, 1, false",
   })
-  void upToDate(long index, long term, long otherIndex, long otherTerm, boolean atLeast) {
+  void upToDate(long index, long term, long otherIndex, long otherTerm, boolean isUpToDate) {
     var own = new LogPosition(Term.of(term), LogIndex.of(index));
     var other = new LogPosition(Term.of(otherTerm), LogIndex.of(otherIndex));
-    assertThat(own.isAtLeastAsUpToDateAs(other)).isEqualTo(atLeast);
+    assertThat(own.isAtLeastAsUpToDateAs(other)).isEqualTo(isUpToDate);
   }
 
   @ParameterizedTest
   @DisplayName("the error for an invalid peer id names the allowed characters")
   @ValueSource(strings = {"", "a b", "a/b", "ü", "$a", "x\n", ".", ".."})
-  void illegalPeerIds(String value) {
+  void invalidPeerIds(String value) {
     assertThatThrownBy(() -> PeerId.of(value))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("1 to 64 ASCII letters");

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 /** Disables logging for tests whose simulated faults would log many errors. */
 public final class WithoutLogging implements BeforeEachCallback, AfterEachCallback {
   private final Logger root = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-  private final Level before = root.getLevel();
+  private final Level originalLevel = root.getLevel();
 
   @Override
   public void beforeEach(ExtensionContext context) {
@@ -19,6 +19,6 @@ public final class WithoutLogging implements BeforeEachCallback, AfterEachCallba
 
   @Override
   public void afterEach(ExtensionContext context) {
-    root.setLevel(before);
+    root.setLevel(originalLevel);
   }
 }

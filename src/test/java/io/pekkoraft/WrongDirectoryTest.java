@@ -20,9 +20,11 @@ class WrongDirectoryTest {
 
   @TempDir private Path directory;
 
-  private static RaftGroup spawn(ConnectedNodes nodes, PeerId self, Map<PeerId, Address> all) {
+  private static RaftGroup spawn(
+      ConnectedNodes nodes, PeerId self, Map<PeerId, Address> addresses) {
     var system = nodes.system(self.value());
-    return RaftGroup.spawn(system, "sum", self, all, SumMachine::new, RaftSettings.create(system));
+    return RaftGroup.spawn(
+        system, "sum", self, addresses, SumMachine::new, RaftSettings.create(system));
   }
 
   @Test

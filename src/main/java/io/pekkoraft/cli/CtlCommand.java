@@ -96,7 +96,7 @@ final class CtlCommand implements Runnable {
       paramLabel = "PEM",
       scope = ScopeType.INHERIT,
       description = "CA certificate that signed the nodes' certificates.")
-  private Path authority;
+  private Path caCertificate;
 
   @Option(
       names = "--cert",
@@ -115,7 +115,7 @@ final class CtlCommand implements Runnable {
   @Option(names = "--json", scope = ScopeType.INHERIT, description = "Prints JSON.")
   private boolean json;
 
-  /** A command that is sent to a node. */
+  /** A subcommand of {@code ctl}, which sends requests to a node. */
   abstract static class Subcommand implements Callable<Integer> {
     @ParentCommand CtlCommand ctl;
   }
@@ -135,7 +135,7 @@ final class CtlCommand implements Runnable {
   }
 
   /** Prints bytes unchanged. On a terminal, prints them as text with control characters escaped. */
-  void write(byte[] content) {
+  void printBytes(byte[] content) {
     if (StandardOutput.isTerminal()) {
       out().println(PrintableText.lines(new String(content, StandardCharsets.UTF_8)));
     } else {
@@ -147,7 +147,7 @@ final class CtlCommand implements Runnable {
     return json;
   }
 
-  void print(JsonNode result) {
+  void printJson(JsonNode result) {
     out().println(result.toPrettyString());
   }
 
@@ -159,7 +159,7 @@ final class CtlCommand implements Runnable {
    */
   int show(JsonNode result, Runnable printText) {
     if (json) {
-      print(result);
+      printJson(result);
     } else {
       printText.run();
     }
@@ -193,8 +193,8 @@ final class CtlCommand implements Runnable {
   Endpoints endpoints(Duration defaultTimeout) {
     var requestTimeout = timeoutSeconds == null ? defaultTimeout : validTimeout(timeoutSeconds);
     var client = HttpClient.newBuilder().connectTimeout(min(requestTimeout, MAX_CONNECT_TIMEOUT));
-    if (Stream.of(authority, certificate, privateKey).anyMatch(file -> file != null)) {
-      client.sslContext(tls());
+    if (Stream.of(caCertificate, certificate, privateKey).anyMatch(file -> file != null)) {
+      client.sslContext(sslContext());
     }
     return new Endpoints(
         client.build(),
@@ -203,11 +203,11 @@ final class CtlCommand implements Runnable {
         Optional.ofNullable(token).filter(secret -> !secret.isBlank()));
   }
 
-  private SSLContext tls() {
-    if (Stream.of(authority, certificate, privateKey).anyMatch(file -> file == null)) {
+  private SSLContext sslContext() {
+    if (Stream.of(caCertificate, certificate, privateKey).anyMatch(file -> file == null)) {
       throw usageError("--cacert, --cert and --key must be given together.");
     }
-    return new TlsFiles(certificate, privateKey, authority).context();
+    return new TlsFiles(certificate, privateKey, caCertificate).context();
   }
 
   private static Duration min(Duration one, Duration other) {
@@ -221,13 +221,13 @@ final class CtlCommand implements Runnable {
     return Duration.ofSeconds(seconds);
   }
 
-  /** An empty environment variable counts as unset. */
+  /** The URIs of the endpoints. An empty {@code PEKKO_RAFT_ENDPOINTS} counts as unset. */
   private List<URI> uris() {
-    var uris = endpoints.stream().filter(text -> !text.isBlank()).map(this::uri).toList();
+    var uris = endpoints.stream().filter(text -> !text.isBlank()).map(this::parseEndpoint).toList();
     return uris.isEmpty() ? List.of(URI.create(DEFAULT_ENDPOINT)) : uris;
   }
 
-  private URI uri(String text) {
+  private URI parseEndpoint(String text) {
     try {
       var uri = URI.create(text.strip());
       if (List.of("http", "https").contains(String.valueOf(uri.getScheme()))

@@ -25,7 +25,7 @@ final class DataVerifier {
   private final List<String> damages = new ArrayList<>();
   private final List<Peer> peers = new ArrayList<>();
   private final List<Path> unusedFiles = new ArrayList<>();
-  private int otherActors;
+  private int otherActorCount;
 
   /**
    * The data of one peer.
@@ -44,6 +44,8 @@ final class DataVerifier {
       List<String> damages) {}
 
   /**
+   * The result of verifying a data directory.
+   *
    * @param damages descriptions of damage that belongs to no peer
    * @param otherActors the number of persistence ids that belong to no peer
    * @param unusedFiles incomplete or superseded snapshots
@@ -84,7 +86,7 @@ final class DataVerifier {
   }
 
   private Report report() {
-    return new Report(peers, damages, otherActors, unusedFiles);
+    return new Report(peers, damages, otherActorCount, unusedFiles);
   }
 
   private void read(ReadOnlyJournal journal) throws IOException {
@@ -94,7 +96,7 @@ final class DataVerifier {
       if (name.isPresent()) {
         peers.add(verifyPeer(journal, id, name.get()));
       } else {
-        otherActors++;
+        otherActorCount++;
         var collector = new EventCollector();
         journal.read(id, collector);
         collector.damages.forEach(damage -> damages.add("[" + id + "] " + damage));
@@ -131,9 +133,13 @@ final class DataVerifier {
     } catch (SnapshotException e) {
       collector.damage(e.getMessage());
     }
-    progress.completed(length, "snapshot of " + name);
+    progress.addToCompleted(length, "snapshot of " + name);
   }
 
+  /**
+   * Whether a snapshot file was left unfinished, or is superseded by the current snapshot. A partly
+   * received snapshot that is newer than the current one does not count as unused.
+   */
   private static boolean isUnused(Item item, Optional<SnapshotId> currentSnapshot) {
     return switch (item.kind()) {
       case WRITING -> true;
@@ -151,7 +157,7 @@ final class DataVerifier {
   }
 
   /** The value of {@code --snapshots}, or the default directory if that value is null. */
-  static Path snapshotsIn(Path directory, Path snapshotsOption) {
+  static Path snapshotsDirectory(Path directory, Path snapshotsOption) {
     return snapshotsOption == null ? directory.resolve("snapshots") : snapshotsOption;
   }
 

@@ -65,7 +65,7 @@ final class DumpCommand implements Callable<Integer> {
       names = "--commands",
       description =
           "Also prints the content of CBOR commands as JSON. Commands may hold confidential data.")
-  private boolean commands;
+  private boolean printsCommands;
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
@@ -115,7 +115,7 @@ final class DumpCommand implements Callable<Integer> {
     @Override
     public void damage(String reason) {
       isDamaged = true;
-      print("damage", "DAMAGED: " + reason, object().put("reason", reason));
+      print("damage", "DAMAGED: " + reason, jsonObject().put("reason", reason));
     }
 
     private void print(StoreEvent event) {
@@ -126,16 +126,16 @@ final class DumpCommand implements Callable<Integer> {
         print(
             "created",
             "is created as incarnation " + created.incarnation(),
-            object().put("incarnation", created.incarnation().toString()));
+            jsonObject().put("incarnation", created.incarnation().toString()));
       } else if (event instanceof StoreEvent.IncarnationMismatch incarnationMismatch) {
         var id = incarnationMismatch.reportingGroup().toString();
         print(
             "incarnation-mismatch",
             "incarnation mismatch: group " + id + " knows this peer under another incarnation",
-            object().put("id", id));
+            jsonObject().put("id", id));
       } else if (event instanceof StoreEvent.GroupJoined joined) {
         var id = joined.group().toString();
-        print("group", "belongs to group " + id, object().put("id", id));
+        print("group", "belongs to group " + id, jsonObject().put("id", id));
       } else if (event instanceof StoreEvent.GroupForced forced) {
         var id = forced.identity().group().toString();
         print(
@@ -144,33 +144,35 @@ final class DumpCommand implements Callable<Integer> {
                 + id
                 + ", with its data from group "
                 + forced.identity().formerGroup(),
-            object().put("id", id));
+            jsonObject().put("id", id));
       } else if (event instanceof StoreEvent.TermStarted started) {
         var term = started.term().value();
-        print("term", "term " + term, object().put("term", term));
+        print("term", "term " + term, jsonObject().put("term", term));
       } else if (event instanceof StoreEvent.VoteCast vote) {
         var term = vote.term().value();
         print(
             "vote",
             "term " + term + ": votes for " + vote.candidate(),
-            object().put("term", term).put("candidate", vote.candidate().value()));
+            jsonObject().put("term", term).put("candidate", vote.candidate().value()));
       } else if (event instanceof StoreEvent.LeasePromised promised) {
         var millis = promised.nanos() / 1_000_000;
         print(
             "lease",
             "promises leases of up to " + millis + " ms to leaders",
-            object().put("millis", millis));
+            jsonObject().put("millis", millis));
       } else if (event instanceof StoreEvent.EntriesAppended appended) {
         print(appended);
       } else if (event instanceof StoreEvent.LogTruncated truncated) {
         var first = truncated.first().value();
         print(
-            "truncated", "removes the entries from " + first + " on", object().put("from", first));
+            "truncated",
+            "removes the entries from " + first + " on",
+            jsonObject().put("from", first));
       } else if (event instanceof StoreEvent.Compacted compacted) {
         print(
             "compacted",
             "snapshot " + compacted.snapshot() + "; the log starts after " + compacted.base(),
-            object()
+            jsonObject()
                 .put("snapshot", compacted.snapshot().position().index().value())
                 .put("base", compacted.base().index().value())
                 .put("term", compacted.term().value())
@@ -191,12 +193,13 @@ final class DumpCommand implements Callable<Integer> {
     private void print(LogIndex index, LogEntry entry) {
       var kind = entry.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
       var fields =
-          object()
+          jsonObject()
               .put("index", index.value())
               .put("term", entry.term().value())
               .put("kind", entry.kind().name())
               .put("bytes", entry.payload().size());
-      var content = commands || entry.kind() == LogEntry.Kind.CONFIGURATION ? content(entry) : "";
+      var content =
+          printsCommands || entry.kind() == LogEntry.Kind.CONFIGURATION ? content(entry) : "";
       if (!content.isEmpty()) {
         fields.put("content", content);
       }
@@ -213,13 +216,15 @@ final class DumpCommand implements Callable<Integer> {
           fields);
     }
 
-    private ObjectNode object() {
+    private ObjectNode jsonObject() {
       return JsonNodeFactory.instance.objectNode();
     }
 
+    /** Prints one line: {@code type} and {@code fields} with --json, otherwise {@code text}. */
     private void print(String type, String text, ObjectNode fields) {
       if (json) {
-        var line = object().put("group", name.group()).put("peer", name.peer()).put("event", type);
+        var line =
+            jsonObject().put("group", name.group()).put("peer", name.peer()).put("event", type);
         journal.out().println(line.setAll(fields).toString());
       } else {
         journal.out().println(PrintableText.line((name + "  " + text).stripTrailing()));

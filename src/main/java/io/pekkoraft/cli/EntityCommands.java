@@ -19,7 +19,7 @@ final class EntityCommands {
     return ctl.post(CtlCommand.DEFAULT_TIMEOUT, PATH + "/export", body, "entity");
   }
 
-  private static int change(CtlCommand ctl, String action, JsonNode export) {
+  private static int postChange(CtlCommand ctl, String action, JsonNode export) {
     var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, PATH + "/" + action, export, "done");
     var line = "Entity " + export.path("entity").asText() + ": " + response.path("done").asText();
     return ctl.show(response, () -> ctl.println(line));
@@ -32,13 +32,13 @@ final class EntityCommands {
   static final class SetAside extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var response = ctl.get(PATH, reply -> reply.has("setAside"));
+      var report = ctl.get(PATH, response -> response.has("setAside"));
       var table = new Table("ENTITY", "REASON");
-      response
+      report
           .path("setAside")
           .properties()
           .forEach(entity -> table.row(entity.getKey(), entity.getValue().asText()));
-      return ctl.show(response, () -> table.print(ctl.out()));
+      return ctl.show(report, () -> table.print(ctl.out()));
     }
   }
 
@@ -55,7 +55,7 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      ctl.print(fetchExport(ctl, entity));
+      ctl.printJson(fetchExport(ctl, entity));
       return ExitCode.OK;
     }
   }
@@ -73,7 +73,7 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      return change(ctl, "replace", readExport());
+      return postChange(ctl, "replace", readExport());
     }
 
     private JsonNode readExport() {
@@ -100,7 +100,7 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      return change(ctl, "delete", fetchExport(ctl, entity));
+      return postChange(ctl, "delete", fetchExport(ctl, entity));
     }
   }
 }

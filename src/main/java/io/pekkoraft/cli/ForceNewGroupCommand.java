@@ -88,7 +88,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
                 + ", but a new group must start from a single peer. Nothing was changed.");
       }
     }
-    peers.forEach(this::describe);
+    peers.forEach(this::printPlan);
     if (!yes) {
       journal
           .out()
@@ -107,7 +107,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
         .isPresent();
   }
 
-  private void describe(Peer peer) {
+  private void printPlan(Peer peer) {
     var state = peer.recovered().orElseThrow();
     journal
         .out()
@@ -171,6 +171,10 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     return newGroupId.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
+  /**
+   * An actor that recovers the peer's journal and appends a {@code GroupForced} event. It completes
+   * {@code newGroupId} when the event is durable.
+   */
   private static Behavior<SelfMessage> groupForcedWriter(
       PeerName peer, CompletableFuture<GroupId> newGroupId) {
     return Behaviors.setup(
@@ -187,8 +191,10 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
                   recovered -> {
                     var formerIdentity = recovered.identity().orElseThrow();
                     var identity = PeerIdentity.forced(self, formerIdentity, group);
+                    var lastEventNumber = 1;
                     store.tell(
-                        new RaftStore.Write(1, List.of(new StoreEvent.GroupForced(identity))));
+                        new RaftStore.Write(
+                            lastEventNumber, List.of(new StoreEvent.GroupForced(identity))));
                     return Behaviors.same();
                   })
               .onMessage(

@@ -51,7 +51,8 @@ final class JournalCommand implements Runnable {
     @Option(
         names = "--snapshots",
         paramLabel = "DIR",
-        description = "pekko-raft.snapshots.dir, if it is not DIR/snapshots.")
+        description =
+            "pekko-raft.snapshots.dir of the node. Default: snapshots in the data directory.")
     Path snapshots;
 
     /**
@@ -65,7 +66,7 @@ final class JournalCommand implements Runnable {
       try (var progress = new ProgressBar(journal.err(), showProgress)) {
         return DataVerifier.verify(
             directory,
-            DataVerifier.snapshotsIn(directory, snapshots),
+            DataVerifier.snapshotsDirectory(directory, snapshots),
             progress,
             report -> {
               progress.clear();
@@ -78,8 +79,8 @@ final class JournalCommand implements Runnable {
   }
 
   static CommandException notOpened(Path directory, JournalException.NotOpened e) {
-    var journal = directory.resolve("journal");
-    var hint = ReadOnlyJournal.exists(journal) ? " Did you mean [" + journal + "]?" : "";
+    var subdirectory = directory.resolve("journal");
+    var hint = ReadOnlyJournal.exists(subdirectory) ? " Did you mean [" + subdirectory + "]?" : "";
     return new CommandException(ExitCode.FAILED, capitalized(e.getMessage()) + "." + hint);
   }
 
@@ -89,10 +90,10 @@ final class JournalCommand implements Runnable {
 
   /** A progress bar on standard error. */
   static final class ProgressBar implements AutoCloseable {
-    private static final int WIDTH = 30;
+    private static final int BAR_WIDTH = 30;
 
     /** The width of the whole line in characters: the bar, the percentage and the name. */
-    private static final int LINE_WIDTH = WIDTH + 34;
+    private static final int LINE_WIDTH = BAR_WIDTH + 34;
 
     private final PrintWriter out;
     private final boolean isShown;
@@ -115,17 +116,17 @@ final class JournalCommand implements Runnable {
      *
      * @param name the name of the completed part, which is shown next to the bar
      */
-    void completed(long bytes, String name) {
+    void addToCompleted(long bytes, String name) {
       completedBytes += bytes;
       var percent = (int) Math.min(100, totalBytes == 0 ? 100 : completedBytes * 100 / totalBytes);
       if (isShown && percent != shownPercent) {
         shownPercent = percent;
-        var filled = WIDTH * percent / 100;
+        var filled = BAR_WIDTH * percent / 100;
         out.printf(
             Locale.ROOT,
             "\r[%s%s] %3d %%  %-24.24s",
             "#".repeat(filled),
-            " ".repeat(WIDTH - filled),
+            " ".repeat(BAR_WIDTH - filled),
             percent,
             name);
         out.flush();

@@ -81,7 +81,7 @@ final class KeyValueCommands {
     var response = Endpoints.requireOk(askWithRetries(ctl.endpoints(), endpointRequest));
     if (ctl.isJson()) {
       var json = JsonNodeFactory.instance.objectNode().put("key", key);
-      ctl.print(version(response).isEmpty() ? json : json.put("version", version(response)));
+      ctl.printJson(version(response).isEmpty() ? json : json.put("version", version(response)));
     } else {
       ctl.out().println(version(response).isEmpty() ? "Removed." : "Version " + version(response));
     }
@@ -114,19 +114,19 @@ final class KeyValueCommands {
 
   private static Endpoints.Response retry(
       Endpoints endpoints, EndpointRequest endpointRequest, Endpoints.Response previous) {
-    var isUnknown = previous.status() == GATEWAY_TIMEOUT;
+    var isOutcomeUnknown = previous.status() == GATEWAY_TIMEOUT;
     try {
       var response = endpoints.ask(endpointRequest);
-      return isUnknown && response.status() == UNAVAILABLE ? previous : response;
+      return isOutcomeUnknown && response.status() == UNAVAILABLE ? previous : response;
     } catch (CommandException e) {
-      if (isUnknown) {
+      if (isOutcomeUnknown) {
         return previous;
       }
       throw e;
     }
   }
 
-  private static Map<String, String> conditions(Long version, boolean ifAbsent) {
+  private static Map<String, String> conditionHeaders(Long version, boolean ifAbsent) {
     if (version != null && ifAbsent) {
       throw new CommandException(
           ExitCode.USAGE, "Use either --if-version or --if-absent, not both.");
@@ -151,11 +151,11 @@ final class KeyValueCommands {
         names = "--read",
         paramLabel = "CONSISTENCY",
         description = "Read consistency: linearizable (default), lease, follower or stale.")
-    private String read;
+    private String consistency;
 
     @Override
     public Integer call() throws IOException {
-      var path = path(key) + (read == null ? "" : "?read=" + urlEncoded(read));
+      var path = path(key) + (consistency == null ? "" : "?read=" + urlEncoded(consistency));
       var endpointRequest =
           new EndpointRequest(
               Method.GET, path, new byte[0], Map.of(), KeyValueCommands::hasVersion);
@@ -167,9 +167,9 @@ final class KeyValueCommands {
       Endpoints.requireOk(response);
       if (ctl.isJson()) {
         var json = JsonNodeFactory.instance.objectNode().put("key", key);
-        ctl.print(withValue(json.put("version", version(response)), response.body()));
+        ctl.printJson(withValue(json.put("version", version(response)), response.body()));
       } else {
-        ctl.write(response.body());
+        ctl.printBytes(response.body());
       }
       return ExitCode.OK;
     }
@@ -215,10 +215,10 @@ final class KeyValueCommands {
 
     @Override
     public Integer call() throws IOException {
-      return write(ctl, Method.PUT, key, bytes(), conditions(version, ifAbsent));
+      return write(ctl, Method.PUT, key, readValue(), conditionHeaders(version, ifAbsent));
     }
 
-    private byte[] bytes() throws IOException {
+    private byte[] readValue() throws IOException {
       if ((value == null) == (file == null)) {
         throw new CommandException(
             ExitCode.USAGE,
@@ -251,7 +251,7 @@ final class KeyValueCommands {
 
     @Override
     public Integer call() {
-      return write(ctl, Method.DELETE, key, new byte[0], conditions(version, false));
+      return write(ctl, Method.DELETE, key, new byte[0], conditionHeaders(version, false));
     }
   }
 }

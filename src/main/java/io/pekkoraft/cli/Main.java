@@ -74,9 +74,9 @@ public final class Main implements Runnable {
   }
 
   private static int execute(
-      CommandLine commandLine, String[] args, UnaryOperator<String[]> restore) {
+      CommandLine commandLine, String[] args, UnaryOperator<String[]> restoreArguments) {
     try {
-      var exitCode = commandLine.execute(restore.apply(args));
+      var exitCode = commandLine.execute(restoreArguments.apply(args));
       commandLine.getOut().flush();
       return exitCode;
     } catch (CommandException failure) {
@@ -91,12 +91,12 @@ public final class Main implements Runnable {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpAutoWidth(true)
         .setExpandAtFiles(false) // A value may begin with @.
-        .setExecutionStrategy(Main::run)
+        .setExecutionStrategy(Main::runParsed)
         .setExecutionExceptionHandler(Main::printFailure);
   }
 
   /** Runs the command or prints the help. Either can throw a {@link CommandException}. */
-  private static int run(CommandLine.ParseResult parsed) {
+  private static int runParsed(CommandLine.ParseResult parsed) {
     try {
       return new CommandLine.RunLast().execute(parsed);
     } catch (CommandException failure) {

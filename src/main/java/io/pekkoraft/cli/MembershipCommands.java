@@ -23,7 +23,14 @@ final class MembershipCommands {
 
   private MembershipCommands() {}
 
-  private static int change(CtlCommand ctl, JsonNode current, String field, List<String> peers) {
+  /**
+   * Sends a change to a node, and prints the resulting members.
+   *
+   * @param current the configuration on which the change is based
+   * @param field the JSON field that lists {@code peers} and selects the kind of change
+   */
+  private static int postChange(
+      CtlCommand ctl, JsonNode current, String field, List<String> peers) {
     var body = JsonNodeFactory.instance.objectNode().put("from", current.path("version").asLong());
     var ids = body.putArray(field);
     peers.forEach(ids::add);
@@ -35,8 +42,8 @@ final class MembershipCommands {
     return StatusCommands.Members.show(ctl, Endpoints.requireOk(response).json());
   }
 
-  private static JsonNode members(CtlCommand ctl) {
-    return ctl.get("/raft/members", reply -> reply.has("voters"));
+  private static JsonNode fetchMembers(CtlCommand ctl) {
+    return ctl.get("/raft/members", response -> response.has("voters"));
   }
 
   private static boolean contains(JsonNode ids, String id) {
@@ -61,7 +68,7 @@ final class MembershipCommands {
 
     @Override
     public Integer call() {
-      return change(ctl, members(ctl), learner ? "learners" : "add", peers);
+      return postChange(ctl, fetchMembers(ctl), learner ? "learners" : "add", peers);
     }
   }
 
@@ -74,7 +81,7 @@ final class MembershipCommands {
 
     @Override
     public Integer call() {
-      return change(ctl, members(ctl), "remove", peers);
+      return postChange(ctl, fetchMembers(ctl), "remove", peers);
     }
   }
 
@@ -87,7 +94,7 @@ final class MembershipCommands {
 
     @Override
     public Integer call() {
-      var current = members(ctl);
+      var current = fetchMembers(ctl);
       for (var peer : peers) {
         if (!contains(current.path("learners"), peer)) {
           throw new CommandException(
@@ -100,7 +107,7 @@ final class MembershipCommands {
                   + "]. To add a new peer, use `ctl add`.");
         }
       }
-      return change(ctl, current, "add", peers);
+      return postChange(ctl, current, "add", peers);
     }
   }
 }

@@ -22,6 +22,9 @@ import picocli.CommandLine.Option;
           + " leadership and stops the node."
     })
 final class NodeCommand implements Runnable {
+  /** Port 0 is allowed, and selects a free port. */
+  private static final int LOWEST_HTTP_PORT = 0;
+
   @Option(names = "--id", required = true, paramLabel = "ID", description = "Id of this node.")
   private String id;
 
@@ -78,7 +81,7 @@ final class NodeCommand implements Runnable {
           new NodeArguments(
               PeerId.of(id),
               NodeArguments.parseCluster(cluster),
-              HostPort.parse("--http", http, 0),
+              HostPort.parse("--http", http, LOWEST_HTTP_PORT),
               data,
               Optional.ofNullable(config),
               joins,

@@ -100,7 +100,7 @@ final class PeerCommands {
             "Peers that are permanently lost. All other peers must confirm that they have not"
                 + " applied the command. If a lost peer has applied it and replied to the client,"
                 + " that write is lost.")
-    private List<String> without = new ArrayList<>();
+    private List<String> lostPeers = new ArrayList<>();
 
     @Option(names = "--yes", description = "Makes the change.")
     private boolean yes;
@@ -117,8 +117,8 @@ final class PeerCommands {
                 + ".");
       }
       var body = JsonNodeFactory.instance.objectNode().put("group", group).put("index", index);
-      var lost = body.putArray("without");
-      without.forEach(lost::add);
+      var without = body.putArray("without");
+      lostPeers.forEach(without::add);
       return ctl.show(
           ctl.post(TIMEOUT, "/raft/skip-entry", body, "index"),
           () -> ctl.out().println("All peers skip the command at index " + index + "."));

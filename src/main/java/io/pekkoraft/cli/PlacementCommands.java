@@ -41,8 +41,8 @@ final class PlacementCommands {
     return Endpoints.requireOk(response).json();
   }
 
-  private static JsonNode get(CtlCommand ctl) {
-    return placementOf(ctl.endpoints().get(PATH, reply -> reply.has(STORES)));
+  private static JsonNode fetchPlacement(CtlCommand ctl) {
+    return placementOf(ctl.endpoints().get(PATH, response -> response.has(STORES)));
   }
 
   private static JsonNode post(CtlCommand ctl, String action, JsonNode body) {
@@ -111,7 +111,7 @@ final class PlacementCommands {
       bar.show(left);
       idlePolls = placement.path("moves").isEmpty() ? idlePolls + 1 : 0;
       if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
-        bar.explain(
+        bar.printHint(
             placement.path("paused").asBoolean()
                 ? "No replica is being moved, because the placement is paused. Continue with `ctl"
                     + " placement resume`."
@@ -127,7 +127,7 @@ final class PlacementCommands {
 
   private static JsonNode poll(CtlCommand ctl) {
     try {
-      return get(ctl);
+      return fetchPlacement(ctl);
     } catch (CommandException e) {
       throw new CommandException(
           ExitCode.UNKNOWN,
@@ -152,12 +152,18 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      var placement = waits ? awaitMoves(ctl, get(ctl), Placement::surplus) : get(ctl);
+      var placement =
+          waits
+              ? awaitMoves(ctl, fetchPlacement(ctl), Placement::estimateReplicasLeft)
+              : fetchPlacement(ctl);
       return ctl.show(placement, () -> print(ctl, placement));
     }
 
-    /** An estimate of the number of replicas that still have to be moved. */
-    private static int surplus(JsonNode placement) {
+    /**
+     * The number of replicas by which the stores exceed the average; at least 1 until the placement
+     * is balanced.
+     */
+    private static int estimateReplicasLeft(JsonNode placement) {
       if (placement.path("balanced").asBoolean()) {
         return 0;
       }
@@ -166,12 +172,12 @@ final class PlacementCommands {
               .filter(store -> store.path("state").asText().equals("up"))
               .mapToInt(store -> store.path("replicas").asInt())
               .toArray();
-      var share =
+      var average =
           replicaCounts.length == 0
               ? 0
               : (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
       var surplus =
-          IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - share)).sum();
+          IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - average)).sum();
       return Math.max(1, surplus);
     }
   }
@@ -289,10 +295,10 @@ final class PlacementCommands {
       ctl.out().flush();
     }
 
-    private void explain(String reason) {
+    private void printHint(String hint) {
       if (!ctl.isJson()) {
         end();
-        ctl.println(reason);
+        ctl.println(hint);
         ctl.out().flush();
       }
     }

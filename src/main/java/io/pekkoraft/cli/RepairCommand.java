@@ -74,29 +74,29 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
           .println("Nothing was changed. With --yes, these files are copied and then removed.");
       return ExitCode.OK;
     }
-    backUpAndRemove(report.unusedFiles(), DataVerifier.snapshotsIn(directory, snapshots));
+    backUpAndRemove(report.unusedFiles(), DataVerifier.snapshotsDirectory(directory, snapshots));
     return ExitCode.OK;
   }
 
   /** Removes the files after all of them were copied and the copies are on disk. */
   private void backUpAndRemove(List<Path> files, Path snapshotsDirectory) {
-    var copies = backup == null ? defaultBackup() : backup;
-    if (Files.exists(copies)) {
+    var backupDirectory = backup == null ? defaultBackup() : backup;
+    if (Files.exists(backupDirectory)) {
       throw new CommandException(
           ExitCode.FAILED,
           "["
-              + copies
+              + backupDirectory
               + "] exists already. Nothing was changed. Choose another directory with --backup.");
     }
     try {
       for (var file : files) {
-        copyAndSync(file, copies.resolve(snapshotsDirectory.relativize(file)));
+        copyAndSync(file, backupDirectory.resolve(snapshotsDirectory.relativize(file)));
       }
     } catch (IOException e) {
       throw new CommandException(
           ExitCode.FAILED,
           "The unused files can't be copied to ["
-              + copies
+              + backupDirectory
               + "]: "
               + e
               + ". No file was removed. Delete the incomplete copies, or choose another directory"
@@ -111,11 +111,13 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
             "An unused file can't be removed: "
                 + e
                 + ". Copies of all unused files are in ["
-                + copies
+                + backupDirectory
                 + "]. Check the permissions, and retry with another --backup.");
       }
     }
-    journal.out().println("The unused files were removed. Copies are in [" + copies + "].");
+    journal
+        .out()
+        .println("The unused files were removed. Copies are in [" + backupDirectory + "].");
   }
 
   private Path defaultBackup() {

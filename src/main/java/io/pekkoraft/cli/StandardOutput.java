@@ -43,8 +43,9 @@ final class StandardOutput extends PrintWriter {
   }
 
   /**
-   * Whether the output is a terminal. From JDK 22 on, there is a console even if the output is a
-   * pipe.
+   * Whether the output is a terminal. From JDK 22 on, a console may exist even if the output is a
+   * pipe, so {@code Console.isTerminal} decides. JDK 17 lacks that method, so it is called by
+   * reflection.
    */
   static boolean isTerminal() {
     var console = System.console();

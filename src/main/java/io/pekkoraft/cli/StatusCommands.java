@@ -31,7 +31,8 @@ final class StatusCommands {
      */
     static ObjectNode fetch(Endpoints endpoints) {
       var leaderStatus =
-          Endpoints.requireOk(endpoints.get("/raft/status", reply -> reply.has("configuration")))
+          Endpoints.requireOk(
+                  endpoints.get("/raft/status", response -> response.has("configuration")))
               .json();
       var report =
           JsonNodeFactory.instance
@@ -53,11 +54,12 @@ final class StatusCommands {
       if (leaderStatus.path("id").asText().equals(id)) {
         return leaderStatus;
       }
-      var response =
+      var peerResponse =
           endpoints.get(
               "/raft/status?peer=" + KeyValueCommands.urlEncoded(id),
-              reply -> reply.has("configuration"));
-      var peerStatus = response.isOk() ? response.json() : JsonNodeFactory.instance.nullNode();
+              response -> response.has("configuration"));
+      var peerStatus =
+          peerResponse.isOk() ? peerResponse.json() : JsonNodeFactory.instance.nullNode();
       var progress = leaderStatus.path("peers").path(id);
       if (peerStatus instanceof ObjectNode object && progress.isObject()) {
         object.set("progress", progress);
@@ -104,7 +106,7 @@ final class StatusCommands {
   static final class Members extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      return show(ctl, ctl.get("/raft/members", reply -> reply.has("voters")));
+      return show(ctl, ctl.get("/raft/members", response -> response.has("voters")));
     }
 
     static int show(CtlCommand ctl, JsonNode members) {
@@ -134,7 +136,7 @@ final class StatusCommands {
   static final class Explain extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var report = ctl.get("/raft/explain", reply -> reply.has("progressing"));
+      var report = ctl.get("/raft/explain", response -> response.has("progressing"));
       ctl.show(
           report,
           () ->
@@ -198,7 +200,8 @@ final class StatusCommands {
         report = Status.fetch(endpoints);
       } catch (CommandException failure) {
         ctl.out()
-            .println(ctl.isJson() ? problem(failure) : PrintableText.lines(failure.getMessage()));
+            .println(
+                ctl.isJson() ? failureAsJson(failure) : PrintableText.lines(failure.getMessage()));
         return failure.exitCode();
       }
       if (ctl.isJson()) {
@@ -210,7 +213,7 @@ final class StatusCommands {
       return ExitCode.OK;
     }
 
-    private static String problem(CommandException failure) {
+    private static String failureAsJson(CommandException failure) {
       return JsonNodeFactory.instance.objectNode().put("problem", failure.getMessage()).toString();
     }
   }

@@ -54,12 +54,13 @@ public final class Dashboard {
       DashboardSettings settings) {}
 
   /**
-   * Creates the route, which must be bound by {@code RaftHttp}.
+   * Creates the route that serves the page and its data. The route must be bound by {@code
+   * RaftHttp}.
    *
    * @param name the name of {@code group}
    * @param features the other routes of the server that the page can use
    * @param label returns the label of a command, or empty for no label. Every user of the page can
-   *     see the labels; they are cut after 48 characters
+   *     see the labels. A label is cut after 48 characters
    * @throws IllegalArgumentException when a setting of {@code pekko-raft.dashboard} is out of range
    */
   public static Route of(

@@ -7,7 +7,7 @@ import java.time.Duration;
 /**
  * Settings of the dashboard, from the section {@code pekko-raft.dashboard}.
  *
- * @param frameInterval the time between two updates of the peers' states
+ * @param frameInterval the time between two frames, which update the peers' states
  * @param messagesInterval the time between two samples of messages
  * @param maxMessages the maximum number of messages of each kind in a sample
  * @param logEntries the number of entries that are shown from the end of each log

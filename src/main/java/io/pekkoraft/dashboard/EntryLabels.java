@@ -56,6 +56,7 @@ final class EntryLabels {
     }
   }
 
+  /** Escapes invisible characters, and cuts the text after {@link #MAX_CHARACTERS} characters. */
   static String printable(String text) {
     var line = PrintableText.line(text);
     return line.codePointCount(0, line.length()) > MAX_CHARACTERS

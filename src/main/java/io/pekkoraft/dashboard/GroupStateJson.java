@@ -20,13 +20,13 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * The states of the peers of a group, as JSON. Times are in milliseconds, except for the latencies
- * of batches, which are in microseconds.
+ * One frame of the dashboard: the states of the peers of a group, as JSON. Times are in
+ * milliseconds, except for the latencies of batches, which are in microseconds.
  *
- * @param timestampMillis the time of this update, in milliseconds since 1970
+ * @param timestampMillis the time of this frame, in milliseconds since 1970
  * @param isolated the peers that fault injection has disconnected from the others
  * @param batchLatencies the latencies of the batches of entries that were applied since the
- *     previous update
+ *     previous frame
  */
 record GroupStateJson(
     String group,
@@ -153,7 +153,7 @@ record GroupStateJson(
    * The result of polling one peer.
    *
    * @param status empty when the peer does not answer
-   * @param details the peer's status and log tail; present only for a peer in this process
+   * @param details the peer's status and log tail; present only for a peer in this actor system
    */
   record PeerView(PeerId peer, Optional<RaftStatus> status, Optional<PeerDetails> details) {
     static PeerView of(PeerId peer, PeerDetails details) {

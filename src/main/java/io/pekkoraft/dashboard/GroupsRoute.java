@@ -30,7 +30,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * {@code GET /raft/groups} returns the groups that have a responding peer in this actor system,
- * sorted by name. Values that this node doesn't know are {@code null}.
+ * sorted by name. Values that are unknown in this actor system are {@code null}.
  */
 final class GroupsRoute extends AllDirectives {
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
@@ -59,14 +59,14 @@ final class GroupsRoute extends AllDirectives {
             get(
                 () ->
                     optionalHeaderValueByName(
-                        "Accept-Encoding", acceptEncoding -> answer(acceptEncoding))));
+                        "Accept-Encoding", acceptEncoding -> respond(acceptEncoding))));
   }
 
   /**
    * Compresses the response if the client accepts gzip. Pekko HTTP can't negotiate the encoding
    * itself, because {@code RaftHttp} turns off the parsing of headers.
    */
-  private Route answer(Optional<String> acceptEncoding) {
+  private Route respond(Optional<String> acceptEncoding) {
     Supplier<Route> uncompressedRoute =
         () -> completeWithFuture(groupsJson().thenApply(GroupsRoute::ok));
     return acceptEncoding.filter(GZIP.asPredicate()).isPresent()
@@ -103,11 +103,11 @@ final class GroupsRoute extends AllDirectives {
             .collect(Collectors.groupingBy(RaftStatus::group, TreeMap::new, Collectors.toList()));
     var json = RaftJson.object();
     var list = json.putArray("groups");
-    groups.forEach((name, peers) -> add(list, name, peers));
+    groups.forEach((name, peers) -> addGroup(list, name, peers));
     return json;
   }
 
-  private static void add(ArrayNode list, String name, List<RaftStatus> peers) {
+  private static void addGroup(ArrayNode list, String name, List<RaftStatus> peers) {
     var bestInformed =
         peers.stream()
             .max(

@@ -25,15 +25,15 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
  * Samples the messages that the peers of a group send, and counts all of them. Between two calls of
- * {@link #takeSamples}, it keeps the first few messages of each kind. The sampler also records the
- * latency of each batch of entries, from the start of its replication until the leader has applied
- * it. Thread-safe; its memory usage is bounded.
+ * {@link #takeSamples}, it keeps a limited number of messages of each kind. The sampler also
+ * records the latency of each batch of entries, from the start of its replication until the leader
+ * has applied it. Thread-safe; its memory usage is bounded.
  */
 final class MessageSampler implements MessageListeners.Listener {
   private static final int MAX_LATENCIES = 1024;
 
   private final String group;
-  private final int maxSamples;
+  private final int maxSamplesPerKind;
   private final AtomicIntegerArray counts =
       new AtomicIntegerArray(MessageSample.Kind.values().length);
   private final Queue<MessageSample> samples = new ConcurrentLinkedQueue<>();
@@ -41,18 +41,18 @@ final class MessageSampler implements MessageListeners.Listener {
   private final AtomicIntegerArray latencyMicros = new AtomicIntegerArray(MAX_LATENCIES);
 
   /**
-   * @param maxSamples the maximum number of messages of each kind that are sampled between two
-   *     calls of {@link #takeSamples}
+   * @param maxSamplesPerKind the maximum number of messages of each kind that are sampled between
+   *     two calls of {@link #takeSamples}
    */
-  MessageSampler(String group, int maxSamples) {
+  MessageSampler(String group, int maxSamplesPerKind) {
     this.group = group;
-    this.maxSamples = maxSamples;
+    this.maxSamplesPerKind = maxSamplesPerKind;
   }
 
   @Override
   public void sent(String group, PeerId from, PeerId to, PeerMessage message) {
     if (this.group.equals(group)
-        && counts.incrementAndGet(MessageSample.Kind.of(message).ordinal()) <= maxSamples) {
+        && counts.incrementAndGet(MessageSample.Kind.of(message).ordinal()) <= maxSamplesPerKind) {
       samples.add(new MessageSample(from, to, message));
     }
   }
@@ -155,7 +155,8 @@ final class MessageSampler implements MessageListeners.Listener {
     }
 
     /**
-     * @param lost whether the message is known to be lost
+     * @param lost whether fault injection drops the message, because its sender or receiver is
+     *     isolated
      */
     ObjectNode json(boolean lost) {
       var json =

@@ -26,7 +26,7 @@ import org.pcollections.TreePMap;
 
 /**
  * {@link KeyValue} with idempotency keys. A write that is sent again with the same idempotency key
- * is not executed again and returns the first result. This holds for the last {@link
+ * is not executed again and returns the first result. Results are kept for the last {@link
  * IdempotencyCache#CAPACITY} writes that had an idempotency key.
  */
 public final class IdempotentKeyValue extends StateMachine<State> {

@@ -89,7 +89,7 @@ public final class KeyValue extends StateMachine<TreePMap<String, KeyValue.Versi
   /** The key was removed. */
   public record Removed() implements Result {}
 
-  /** The key exists. Its value must not be modified. */
+  /** The key exists. The receiver must not modify the array {@code value}. */
   public record Found(byte[] value, long version) implements Result {}
 
   /** The key does not exist. Nothing was changed. */

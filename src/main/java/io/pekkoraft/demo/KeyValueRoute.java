@@ -49,9 +49,9 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.util.ByteString;
 
 /**
- * {@code /kv/{key}} with PUT, GET and DELETE. A key's version is its {@code ETag}. The conditions
- * {@code If-Match} and {@code If-None-Match} are checked when a write is applied. Reads are
- * linearizable unless {@link ConsistencyParameters} say otherwise.
+ * The HTTP route of the key-value store: PUT, GET and DELETE on {@code /kv/{key}}. A key's version
+ * is its {@code ETag}. The conditions {@code If-Match} and {@code If-None-Match} are checked when a
+ * write is applied. Reads are linearizable unless {@link ConsistencyParameters} say otherwise.
  */
 public final class KeyValueRoute extends AllDirectives {
   /** The maximum size of a value, and therefore of a request body. */
@@ -60,10 +60,10 @@ public final class KeyValueRoute extends AllDirectives {
   private static final int MAX_KEY_BYTES = 1024;
 
   /**
-   * The character that replaces invalid UTF-8 in a decoded path. Keys with it are refused, because
+   * The character that replaces invalid UTF-8 in a decoded path. Keys with it are rejected, because
    * different invalid keys would be decoded to the same key.
    */
-  private static final char REPLACEMENT = '\uFFFD';
+  private static final char REPLACEMENT_CHARACTER = '\uFFFD';
 
   private final Function<Write, CompletionStage<Result>> propose;
   private final BiFunction<Get, ReadConsistency, CompletionStage<Result>> read;
@@ -152,7 +152,7 @@ public final class KeyValueRoute extends AllDirectives {
                   + MAX_KEY_BYTES
                   + "."));
     }
-    if (key.indexOf(REPLACEMENT) >= 0) {
+    if (key.indexOf(REPLACEMENT_CHARACTER) >= 0) {
       throw new ProblemException(
           badRequest("The key is not valid percent-encoded UTF-8, or contains U+FFFD."));
     }

@@ -28,7 +28,7 @@ import org.apache.pekko.http.javadsl.ServerBinding;
 
 /** A node in a process of its own, with its peers and an HTTP server. */
 public final class NodeProcess {
-  private static final String SYSTEM = "pekko-raft";
+  private static final String SYSTEM_NAME = "pekko-raft";
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);
   private static final int STOP_TIMEOUT_SECONDS = 10;
 
@@ -58,7 +58,7 @@ public final class NodeProcess {
     var bindHost = config.getString("pekko.remote.artery.bind.hostname");
     HostNameCheck.create().await(bindHost.isEmpty() ? ownAddress.host() : bindHost);
     try {
-      return ActorSystem.create(Behaviors.empty(), SYSTEM, config);
+      return ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
     } catch (RuntimeException e) {
       if (!isBindFailure(e)) {
         throw e;
@@ -124,14 +124,14 @@ public final class NodeProcess {
               RaftEventPrinter.create(System.out::println, demoService::consoleLine),
               "console",
               Props.empty());
-      var application = startApplication();
-      var binding = bind(application);
+      var service = startService();
+      var binding = bind(service);
       binding.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, system);
       CoordinatedShutdown.get(system)
           .addTask(
-              CoordinatedShutdown.PhaseServiceStop(), "stop-peers", () -> application.stop().get());
+              CoordinatedShutdown.PhaseServiceStop(), "stop-peers", () -> service.stop().get());
       printIfDowned(CoordinatedShutdown.get(system));
-      System.out.println(banner(application, binding));
+      System.out.println(banner(service, binding));
       console.tell(new RaftEventPrinter.Begin());
     } catch (StartupException | RuntimeException e) {
       stopNow(system);
@@ -157,7 +157,7 @@ public final class NodeProcess {
         });
   }
 
-  private Running startApplication() throws StartupException {
+  private Running startService() throws StartupException {
     var nodes =
         arguments.cluster().entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, node -> address(node.getValue())));
@@ -169,14 +169,14 @@ public final class NodeProcess {
   }
 
   private static Address address(HostPort node) {
-    return new Address("pekko", SYSTEM, node.host(), node.port());
+    return new Address("pekko", SYSTEM_NAME, node.host(), node.port());
   }
 
-  private ServerBinding bind(Running application) throws StartupException {
+  private ServerBinding bind(Running service) throws StartupException {
     var http = arguments.http();
     try {
       return RaftHttp.bind(
-              system, http.host(), http.port(), application.route(), application.maxBodyBytes())
+              system, http.host(), http.port(), service.route(), service.maxBodyBytes())
           .toCompletableFuture()
           .join();
     } catch (CompletionException e) {
@@ -191,7 +191,7 @@ public final class NodeProcess {
     }
   }
 
-  private String banner(Running application, ServerBinding binding) {
+  private String banner(Running service, ServerBinding binding) {
     var url =
         RaftHttp.scheme(system)
             + "://"
@@ -211,10 +211,13 @@ public final class NodeProcess {
         PeerId.sorted(arguments.cluster().keySet()),
         arguments.cluster().get(arguments.id()),
         arguments.data().toAbsolutePath().normalize(),
-        String.format(Locale.ROOT, application.usage(), url));
+        String.format(Locale.ROOT, service.usage(), url));
   }
 
-  /** Stops an actor system that could not be started completely. */
+  /**
+   * Stops the actor system after a failed start, and waits at most {@value #STOP_TIMEOUT_SECONDS} s
+   * for its termination.
+   */
   static void stopNow(ActorSystem<?> system) {
     system.terminate();
     system

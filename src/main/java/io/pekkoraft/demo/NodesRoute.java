@@ -56,9 +56,9 @@ final class NodesRoute extends AdminDirectives {
                     "nodes",
                     () ->
                         concat(
-                            get(() -> completeWithFuture(nodes())),
+                            get(() -> completeWithFuture(listNodes())),
                             adminPost(() -> completeWithFuture(add())))),
-                path("outages", () -> get(() -> complete(RaftJson.ok(outages())))),
+                path("outages", () -> get(() -> complete(RaftJson.ok(outagesJson())))),
                 path(
                     PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("kill"),
                     id -> adminPost(() -> completeWithFuture(kill(id)))),
@@ -73,8 +73,8 @@ final class NodesRoute extends AdminDirectives {
   private CompletionStage<HttpResponse> add() {
     return nodes
         .add()
-        .thenCompose(slot -> node(slot, observer()))
-        .thenApply(nodeJson -> RaftJson.ok(nodeJson).withStatus(StatusCodes.CREATED));
+        .thenCompose(slot -> nodeJson(slot, observer()))
+        .thenApply(json -> RaftJson.ok(json).withStatus(StatusCodes.CREATED));
   }
 
   private CompletionStage<HttpResponse> kill(String id) {
@@ -106,11 +106,11 @@ final class NodesRoute extends AdminDirectives {
     return nodes.available().stream().findFirst();
   }
 
-  private CompletionStage<HttpResponse> nodes() {
+  private CompletionStage<HttpResponse> listNodes() {
     var observer = observer();
     var nodeStates = new ArrayList<CompletableFuture<ObjectNode>>();
     for (var slot : nodes.all()) {
-      nodeStates.add(node(slot, observer).toCompletableFuture());
+      nodeStates.add(nodeJson(slot, observer).toCompletableFuture());
     }
     var placementRequest = placement(observer);
     return CompletableFuture.allOf(nodeStates.toArray(CompletableFuture<?>[]::new))
@@ -144,7 +144,7 @@ final class NodesRoute extends AdminDirectives {
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
 
-  private CompletionStage<ObjectNode> node(NodeSlot slot, Optional<TicketOfficeNode> observer) {
+  private CompletionStage<ObjectNode> nodeJson(NodeSlot slot, Optional<TicketOfficeNode> observer) {
     var json =
         RaftJson.object()
             .put("id", slot.id())
@@ -163,10 +163,10 @@ final class NodesRoute extends AdminDirectives {
 
   private CompletionStage<ObjectNode> putRunningNodeFields(
       ObjectNode json, String id, TicketOfficeNode node) {
-    return node.peers(STATUS_TIMEOUT)
+    return node.countPeers(STATUS_TIMEOUT)
         .thenApply(
             peers -> {
-              if (!node.isReady() || !peers.areServing()) {
+              if (!node.isReady() || !peers.areAllServing()) {
                 json.put("state", Phase.STARTING.name().toLowerCase(Locale.ROOT));
               }
               return json.put("replicas", peers.expected())
@@ -207,14 +207,14 @@ final class NodesRoute extends AdminDirectives {
             + " started.";
   }
 
-  private JsonNode outages() {
+  private JsonNode outagesJson() {
     var json = RaftJson.object();
     var list = json.putArray("outages");
-    outageMeasurements.latest().forEach(measurement -> list.add(json(measurement)));
+    outageMeasurements.latest().forEach(measurement -> list.add(measurementJson(measurement)));
     return json;
   }
 
-  private static ObjectNode json(Measurement measurement) {
+  private static ObjectNode measurementJson(Measurement measurement) {
     var json =
         RaftJson.object()
             .put("node", measurement.node())

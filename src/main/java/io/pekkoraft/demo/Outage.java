@@ -11,8 +11,8 @@ import java.util.TreeSet;
  *
  * @param probed the number of shows that the probe writes to
  * @param waiting the shows that have not accepted a write yet
- * @param longest the longest time until a show accepted its first write, or until the probe was
- *     stopped
+ * @param longest the longest time that a show has needed to accept its first write; for an
+ *     unfinished outage, the time until the probe was stopped
  * @param failedWrites the number of writes that failed before their show accepted one
  */
 record Outage(
@@ -59,7 +59,7 @@ record Outage(
         : this;
   }
 
-  /** Marks the outage as unfinished, unless it is over already. */
+  /** Marks the outage as unfinished, unless it has already ended. */
   Outage probeStopped(Duration sinceKill) {
     return state == State.ONGOING
         ? new Outage(State.UNFINISHED, probed, waiting, sinceKill, failedWrites)

@@ -21,11 +21,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 
 /**
- * Kills nodes of the ticket office demo, and measures how long its entities, the shows, then accept
- * no writes. Each {@link Variant} (replicated or plain) is measured separately.
+ * Kills nodes of the ticket office demo, and measures how long the shows (its entities) accept no
+ * writes after each kill. Each {@link Variant} (replicated or plain) is measured separately.
  */
 final class OutageMeasurements {
-  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration PRE_KILL_TIMEOUT = Duration.ofSeconds(4);
   private static final int MAX_MEASUREMENTS = 20;
 
   private final ActorSystem<?> system;
@@ -39,7 +39,7 @@ final class OutageMeasurements {
    *
    * @param killedAtNanos the time of the kill, by {@link System#nanoTime}
    * @param groupsLed the number of groups that the node led
-   * @param nodesDown the number of nodes that were down after the kill, including this one
+   * @param nodesDown the number of nodes that were down after the kill, including the killed node
    * @param outages the outage of each variant, updated until it is over. A variant is missing if
    *     none of its shows accepted a write before the kill
    */
@@ -69,27 +69,30 @@ final class OutageMeasurements {
   }
 
   /**
-   * Kills a node, and starts to measure.
+   * Kills a node, and starts to measure the outage of each variant.
    *
    * @return completes when the node has been killed
    */
   CompletionStage<Measurement> kill(String id) {
     var groupsLed =
-        nodes.requireRunning(id).peers(TIMEOUT).thenApply(TicketOfficeNode.Peers::leading);
+        nodes
+            .requireRunning(id)
+            .countPeers(PRE_KILL_TIMEOUT)
+            .thenApply(TicketOfficeNode.PeerCounts::leading);
     var writableBeforeKill = new EnumMap<Variant, CompletableFuture<Set<String>>>(Variant.class);
     for (var variant : Variant.values()) {
-      writableBeforeKill.put(variant, writableShows(variant, TIMEOUT));
+      writableBeforeKill.put(variant, writableShows(variant, PRE_KILL_TIMEOUT));
     }
     return CompletableFuture.allOf(writableBeforeKill.values().toArray(CompletableFuture<?>[]::new))
         .thenCombine(groupsLed, (ready, count) -> count)
-        .thenApply(count -> kill(id, count, writableBeforeKill));
+        .thenApply(count -> killAndStartProbes(id, count, writableBeforeKill));
   }
 
-  private Measurement kill(
+  private Measurement killAndStartProbes(
       String id, int groupsLed, Map<Variant, CompletableFuture<Set<String>>> writableBeforeKill) {
     var killedAtNanos = System.nanoTime();
     nodes.kill(id);
-    stopMeasuring();
+    stopProbes();
     var outages = new ConcurrentHashMap<Variant, Outage>();
     writableBeforeKill.forEach(
         (variant, shows) -> {
@@ -135,20 +138,20 @@ final class OutageMeasurements {
   /** Writes to each show that the probes use, and returns those that accept the write. */
   private CompletableFuture<Set<String>> writableShows(Variant variant, Duration timeout) {
     var shows = new RetryingShows(nodes, variant);
-    var answers = new ArrayList<CompletableFuture<?>>();
+    var attempts = new ArrayList<CompletableFuture<?>>();
     var writable = ConcurrentHashMap.<String>newKeySet();
     for (var show : OutageProbe.SHOWS) {
-      answers.add(
+      attempts.add(
           OutageProbe.sellAndCancel(shows, show, 0, timeout)
-              .handle((answer, failure) -> failure == null && writable.add(show))
+              .handle((reply, failure) -> failure == null && writable.add(show))
               .toCompletableFuture());
     }
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(attempts.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> new TreeSet<>(writable));
   }
 
   /** Stops the probes of the previous kill, because the new kill would distort their result. */
-  private void stopMeasuring() {
+  private void stopProbes() {
     probes.forEach(probe -> probe.tell(new OutageProbe.Stop()));
     probes.clear();
   }

@@ -29,17 +29,18 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
 
   private static final String CUSTOMER = "prober";
   private static final int SEATS = 100;
+  private static final int SEATS_PER_ROW = 10;
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration SHORT_INTERVAL = Duration.ofMillis(50);
-  private static final Duration LONG_INTERVAL = Duration.ofMillis(200);
-  private static final Duration LONG_INTERVAL_AFTER = Duration.ofSeconds(5);
+  private static final Duration SHORT_ROUND_INTERVAL = Duration.ofMillis(50);
+  private static final Duration LONG_ROUND_INTERVAL = Duration.ofMillis(200);
+  private static final Duration LONG_ROUND_INTERVAL_AFTER = Duration.ofSeconds(5);
   private static final Duration MAX_PROBE_DURATION = Duration.ofMinutes(3);
 
   private final TimerScheduler<Message> timers;
   private final Shows shows;
   private final long killedAtNanos;
   private final Consumer<Outage> onChange;
-  private final Map<String, Integer> inFlight = new HashMap<>();
+  private final Map<String, Integer> attemptsInFlight = new HashMap<>();
   private Outage outage;
   private int round;
 
@@ -88,12 +89,13 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
    * Sells a seat and cancels it. At least one of the two commands changes the show, unless another
    * client uses the same seat.
    *
-   * @param number selects the seat; consecutive numbers select different seats
+   * @param seatIndex the seat, from 0 (A1) to 99 (J10); a larger index wraps around
    * @param timeout the timeout of each of the two commands
    */
   static CompletionStage<Reply> sellAndCancel(
-      Shows shows, String show, int number, Duration timeout) {
-    var seat = "" + (char) ('A' + number % SEATS / 10) + (number % 10 + 1);
+      Shows shows, String show, int seatIndex, Duration timeout) {
+    var seat =
+        "" + (char) ('A' + seatIndex % SEATS / SEATS_PER_ROW) + (seatIndex % SEATS_PER_ROW + 1);
     return shows
         .<Reply>ask(show, replyTo -> new Buy(seat, CUSTOMER, replyTo), timeout)
         .thenCompose(
@@ -116,25 +118,28 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
     }
     outage.waiting().forEach(this::startAttempt);
     round++;
-    var interval = elapsed.compareTo(LONG_INTERVAL_AFTER) < 0 ? SHORT_INTERVAL : LONG_INTERVAL;
+    var interval =
+        elapsed.compareTo(LONG_ROUND_INTERVAL_AFTER) < 0
+            ? SHORT_ROUND_INTERVAL
+            : LONG_ROUND_INTERVAL;
     timers.startSingleTimer(new StartRound(), interval);
     return this;
   }
 
   /** Starts an attempt, unless half of the seats are in use by attempts that have not ended. */
   private void startAttempt(String show) {
-    if (inFlight.getOrDefault(show, 0) >= SEATS / 2) {
+    if (attemptsInFlight.getOrDefault(show, 0) >= SEATS / 2) {
       return;
     }
-    inFlight.merge(show, 1, Integer::sum);
+    attemptsInFlight.merge(show, 1, Integer::sum);
     var self = getContext().getSelf();
     sellAndCancel(shows, show, round, COMMAND_TIMEOUT)
         .whenComplete(
-            (answer, failure) -> self.tell(new AttemptEnded(show, sinceKill(), failure == null)));
+            (reply, failure) -> self.tell(new AttemptEnded(show, sinceKill(), failure == null)));
   }
 
   private Behavior<Message> onAttemptEnded(AttemptEnded attempt) {
-    inFlight.merge(attempt.show(), -1, Integer::sum);
+    attemptsInFlight.merge(attempt.show(), -1, Integer::sum);
     outage =
         attempt.succeeded()
             ? outage.writeAccepted(attempt.show(), attempt.sinceKill())

@@ -15,8 +15,8 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP routes that control the peers of the demo: {@code POST /demo/peers/{id}/{action}}. The
- * actions {@code stop}, {@code start} and {@code restart} control whether the peer runs; {@code
+ * The HTTP routes that control the key-value demo's peers: {@code POST /demo/peers/{id}/{action}}.
+ * The actions {@code stop}, {@code start} and {@code restart} control whether the peer runs; {@code
  * start} creates the peer if its id is new. The action {@code isolate} disconnects the peer from
  * the other peers, and {@code heal} reconnects it.
  */
@@ -36,14 +36,14 @@ final class PeersRoute extends AdminDirectives {
         PathMatchers.segment("demo").slash("peers").slash(PathMatchers.segment()),
         peer ->
             concat(
-                actionRoute("stop", () -> admin.stopPeer(localPeer(peer))),
-                actionRoute("start", () -> start(parsePeerId(peer))),
-                actionRoute("restart", () -> admin.restartPeer(localPeer(peer))),
-                actionRoute("isolate", () -> isolate(localPeer(peer))),
-                actionRoute("heal", () -> heal(localPeer(peer)))));
+                actionRoute("stop", () -> admin.stopPeer(requireLocalPeer(peer))),
+                actionRoute("start", () -> startOrSpawn(parsePeerId(peer))),
+                actionRoute("restart", () -> admin.restartPeer(requireLocalPeer(peer))),
+                actionRoute("isolate", () -> isolate(requireLocalPeer(peer))),
+                actionRoute("heal", () -> heal(requireLocalPeer(peer)))));
   }
 
-  private CompletionStage<Done> start(PeerId peer) {
+  private CompletionStage<Done> startOrSpawn(PeerId peer) {
     return admin.peers().contains(peer) ? admin.startPeer(peer) : admin.spawnPeer(peer);
   }
 
@@ -79,7 +79,7 @@ final class PeersRoute extends AdminDirectives {
     }
   }
 
-  private PeerId localPeer(String name) {
+  private PeerId requireLocalPeer(String name) {
     var peer = parsePeerId(name);
     if (!admin.peers().contains(peer)) {
       throw new ProblemException(

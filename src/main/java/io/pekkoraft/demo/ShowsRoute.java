@@ -47,7 +47,10 @@ final class ShowsRoute extends AllDirectives {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
   private static final int MAX_NAME_LENGTH = 64;
+
+  /** Marks a poll whose result equals that of the previous poll. The marker is never sent. */
   private static final ServerSentEvent UNCHANGED = ServerSentEvent.heartbeat();
+
   private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "no-reply");
 
   private enum NameKind {
@@ -79,13 +82,13 @@ final class ShowsRoute extends AllDirectives {
                 parameterOptional(
                     "customer",
                     customer ->
-                        onSeat(
+                        seatRoute(
                             name,
                             seatName,
                             requireValidName(NameKind.CUSTOMER, customer.orElse(""))))));
   }
 
-  private Route onSeat(String show, String seat, String customer) {
+  private Route seatRoute(String show, String seat, String customer) {
     if (!TicketOffice.isSeat(seat)) {
       return complete(
           Problem.of(
@@ -110,7 +113,7 @@ final class ShowsRoute extends AllDirectives {
     return shows
         .ask(requireValidName(NameKind.SHOW, name), View::new, askTimeout)
         .handle(ShowsRoute::replyOrThrow)
-        .thenApply(show -> RaftJson.ok(json(name, show)));
+        .thenApply(show -> RaftJson.ok(showJson(name, show)));
   }
 
   private Route events(String name) {
@@ -134,7 +137,7 @@ final class ShowsRoute extends AllDirectives {
   private CompletionStage<ServerSentEvent> poll(String show) {
     return shows
         .ask(show, View::new, POLL_TIMEOUT)
-        .thenApply(state -> ServerSentEvent.create(json(show, state).toString()))
+        .thenApply(state -> ServerSentEvent.create(showJson(show, state).toString()))
         .exceptionally(noReply -> NO_REPLY);
   }
 
@@ -171,19 +174,19 @@ final class ShowsRoute extends AllDirectives {
 
   private static HttpResponse response(Reply reply) {
     if (reply instanceof Sold sold) {
-      return RaftJson.ok(seat(sold.seat(), sold.customer()));
+      return RaftJson.ok(seatJson(sold.seat(), sold.customer()));
     }
     if (reply instanceof Taken taken) {
-      return RaftJson.ok(seat(taken.seat(), taken.customer())).withStatus(StatusCodes.CONFLICT);
+      return RaftJson.ok(seatJson(taken.seat(), taken.customer())).withStatus(StatusCodes.CONFLICT);
     }
     return RaftJson.ok(RaftJson.object().put("seat", ((Free) reply).seat()));
   }
 
-  private static ObjectNode seat(String seat, String customer) {
+  private static ObjectNode seatJson(String seat, String customer) {
     return RaftJson.object().put("seat", seat).put("customer", customer);
   }
 
-  private static ObjectNode json(String name, Show show) {
+  private static ObjectNode showJson(String name, Show show) {
     var json = RaftJson.object().put("show", name);
     var taken = json.putObject("taken");
     new TreeMap<>(show.taken()).forEach(taken::put);

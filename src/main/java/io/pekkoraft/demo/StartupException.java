@@ -16,7 +16,7 @@ public final class StartupException extends Exception {
 
   /**
    * Creates the exception for an HTTP server that can't bind its main port or its port for health
-   * probes.
+   * checks.
    *
    * @param mainPortMessage the message to use, unless the port that failed is {@code
    *     pekko-raft.http.probes-port}

@@ -52,7 +52,8 @@ public final class TicketDatabase implements AutoCloseable {
   /**
    * Opens the database and serves it to the processes on this machine.
    *
-   * @param port the TCP port, or 0 for any free port
+   * @param directory the directory of the database files; created if it does not exist
+   * @param port the TCP port from 1 to 65535, or 0 for any free port
    * @throws StartupException if the database can't be opened, or the port is invalid or in use
    */
   public static TicketDatabase serve(Path directory, int port) throws StartupException {
@@ -94,6 +95,8 @@ public final class TicketDatabase implements AutoCloseable {
   }
 
   /**
+   * Checks that the database at this JDBC URL accepts a connection.
+   *
    * @throws StartupException if the database can't be reached
    */
   static void requireReachable(String url) throws StartupException {

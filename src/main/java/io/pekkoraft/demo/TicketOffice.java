@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * The replicated entity that sells the seats of one show, A1 to J10. A sold seat can be sold again
- * only after it was cancelled. Commands are idempotent.
+ * only after its sale was cancelled. Commands are idempotent.
  */
 public final class TicketOffice
     extends RaftEntity<TicketOffice.Command, TicketOffice.Event, TicketOffice.Show> {
@@ -55,7 +55,7 @@ public final class TicketOffice
   /** A seat was sold. */
   public record SeatSold(String seat, String customer) implements Event {}
 
-  /** A seat was cancelled. */
+  /** The sale of a seat was cancelled, so the seat is free again. */
   public record SeatCancelled(String seat) implements Event {}
 
   /**

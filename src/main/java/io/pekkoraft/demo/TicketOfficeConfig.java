@@ -19,7 +19,7 @@ final class TicketOfficeConfig {
     var seeds = arguments.cluster().values().stream().map(toAddress).toList();
     var cluster = cluster(seeds, arguments.id().value());
     return arguments
-        .plain()
+        .plainJdbcUrl()
         .map(jdbcUrl -> cluster.withFallback(database(jdbcUrl)))
         .orElse(cluster)
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));

@@ -146,14 +146,14 @@ final class TicketOfficeNode {
   }
 
   /**
-   * The state of a node's peers.
+   * The numbers of a node's peers, by state.
    *
    * @param leading the number of peers that lead their groups
    * @param serving the number of peers that know their leader, or are being moved
    * @param expected the number of peers that should run on the node
    */
-  record Peers(int leading, int serving, int expected) {
-    boolean areServing() {
+  record PeerCounts(int leading, int serving, int expected) {
+    boolean areAllServing() {
       return serving == expected;
     }
   }
@@ -162,7 +162,7 @@ final class TicketOfficeNode {
    * Counts the node's peers. A peer that does not reply within {@code timeout} counts as neither
    * leading nor serving.
    */
-  CompletionStage<Peers> peers(Duration timeout) {
+  CompletionStage<PeerCounts> countPeers(Duration timeout) {
     return LocalPeerStatus.ask(system, timeout)
         .thenApply(
             reports -> {
@@ -170,7 +170,7 @@ final class TicketOfficeNode {
                   reports.stream().flatMap(peerReport -> peerReport.status().stream()).toList();
               var leading = statuses.stream().filter(RaftStatus::isLeader).count();
               var serving = statuses.stream().filter(TicketOfficeNode::isServing).count();
-              return new Peers((int) leading, (int) serving, reports.size());
+              return new PeerCounts((int) leading, (int) serving, reports.size());
             });
   }
 
@@ -193,7 +193,7 @@ final class TicketOfficeNode {
   void kill(Stream<Address> others) {
     stopped = true;
     RaftNode.get(system).disconnect();
-    NetworkPartition.between(system, others);
+    NetworkPartition.isolate(system, others);
     pendingReplies.forEach(pendingReply -> pendingReply.completeExceptionally(outcomeUnknown()));
     system.terminate();
   }
@@ -215,7 +215,7 @@ final class TicketOfficeNode {
     return stopped;
   }
 
-  /** Terminates the actor system when the whole demo stops. */
+  /** Terminates the actor system. Called when the whole demo stops. */
   void terminate() {
     stopped = true;
     system.terminate();
@@ -233,7 +233,7 @@ final class TicketOfficeNode {
      *
      * @param others the addresses of the other nodes
      */
-    static void between(ActorSystem<?> system, Stream<Address> others) {
+    static void isolate(ActorSystem<?> system, Stream<Address> others) {
       var transport = ((RARP) RARP.get(system)).provider().transport();
       var bothDirections = bothDirections();
       others.forEach(

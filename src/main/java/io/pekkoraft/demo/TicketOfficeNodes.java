@@ -110,7 +110,7 @@ final class TicketOfficeNodes {
       var port = artery.getLocalPort();
       return isFree(port + offset) && reservedPorts.add(port) && reservedPorts.add(port + offset)
           ? port
-          : freePort(); // The first port is still bound here, so the retry gets another.
+          : freePort(); // The port is still bound, so the retry gets a different one.
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Can't find a free port on " + TicketOfficeNode.HOST + ": " + e, e);
@@ -130,7 +130,7 @@ final class TicketOfficeNodes {
     nodeSettings.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
     nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
     nodeSettings.put("pekko-raft.journal.dir", slot.data().toString());
-    // The nodes open no port for health probes, because the demo's HTTP server uses that port.
+    // The nodes open no port for health checks, because the demo's HTTP server uses that port.
     nodeSettings.put("pekko-raft.http.probes-port", 0);
     return ConfigFactory.parseMap(nodeSettings, "the node")
         .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))
@@ -138,7 +138,7 @@ final class TicketOfficeNodes {
         .resolve();
   }
 
-  /** The ids, in order. */
+  /** The ids of all nodes, including those that are down, in ascending order. */
   List<String> ids() {
     return List.copyOf(slots.keySet());
   }
@@ -195,17 +195,17 @@ final class TicketOfficeNodes {
    */
   synchronized void remove(String id) {
     var node = requireRunning(id);
-    var others =
+    var remainingNodes =
         slots.values().stream()
             .filter(slot -> slot.node().isPresent() && !slot.id().equals(id))
             .filter(slot -> !draining.contains(slot.id()))
             .count();
-    if (others < MIN_NODES) {
+    if (remainingNodes < MIN_NODES) {
       throw conflict(
           "Without "
               + id
               + ", only "
-              + others
+              + remainingNodes
               + " nodes would keep running, but at least "
               + MIN_NODES
               + " must. Start or add a node.");
@@ -287,7 +287,7 @@ final class TicketOfficeNodes {
   private Optional<CompletionStage<Done>> startIfDown(NodeSlot slot) {
     return slot.tryMarkStarting()
         ? Optional.of(
-            slot.systemTerminated().thenApplyAsync(ended -> startNow(slot), blockingExecutor))
+            slot.systemTerminated().thenApplyAsync(terminated -> startNow(slot), blockingExecutor))
         : Optional.empty();
   }
 
@@ -338,7 +338,7 @@ final class TicketOfficeNodes {
   }
 
   /**
-   * A running node.
+   * Returns the running node with this id.
    *
    * @throws ProblemException 409 when the node is not running
    */
@@ -354,7 +354,7 @@ final class TicketOfficeNodes {
     return new ProblemException(StatusCodes.CONFLICT, detail);
   }
 
-  /** Terminates all nodes at the same time. Completes when they have ended. */
+  /** Terminates all nodes at the same time. Completes when all have terminated. */
   CompletionStage<Done> terminate() {
     running().forEach(TicketOfficeNode::terminate);
     return CompletableFuture.allOf(
@@ -396,7 +396,7 @@ final class TicketOfficeNodes {
     }
 
     /**
-     * @param adminPort the port of its {@link TicketOfficeAdmin}; 0 for any free port
+     * @param adminPort the port of the node's {@link TicketOfficeAdmin}; 0 for any free port
      */
     NodeSlot(String id, Address address, int adminPort, Path data) {
       this.id = id;

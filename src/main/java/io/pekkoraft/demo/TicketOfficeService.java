@@ -63,24 +63,24 @@ final class TicketOfficeService implements DemoService {
   }
 
   /**
-   * The number of replicas is limited to the number of nodes, because a node has at most one
-   * replica of a group.
+   * Starts the replicated shows. The number of replicas is limited to the number of nodes, because
+   * a node has at most one replica of a group.
    */
-  private static CompletionStage<Done> startReplicatedShows(ActorSystem<?> system, int nodes) {
+  private static CompletionStage<Done> startReplicatedShows(ActorSystem<?> system, int nodeCount) {
     var settings = ShardingSettings.create(system);
     return RaftSharding.get(system)
         .init(
             TicketOffice.entity(),
-            settings.withReplicas(Math.min(nodes, settings.replicas())),
+            settings.withReplicas(Math.min(nodeCount, settings.replicas())),
             RaftSettings.create(system));
   }
 
   private static Optional<Shows> startPlainShows(ActorSystem<?> system, NodeArguments arguments)
       throws StartupException {
-    if (arguments.plain().isEmpty()) {
+    if (arguments.plainJdbcUrl().isEmpty()) {
       return Optional.empty();
     }
-    TicketDatabase.requireReachable(arguments.plain().get());
+    TicketDatabase.requireReachable(arguments.plainJdbcUrl().get());
     PlainTicketOffice.start(ClusterSharding.get(system));
     return Optional.of(Shows.plain(system));
   }

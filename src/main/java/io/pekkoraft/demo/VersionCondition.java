@@ -24,6 +24,7 @@ public sealed interface VersionCondition {
    */
   boolean holdsFor(OptionalLong version);
 
+  /** Whether a key with this version meets all conditions; true if there are none. */
   static boolean allHold(List<VersionCondition> conditions, OptionalLong version) {
     return conditions.stream().allMatch(condition -> condition.holdsFor(version));
   }

@@ -26,6 +26,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * #ID}.
  */
 public class Health implements Extension {
+  /** The id of this extension, with which a test can replace it. */
   public static final ExtensionId<Health> ID = new ExtensionKey<>(Health::new);
 
   private final ActorSystem<?> system;
@@ -38,13 +39,14 @@ public class Health implements Extension {
     this.timeout = system.settings().config().getDuration("pekko-raft.health.timeout");
   }
 
+  /** Returns the health checks of the given actor system. */
   public static Health get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
   /**
    * Runs a check for Pekko Management. The check passes if the application does not use this
-   * library, because Pekko Management runs it even if the library is only on the class path.
+   * library, because Pekko Management runs the check even if the library is only on the class path.
    */
   static CompletionStage<Boolean> check(
       ClassicActorSystemProvider provider, Function<Health, CompletionStage<HealthReport>> check) {
@@ -59,7 +61,7 @@ public class Health implements Extension {
    * groups and know their leaders, and each {@linkplain #require condition} is met.
    */
   public CompletionStage<HealthReport> ready() {
-    return checkedPeers()
+    return reportsOfCheckedPeers()
         .thenApply(reports -> HealthReport.ofReadiness(reports, nodeProblems(reports)));
   }
 
@@ -68,23 +70,23 @@ public class Health implements Extension {
    * solve, such as a group without a reachable quorum.
    */
   public CompletionStage<HealthReport> started() {
-    return checkedPeers()
+    return reportsOfCheckedPeers()
         .thenApply(reports -> HealthReport.ofStartup(reports, nodeProblems(reports)));
   }
 
   /**
-   * Whether the node should keep running: each peer that has not failed answers, in whatever state
-   * it is.
+   * Whether the node should keep running: each peer answers within the timeout, whatever its state.
+   * Peers that have failed are ignored.
    */
   public CompletionStage<HealthReport> alive() {
     return LocalPeerStatus.ask(system, timeout).thenApply(HealthReport::ofLiveness);
   }
 
   /**
-   * Reports on the peers of this node, except for replicas that are being moved to or from this
+   * The reports of the peers of this node, except for replicas that are being moved to or from this
    * node and are currently not members of their group.
    */
-  private CompletionStage<List<LocalPeerStatus.PeerReport>> checkedPeers() {
+  private CompletionStage<List<LocalPeerStatus.PeerReport>> reportsOfCheckedPeers() {
     return LocalPeerStatus.ask(system, timeout)
         .thenApply(
             reports ->

@@ -52,7 +52,7 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
         reports,
         reports.stream()
             .filter(report -> report.status().isEmpty() && report.failure().isEmpty())
-            .map(report -> ReadinessProblem.local(name(report) + " does not answer.")));
+            .map(report -> ReadinessProblem.local(peerName(report) + " does not answer.")));
   }
 
   private static HealthReport of(
@@ -69,40 +69,40 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
 
   private static Optional<ReadinessProblem> problem(LocalPeerStatus.PeerReport report) {
     if (report.failure().isPresent()) {
-      return local(report, "has failed: " + report.failure().get());
+      return localProblem(report, "has failed: " + report.failure().get());
     }
     return report
         .status()
         .map(status -> problem(report, status))
-        .orElseGet(() -> local(report, "does not answer."));
+        .orElseGet(() -> localProblem(report, "does not answer."));
   }
 
   private static Optional<ReadinessProblem> problem(
       LocalPeerStatus.PeerReport report, RaftStatus status) {
     if (status.role() == RaftStatus.Role.RECOVERING) {
-      return local(report, "is reading its journal.");
+      return localProblem(report, "is reading its journal.");
     }
     if (status.groupProblem().isPresent()) {
-      return external(report, status.groupProblem().get() + ".");
+      return externalProblem(report, status.groupProblem().get() + ".");
     }
     if (status.incarnationMismatch()) {
-      return external(
+      return externalProblem(
           report,
           "has lost its disk or was started with another data directory. Restart it with its"
               + " former data directory, or remove it from the group and add it again.");
     }
     if (!status.isMember()) {
-      return external(
+      return externalProblem(
           report, "does not belong to the group: it was removed or has not been added yet.");
     }
     if (status.leader().isEmpty()) {
       return report.hasQuorum()
-          ? local(report, "knows no leader.")
-          : external(report, "knows no leader: no quorum of the group can be reached.");
+          ? localProblem(report, "knows no leader.")
+          : externalProblem(report, "knows no leader: no quorum of the group can be reached.");
     }
     return status.hasCaughtUp()
         ? Optional.empty()
-        : local(
+        : localProblem(
             report,
             "has not caught up: it has applied entry "
                 + status.lastApplied()
@@ -111,16 +111,17 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
                 + ".");
   }
 
-  private static Optional<ReadinessProblem> local(LocalPeerStatus.PeerReport report, String text) {
-    return Optional.of(ReadinessProblem.local(name(report) + " " + text));
-  }
-
-  private static Optional<ReadinessProblem> external(
+  private static Optional<ReadinessProblem> localProblem(
       LocalPeerStatus.PeerReport report, String text) {
-    return Optional.of(ReadinessProblem.external(name(report) + " " + text));
+    return Optional.of(ReadinessProblem.local(peerName(report) + " " + text));
   }
 
-  private static String name(LocalPeerStatus.PeerReport report) {
+  private static Optional<ReadinessProblem> externalProblem(
+      LocalPeerStatus.PeerReport report, String text) {
+    return Optional.of(ReadinessProblem.external(peerName(report) + " " + text));
+  }
+
+  private static String peerName(LocalPeerStatus.PeerReport report) {
     return report.group() + "/" + report.peer();
   }
 }

@@ -5,8 +5,8 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Directives for a route that changes a group. The route itself checks the admin token, so it is
- * protected under every path that it is mounted at.
+ * Directives for a route that serves admin requests. The route itself checks the admin token, so it
+ * is protected under every path that it is mounted at.
  */
 public abstract class AdminDirectives extends AllDirectives {
   protected AdminDirectives() {}

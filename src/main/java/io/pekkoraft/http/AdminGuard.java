@@ -89,13 +89,13 @@ final class AdminGuard extends AllDirectives {
     static AdminToken of(String secret) {
       if (!VALID.matcher(secret).matches()) {
         var length = secret.replaceFirst("=+$", "").length();
-        var fault =
+        var violation =
             length < 16 || length > 512
                 ? "has " + length + " characters, but needs 16 to 512, not counting = at its end"
                 : "may only have letters, digits and ._~+/-, and = at its end";
         throw new IllegalArgumentException(
             "The admin token "
-                + fault
+                + violation
                 + ". Put the output of `openssl rand -hex 32` into pekko-raft.http.admin-token, or"
                 + " into the file that pekko-raft.http.admin-token-file names.");
       }

@@ -10,8 +10,9 @@ import org.apache.pekko.japi.Pair;
 
 /**
  * The consistency of a read, from the parameters of a request: {@code ?read=linearizable} (the
- * default), {@code lease}, {@code follower} or {@code stale}. For stale reads {@code max-age}
- * limits the age, as in {@code ?read=stale&max-age=500ms}.
+ * default), {@code lease}, {@code follower} or {@code stale}. For stale reads, {@code max-age}
+ * limits the age of the state, as in {@code ?read=stale&max-age=500ms}. Its unit is {@code ms} or
+ * {@code s}, and its default is 1 s.
  */
 public final class ConsistencyParameters {
   /** The maximum age of a stale read without {@code max-age}. */
@@ -26,11 +27,12 @@ public final class ConsistencyParameters {
   /**
    * The consistency that a request asks for.
    *
-   * @throws ProblemException 400 when a parameter is invalid
+   * @throws ProblemException with status 400 if a parameter is invalid or repeated, or if {@code
+   *     max-age} is given without {@code read=stale}
    */
   public static ReadConsistency of(HttpRequest request) {
-    var maxAge = single(request, MAX_AGE).map(ConsistencyParameters::parseAge);
-    var read = single(request, READ).orElse("linearizable");
+    var maxAge = singleValue(request, MAX_AGE).map(ConsistencyParameters::parseAge);
+    var read = singleValue(request, READ).orElse("linearizable");
     if (maxAge.isPresent() && !read.equals("stale")) {
       throw badRequest("max-age is only allowed with read=stale.");
     }
@@ -45,7 +47,7 @@ public final class ConsistencyParameters {
     };
   }
 
-  private static Optional<String> single(HttpRequest request, String name) {
+  private static Optional<String> singleValue(HttpRequest request, String name) {
     var values =
         request.getUri().query().toList().stream()
             .filter(parameter -> parameter.first().equals(name))

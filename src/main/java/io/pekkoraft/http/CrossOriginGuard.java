@@ -23,7 +23,7 @@ final class CrossOriginGuard extends AllDirectives {
 
   Route around(Route inner) {
     return extractRequest(
-        request -> isCrossOriginChange(request) ? complete(refusal(request).response()) : inner);
+        request -> isCrossOriginChange(request) ? complete(forbidden(request).response()) : inner);
   }
 
   static boolean isCrossOriginChange(HttpRequest request) {
@@ -44,7 +44,7 @@ final class CrossOriginGuard extends AllDirectives {
     return schemeEnd > 0 && origin.substring(schemeEnd + 3).equalsIgnoreCase(host);
   }
 
-  private static Problem refusal(HttpRequest request) {
+  private static Problem forbidden(HttpRequest request) {
     return Problem.of(
         StatusCodes.FORBIDDEN,
         "This request comes from a web page of another origin (Origin: "

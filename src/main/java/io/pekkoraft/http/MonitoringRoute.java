@@ -43,10 +43,11 @@ final class MonitoringRoute extends AllDirectives {
         () ->
             get(
                 () ->
-                    completeWithFuture(runCheck.get().thenApply(report -> answer(check, report)))));
+                    completeWithFuture(
+                        runCheck.get().thenApply(report -> response(check, report)))));
   }
 
-  private static HttpResponse answer(String check, HealthReport report) {
+  private static HttpResponse response(String check, HealthReport report) {
     var json =
         RaftJson.object()
             .put("status", report.isHealthy() ? check : "not " + check)

@@ -17,14 +17,14 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that show and control the placement: which nodes have the replicas of each group of
- * entities.
+ * The routes that show and control the placement: which nodes have the replicas of each entity
+ * group.
  *
  * <pre>
  *   GET  /raft/placement          the replicas and leaders of each node, and the moves
  *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
  *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
- *   POST /raft/placement/pause    stops starting moves of replicas and leaders
+ *   POST /raft/placement/pause    prevents new moves and leadership transfers
  *   POST /raft/placement/resume   ends the pause
  * </pre>
  *

@@ -65,7 +65,7 @@ public final class RaftHttp {
 
   private RaftHttp() {}
 
-  /** The server can't listen on {@code pekko-raft.http.probes-port}. */
+  /** Signals that the server can't listen on {@code pekko-raft.http.probes-port}. */
   public static final class ProbesBindException extends BindException {
     private static final long serialVersionUID = 1L;
 

@@ -42,8 +42,8 @@ public final class RaftJson {
             .put("groupId", status.groupId().toString())
             .put("role", status.role().name())
             .put("term", status.term().value())
-            .put("leader", valueOf(status.leader()))
-            .put("votedFor", valueOf(status.votedFor()))
+            .put("leader", idOrNull(status.leader()))
+            .put("votedFor", idOrNull(status.votedFor()))
             .put("commitIndex", status.commitIndex().value())
             .put("lastApplied", status.lastApplied().value())
             .put("firstIndex", status.firstIndex().value())
@@ -66,7 +66,7 @@ public final class RaftJson {
     return json;
   }
 
-  private static String valueOf(Optional<PeerId> id) {
+  private static String idOrNull(Optional<PeerId> id) {
     return id.map(PeerId::value).orElse(null);
   }
 
@@ -76,13 +76,13 @@ public final class RaftJson {
    */
   public static ObjectNode of(VersionedConfiguration versioned) {
     var json = object().put("version", versioned.version().value());
-    put(json, "voters", versioned.configuration().voters());
-    put(json, "outgoing", versioned.configuration().outgoing());
-    put(json, "learners", versioned.configuration().learners());
+    putPeers(json, "voters", versioned.configuration().voters());
+    putPeers(json, "outgoing", versioned.configuration().outgoing());
+    putPeers(json, "learners", versioned.configuration().learners());
     return json;
   }
 
-  private static void put(ObjectNode json, String field, Set<PeerId> peers) {
+  private static void putPeers(ObjectNode json, String field, Set<PeerId> peers) {
     var list = json.putArray(field);
     peers.forEach(peer -> list.add(peer.value()));
   }

@@ -77,7 +77,7 @@ final class RequestBodyLimit extends AllDirectives {
 
   private RequestEntity strictEntity(RequestEntity entity, BodyBuffer buffer, Throwable failure) {
     if (failure != null) {
-      throw refusal(Causes.unwrapped(failure));
+      throw toProblemIfKnown(Causes.unwrapped(failure));
     }
     if (buffer.size > maxBytes) {
       throw tooLarge();
@@ -97,7 +97,7 @@ final class RequestBodyLimit extends AllDirectives {
     }
   }
 
-  private RuntimeException refusal(Throwable failure) {
+  private RuntimeException toProblemIfKnown(Throwable failure) {
     if (failure instanceof EntityStreamSizeException) {
       return tooLarge();
     }

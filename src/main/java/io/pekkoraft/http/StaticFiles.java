@@ -78,9 +78,9 @@ public final class StaticFiles extends AllDirectives {
   }
 
   /** Whether the browser has this version of the file. A malformed header matches nothing. */
-  private static boolean matches(StaticFile file, String value) {
+  private static boolean matches(StaticFile file, String ifNoneMatch) {
     try {
-      var tags = EntityTags.parse(value);
+      var tags = EntityTags.parse(ifNoneMatch);
       return tags.any()
           || tags.tags().stream().anyMatch(tag -> tag.opaque().equals(file.tag().opaque()));
     } catch (IllegalArgumentException e) {

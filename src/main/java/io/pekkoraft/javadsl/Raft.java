@@ -67,9 +67,9 @@ public final class Raft {
   }
 
   /**
-   * Creates a peer that joins an existing group. It is passive until a leader adds it to the group
-   * with {@link ClientMessage.ChangeMembership} and sends it the log. Once it belongs to the group,
-   * it may be started with this method or with {@link #create}.
+   * Creates a peer that joins an existing group. The peer is passive until {@link
+   * ClientMessage.ChangeMembership} adds it to the group and the leader sends it the log. Once the
+   * peer belongs to the group, it may be started with this method or with {@link #create}.
    *
    * @param group the name of the group; together with {@code id} it names the journal
    * @param id an id that no other peer of the group has

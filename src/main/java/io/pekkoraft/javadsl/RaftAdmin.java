@@ -230,8 +230,9 @@ public final class RaftAdmin {
    * sent the command gets the error {@link RaftException.CommandFailed}, if it is still waiting.
    *
    * <p>A peer that has applied the command may have acknowledged it. Therefore the command is
-   * skipped only if each voter confirms that it has not applied it.
+   * skipped only if each voter confirms that it has not applied the command.
    *
+   * @param index the log index of the command
    * @param lost permanently lost voters, which need not confirm. If such a voter has applied the
    *     command and replied to the client, that acknowledged write is lost
    * @return the position of the log entry that skips the command, when this entry is committed.

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells
  * whether the command had no effect ({@link RaftException.NotLeader}, {@link
  * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
- * client does not send the command again after that.
+ * client does not send the command again after such an error.
  *
  * <p>The at-most-once guarantee holds only within one client: a new client does not know which
  * commands the previous one has sent.
@@ -75,6 +75,8 @@ public final class RaftClient {
    *
    * @param group the name of the group
    * @param peers the ids of the group's peers; the client discovers peers that are added later
+   * @throws IllegalArgumentException if {@code peers} is empty or has more than {@link
+   *     Configuration#MAX_PEERS} ids
    */
   public static RaftClient start(ActorSystem<?> system, String group, Set<PeerId> peers) {
     return start(system, group, peers, RaftSettings.create(system));
@@ -158,7 +160,7 @@ public final class RaftClient {
       Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
     var result = new CompletableFuture<Result>();
     if (closeResult.get() != null || system.whenTerminated().isCompleted()) {
-      result.completeExceptionally(RaftClientActor.closedClient(group));
+      result.completeExceptionally(RaftClientActor.clientClosedError(group));
       return result;
     }
     Ask.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, timeout)

@@ -245,7 +245,7 @@ public final class RaftGroup {
       Set<PeerId> ownPeers,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
-    PeerFactory.requireReady(system, name, machine.get(), settings);
+    PeerFactory.validateAndOpenJournal(system, name, machine.get(), settings);
     ownPeers.forEach(id -> PeerRegistry.get(system).requireNotRunning(name, id));
   }
 
@@ -275,6 +275,10 @@ public final class RaftGroup {
   /**
    * Provides access to a group whose peers were spawned individually in {@code system}, with {@link
    * Raft#create}.
+   *
+   * @param name the name of the group
+   * @param peers the ids of the peers
+   * @throws IllegalArgumentException if {@code peers} is empty
    */
   public static RaftGroup of(ActorSystem<?> system, String name, Set<PeerId> peers) {
     return of(system, name, peers, RaftSettings.create(system));
@@ -365,6 +369,8 @@ public final class RaftGroup {
   /**
    * Answers a query with the given consistency. Reads that any peer can answer are distributed over
    * all peers.
+   *
+   * @return the result of the query. Fails with a {@link RaftException}
    */
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
     requireNonNull(query, "query must not be null");

@@ -19,6 +19,7 @@ public record Entity<Command>(
     Objects.requireNonNull(create, "create must not be null");
   }
 
+  /** Creates the definition of an entity type, like Pekko's {@code Entity.of}. */
   public static <Command> Entity<Command> of(
       EntityTypeKey<Command> typeKey,
       Function<EntityContext<Command>, ? extends RaftEntity<Command, ?, ?>> create) {

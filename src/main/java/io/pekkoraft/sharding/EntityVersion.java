@@ -25,7 +25,7 @@ public record EntityVersion(long number, WriterEpoch writerEpoch) {
    */
   public record WriterEpoch(long value) {}
 
-  /** The version after one more write of {@code writerEpoch}. */
+  /** The version after one more write by the writer with the given epoch. */
   @InternalApi
   public EntityVersion after(WriterEpoch writerEpoch) {
     return new EntityVersion(number + 1, writerEpoch);

@@ -26,7 +26,10 @@ public final class TlsContexts {
   private final Executor reloadExecutor;
   private volatile SSLContext current;
 
-  /** When the files were last read, by {@code nanoTime}. Guarded by {@code this}. */
+  /**
+   * The {@code nanoTime} at which the last reload was triggered, or the files were first read.
+   * Guarded by {@code this}.
+   */
   private long readAt;
 
   /**

@@ -30,9 +30,9 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures the cost of idle groups that are not quiescent. They run on three nodes, which are actor
- * systems in one JVM. Each node has a journal, and the nodes are connected over the loopback
- * interface.
+ * Measures the cost of idle groups that are awake (not quiescent). They run on three nodes, which
+ * are actor systems in one JVM. Each node has a journal, and the nodes are connected over the
+ * loopback interface.
  *
  * <pre>
  *   mvn -q test-compile exec:java -Dexec.classpathScope=test \
@@ -71,7 +71,7 @@ public final class AwakeGroupsBenchmark {
     var benchmark = new AwakeGroupsBenchmark();
     try {
       for (var id : PeerId.setOf("p1", "p2", "p3")) {
-        benchmark.start(id, heartbeatWait, intervalMillis);
+        benchmark.startNode(id, heartbeatWait, intervalMillis);
       }
       benchmark.run(groups, duration);
     } finally {
@@ -82,7 +82,7 @@ public final class AwakeGroupsBenchmark {
     }
   }
 
-  private void start(PeerId id, String heartbeatWait, int intervalMillis) throws Exception {
+  private void startNode(PeerId id, String heartbeatWait, int intervalMillis) throws Exception {
     var directory = Files.createTempDirectory(Path.of("target"), "awake");
     var system =
         ActorSystem.create(
@@ -137,13 +137,13 @@ public final class AwakeGroupsBenchmark {
     TimeUnit.SECONDS.sleep(10); // Keeps the load of the startup out of the measurement.
     var before = new Sample();
     TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-    before.report(new Sample());
+    before.printChangesUntil(new Sample());
   }
 
   /** Counters of all nodes at one point in time. */
   private final class Sample {
     private final long nanoTime = System.nanoTime();
-    private final long cpuNanos =
+    private final long processorNanos =
         ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     private final long peerMessages = messages.sum();
     private final long uncoalesced = sum(node -> NodeTraffic.messages(node, "PeerDelivery"));
@@ -161,7 +161,7 @@ public final class AwakeGroupsBenchmark {
       return systems.values().stream().mapToLong(counter).sum();
     }
 
-    void report(Sample later) {
+    void printChangesUntil(Sample later) {
       var seconds = (later.nanoTime - nanoTime) / 1e9;
       print(
           "messages between peers          %10.0f /s",
@@ -173,7 +173,7 @@ public final class AwakeGroupsBenchmark {
           "traffic between nodes           %10.0f KiB/s", (later.bytes - bytes) / 1024.0 / seconds);
       print(
           "processor time of three nodes   %10.1f %% of a core",
-          (later.cpuNanos - cpuNanos) / 1e7 / seconds);
+          (later.processorNanos - processorNanos) / 1e7 / seconds);
       print("elections                       %10d", later.electionCount - electionCount);
     }
   }

@@ -60,8 +60,11 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
   }
 
   static Behavior<StatusReply<Long>> create(
-      ActorRef<ClientMessage> leader, Request request, int inFlight, Control control) {
-    return create(replyTo -> leader.tell(request.create(replyTo)), inFlight, control);
+      ActorRef<ClientMessage> leader,
+      RequestFactory requestFactory,
+      int inFlight,
+      Control control) {
+    return create(replyTo -> leader.tell(requestFactory.create(replyTo)), inFlight, control);
   }
 
   static Behavior<StatusReply<Long>> create(
@@ -77,9 +80,8 @@ final class ClosedLoop extends AbstractBehavior<StatusReply<Long>> {
         .build();
   }
 
-  /** Creates the message of one request. */
   @FunctionalInterface
-  interface Request {
+  interface RequestFactory {
     ClientMessage create(ActorRef<StatusReply<Long>> replyTo);
   }
 

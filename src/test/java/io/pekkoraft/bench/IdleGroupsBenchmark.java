@@ -47,8 +47,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class IdleGroupsBenchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** The peer of each group that is stopped. */
-  private static final PeerId STOPPED = PeerId.of("p1");
+  /** The benchmark stops the peer with this id in every group. */
+  private static final PeerId STOPPED_PEER = PeerId.of("p1");
 
   private static final Set<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");
 
@@ -83,6 +83,7 @@ public final class IdleGroupsBenchmark {
 
   private void run(ActorSystem<?> system, int groups, Duration duration) throws Exception {
     trackLeaders(system);
+    // An extra group starts first, so that one-time allocations do not count as heap per group.
     spawn(system, "warm-up");
     awaitLeaders(() -> 1 - leaders.size());
     var heapBefore = usedHeapBytes();
@@ -112,7 +113,7 @@ public final class IdleGroupsBenchmark {
   }
 
   private int groupsLedByStoppedPeers() {
-    return Collections.frequency(leaders.values(), STOPPED);
+    return Collections.frequency(leaders.values(), STOPPED_PEER);
   }
 
   private void trackLeaders(ActorSystem<?> system) {
@@ -138,7 +139,7 @@ public final class IdleGroupsBenchmark {
               Raft.create(group, id, PEERS, CommandCounter::new, settings),
               group + "-" + id,
               DispatcherSelector.fromConfig(settings.dispatcherId()));
-      if (id.equals(STOPPED)) {
+      if (id.equals(STOPPED_PEER)) {
         peersToStop.add(peer);
       }
     }

@@ -30,7 +30,7 @@ class LargeSnapshotTest {
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                LargeSnapshot.class.getName(),
+                LargeSnapshotBenchmark.class.getName(),
                 directory.toString(),
                 "128")
             .redirectErrorStream(true)

@@ -34,29 +34,29 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class MetersBenchmark {
   private MetersBenchmark() {}
 
-  private record Measurement(double writesPerSecond, double cpuNanosPerWrite) {
+  private record Measurement(double writesPerSecond, double processorNanosPerWrite) {
     @Override
     public String toString() {
       return String.format(
           "%,9.0f writes/s, %,7.0f ns of processor time per write",
-          writesPerSecond, cpuNanosPerWrite);
+          writesPerSecond, processorNanosPerWrite);
     }
   }
 
-  private static long cpuNanos() {
+  private static long processorNanos() {
     return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
         .getProcessCpuTime();
   }
 
   private record Node(ActorSystem<?> system, ActorRef<ClientMessage> leader) {
     Measurement measureWrites(int inFlight, Duration duration) throws Exception {
-      var cpuNanosBefore = cpuNanos();
+      var processorNanosBefore = processorNanos();
       var rate =
           OneJvmBenchmark.measure(system, leader, OneJvmBenchmark.Load.WRITES, inFlight, duration)
               .requestsPerSecond();
       // The processor time includes the warm-up, which is as long as the measurement.
       return new Measurement(
-          rate, (cpuNanos() - cpuNanosBefore) / (rate * 2 * duration.toNanos() / 1e9));
+          rate, (processorNanos() - processorNanosBefore) / (rate * 2 * duration.toNanos() / 1e9));
     }
 
     void terminate() throws Exception {
@@ -74,7 +74,7 @@ public final class MetersBenchmark {
     var with = start("with", !comparesWithItself);
     try {
       var throughputRatios = new ArrayList<Double>();
-      var cpuRatios = new ArrayList<Double>();
+      var processorTimeRatios = new ArrayList<Double>();
       for (var pair = 0; pair < pairs; pair++) {
         var withFirst = pair % 2 == 0;
         var first = (withFirst ? with : without).measureWrites(inFlight, duration);
@@ -82,11 +82,12 @@ public final class MetersBenchmark {
         var withMeters = withFirst ? first : second;
         var withoutMeters = withFirst ? second : first;
         throughputRatios.add(withMeters.writesPerSecond() / withoutMeters.writesPerSecond());
-        cpuRatios.add(withMeters.cpuNanosPerWrite() / withoutMeters.cpuNanosPerWrite());
+        processorTimeRatios.add(
+            withMeters.processorNanosPerWrite() / withoutMeters.processorNanosPerWrite());
         System.out.printf("with meters: %s   without: %s%n", withMeters, withoutMeters);
       }
       print("writes per second", throughputRatios);
-      print("processor time per write", cpuRatios);
+      print("processor time per write", processorTimeRatios);
     } finally {
       with.terminate();
       without.terminate();

@@ -43,9 +43,12 @@ import org.apache.pekko.pattern.StatusReply;
  *     -Dexec.mainClass=io.pekkoraft.bench.OneJvmBenchmark -Dexec.args="writes 5 1 16 64 256 1024"
  * </pre>
  *
- * <p>Arguments: the kind of requests ({@code writes}, {@code reads}, {@code leases}, {@code
- * sessions}, {@code groups}), the duration of each measurement in seconds, and one or more numbers
- * of requests in flight. The output has a row for each of these numbers.
+ * <p>Arguments: the kind of requests, the duration of each measurement in seconds, and one or more
+ * numbers of requests in flight. The output has a row for each of these numbers.
+ *
+ * <p>The kinds {@code writes}, {@code reads} (linearizable) and {@code leases} (lease reads) send
+ * requests directly to the leader. The kind {@code sessions} writes through a {@link RaftClient},
+ * and {@code groups} through a {@link RaftGroup}.
  */
 public final class OneJvmBenchmark {
   private static final Payload COMMAND = Payload.OF_256_BYTES;
@@ -64,10 +67,10 @@ public final class OneJvmBenchmark {
     /** Writes through a {@link RaftGroup}. */
     GROUPS(replyTo -> new Propose<>(COMMAND, replyTo));
 
-    private final ClosedLoop.Request request;
+    private final ClosedLoop.RequestFactory requestFactory;
 
-    Load(ClosedLoop.Request request) {
-      this.request = request;
+    Load(ClosedLoop.RequestFactory requestFactory) {
+      this.requestFactory = requestFactory;
     }
   }
 
@@ -87,26 +90,23 @@ public final class OneJvmBenchmark {
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
       var leader = startGroup(system);
-      var runs = new HashMap<Integer, List<Run>>();
+      var measurements = new HashMap<Integer, List<Measurement>>();
       for (var repeat = 0; repeat < REPEATS; repeat++) {
         for (var inFlight : inFlightCounts) {
-          var run = measure(system, leader, load, inFlight, duration);
-          runs.computeIfAbsent(inFlight, key -> new ArrayList<>()).add(run);
+          var measurement = measure(system, leader, load, inFlight, duration);
+          measurements.computeIfAbsent(inFlight, key -> new ArrayList<>()).add(measurement);
         }
       }
       System.out.println(
           "  in flight   requests/s (min to max)            p50 us   p99 us  p99.9 us");
-      inFlightCounts.forEach(inFlight -> print(inFlight, runs.get(inFlight)));
+      inFlightCounts.forEach(inFlight -> print(inFlight, measurements.get(inFlight)));
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
     }
   }
 
-  /**
-   * @param latencies in nanoseconds
-   */
-  record Run(double requestsPerSecond, Histogram latencies) {}
+  record Measurement(double requestsPerSecond, Histogram latencyNanos) {}
 
   /** Starts a group of three peers, and returns its leader. */
   static ActorRef<ClientMessage> startGroup(ActorSystem<?> system) throws Exception {
@@ -128,7 +128,7 @@ public final class OneJvmBenchmark {
     return peers.get(leader.id());
   }
 
-  static Run measure(
+  static Measurement measure(
       ActorSystem<?> system,
       ActorRef<ClientMessage> leader,
       Load load,
@@ -140,7 +140,7 @@ public final class OneJvmBenchmark {
         switch (load) {
           case SESSIONS -> ClosedLoop.create(proposerViaClient(system), inFlight, control);
           case GROUPS -> ClosedLoop.create(proposerViaGroup(system), inFlight, control);
-          default -> ClosedLoop.create(leader, load.request, inFlight, control);
+          default -> ClosedLoop.create(leader, load.requestFactory, inFlight, control);
         },
         "load-" + inFlight + "-" + System.nanoTime(),
         Props.empty());
@@ -151,7 +151,7 @@ public final class OneJvmBenchmark {
     var latencies = control.takeLatencies();
     var seconds = (System.nanoTime() - began) / 1e9;
     control.stop().get(30, TimeUnit.SECONDS);
-    return new Run(latencies.getTotalCount() / seconds, latencies);
+    return new Measurement(latencies.getTotalCount() / seconds, latencies);
   }
 
   private static Consumer<ActorRef<StatusReply<Long>>> proposerViaClient(ActorSystem<?> system) {
@@ -176,17 +176,17 @@ public final class OneJvmBenchmark {
                             : StatusReply.error(failure)));
   }
 
-  private static void print(int inFlight, List<Run> runs) {
-    runs.sort(Comparator.comparing(Run::requestsPerSecond));
-    var median = runs.get(runs.size() / 2);
+  private static void print(int inFlight, List<Measurement> measurements) {
+    measurements.sort(Comparator.comparing(Measurement::requestsPerSecond));
+    var median = measurements.get(measurements.size() / 2);
     System.out.printf(
         "%11d   %,10.0f (%,.0f to %,.0f)   %8d %8d %9d%n",
         inFlight,
         median.requestsPerSecond(),
-        runs.get(0).requestsPerSecond(),
-        runs.get(runs.size() - 1).requestsPerSecond(),
-        median.latencies().getValueAtPercentile(50) / 1000,
-        median.latencies().getValueAtPercentile(99) / 1000,
-        median.latencies().getValueAtPercentile(99.9) / 1000);
+        measurements.get(0).requestsPerSecond(),
+        measurements.get(measurements.size() - 1).requestsPerSecond(),
+        median.latencyNanos().getValueAtPercentile(50) / 1000,
+        median.latencyNanos().getValueAtPercentile(99) / 1000,
+        median.latencyNanos().getValueAtPercentile(99.9) / 1000);
   }
 }

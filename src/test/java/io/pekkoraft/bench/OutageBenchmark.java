@@ -86,20 +86,20 @@ public final class OutageBenchmark {
         label, median, seconds.get(0), seconds.get(seconds.size() - 1), seconds.size());
   }
 
-  private Map<String, Double> measureOutages(Path data, String node) throws Exception {
+  private Map<String, Double> measureOutages(Path data, String nodeToKill) throws Exception {
     var settings = Map.of("pekko-raft.demo.port", 0, "pekko-raft.journal.dir", data.toString());
     var demo =
         TicketOfficeDemo.start(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
     var url = "http://127.0.0.1:" + demo.port() + "/demo/";
     var response =
         send(
-            HttpRequest.newBuilder(URI.create(url + "nodes/" + node + "/kill"))
+            HttpRequest.newBuilder(URI.create(url + "nodes/" + nodeToKill + "/kill"))
                 .POST(BodyPublishers.noBody()));
-    System.out.print("(" + node + " led " + response.path("led").asInt() + " groups) ");
+    System.out.print("(" + nodeToKill + " led " + response.path("led").asInt() + " groups) ");
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     for (; ; ) {
       var latestOutage = send(HttpRequest.newBuilder(URI.create(url + "outages"))).at("/outages/0");
-      if (isOver(latestOutage, "replicated") && isOver(latestOutage, "plain")) {
+      if (hasEnded(latestOutage, "replicated") && hasEnded(latestOutage, "plain")) {
         demo.stop().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return Map.of(
             "replicated",
@@ -115,7 +115,7 @@ public final class OutageBenchmark {
     }
   }
 
-  private static boolean isOver(JsonNode latestOutage, String variant) {
+  private static boolean hasEnded(JsonNode latestOutage, String variant) {
     return latestOutage.path(variant).path("state").asText().equals("ended");
   }
 

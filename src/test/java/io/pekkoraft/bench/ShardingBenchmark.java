@@ -40,7 +40,7 @@ public final class ShardingBenchmark {
 
   private void run(int groups, int entities, Duration idleDuration) throws Exception {
     var directory = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "shards");
-    for (var number = 1; number <= ShardingNode.COUNT; number++) {
+    for (var number = 1; number <= ShardingNode.NODE_COUNT; number++) {
       nodes.add(ShardingNode.start(number, directory.resolve("n" + number), groups));
     }
     TimeUnit.SECONDS.sleep(10); // Lets the processes finish their start.
@@ -52,20 +52,20 @@ public final class ShardingBenchmark {
 
     TimeUnit.SECONDS.sleep(10); // Lets the groups become quiescent.
     var heapWithoutEntities = onEach(ShardingNode.Remote::heapKiB);
-    for (var i = 0; i < ShardingNode.COUNT; i++) {
+    for (var i = 0; i < ShardingNode.NODE_COUNT; i++) {
       print(
           "n%d: heap of a group without entities          %8.1f KiB",
           i + 1, (heapWithoutEntities.get(i) - heapWithoutGroups.get(i)) / groups);
     }
 
     began = System.nanoTime();
-    var entitiesPerNode = entities / ShardingNode.COUNT;
-    for (var i = 0; i < ShardingNode.COUNT; i++) {
+    var entitiesPerNode = entities / ShardingNode.NODE_COUNT;
+    for (var i = 0; i < ShardingNode.NODE_COUNT; i++) {
       nodes
           .get(i)
           .createEntities(
               i * entitiesPerNode,
-              i == ShardingNode.COUNT - 1 ? entities : (i + 1) * entitiesPerNode);
+              i == ShardingNode.NODE_COUNT - 1 ? entities : (i + 1) * entitiesPerNode);
     }
     var retries = nodes.stream().mapToInt(ShardingNode.Remote::awaitEntitiesCreated).sum();
     var elapsedSeconds = secondsSince(began);
@@ -75,7 +75,7 @@ public final class ShardingBenchmark {
 
     TimeUnit.SECONDS.sleep(10); // Lets the groups become quiescent.
     var heapWithEntities = onEach(ShardingNode.Remote::heapKiB);
-    for (var i = 0; i < ShardingNode.COUNT; i++) {
+    for (var i = 0; i < ShardingNode.NODE_COUNT; i++) {
       print(
           "n%d: heap of a group with its entities          %8.1f KiB",
           i + 1, (heapWithEntities.get(i) - heapWithoutGroups.get(i)) / groups);
@@ -86,19 +86,19 @@ public final class ShardingBenchmark {
     TimeUnit.NANOSECONDS.sleep(idleDuration.toNanos());
     var processorSecondsAfter = onEach(ShardingNode.Remote::processorSeconds);
     elapsedSeconds = secondsSince(began);
-    for (var i = 0; i < ShardingNode.COUNT; i++) {
+    for (var i = 0; i < ShardingNode.NODE_COUNT; i++) {
       print(
           "n%d: processor time, idle                       %8.2f %% of a core",
           i + 1,
           (processorSecondsAfter.get(i) - processorSecondsBefore.get(i)) * 100 / elapsedSeconds);
     }
-    var ledGroups = nodes.get(0).ledGroups();
+    var ledGroupCount = nodes.get(0).ledGroupCount();
     began = System.nanoTime();
     nodes.remove(0).kill();
     awaitLeaders(groups);
     print(
         "n1 is killed: its %d groups have another leader after %8.1f s",
-        ledGroups, secondsSince(began));
+        ledGroupCount, secondsSince(began));
   }
 
   private List<Double> onEach(ToDoubleFunction<ShardingNode.Remote> measure) {
@@ -114,7 +114,7 @@ public final class ShardingBenchmark {
             "Only " + led + " of " + groups + " groups have a leader after 3 min.");
       }
       TimeUnit.MILLISECONDS.sleep(20);
-      led = nodes.stream().mapToInt(ShardingNode.Remote::ledGroups).sum();
+      led = nodes.stream().mapToInt(ShardingNode.Remote::ledGroupCount).sum();
     }
   }
 

@@ -37,7 +37,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * the results.
  */
 final class ShardingNode {
-  static final int COUNT = 3;
+  static final int NODE_COUNT = 3;
 
   private static final String SYSTEM = "shards";
   private static final int FIRST_PORT = 7450;
@@ -77,7 +77,7 @@ final class ShardingNode {
       ask("start-groups");
     }
 
-    int ledGroups() {
+    int ledGroupCount() {
       return Integer.parseInt(ask("led"));
     }
 
@@ -99,7 +99,7 @@ final class ShardingNode {
 
     /** Waits until {@link #createEntities} has finished, and returns the number of retries. */
     int awaitEntitiesCreated() {
-      return Integer.parseInt(result());
+      return Integer.parseInt(awaitResult());
     }
 
     void kill() {
@@ -108,10 +108,10 @@ final class ShardingNode {
 
     private String ask(String command) {
       commands.println(command);
-      return result();
+      return awaitResult();
     }
 
-    private String result() {
+    private String awaitResult() {
       try {
         var result = results.poll(TIMEOUT.toMinutes(), TimeUnit.MINUTES);
         if (result == null) {
@@ -192,7 +192,7 @@ final class ShardingNode {
   }
 
   private static List<String> seeds() {
-    return IntStream.rangeClosed(1, COUNT)
+    return IntStream.rangeClosed(1, NODE_COUNT)
         .mapToObj(number -> "pekko://" + SYSTEM + "@127.0.0.1:" + (FIRST_PORT + number))
         .toList();
   }
@@ -235,14 +235,14 @@ final class ShardingNode {
   }
 
   private String startGroups() {
-    var sharding = ShardingSettings.create(system).withReplicas(COUNT).withGroups(groups);
+    var sharding = ShardingSettings.create(system).withReplicas(NODE_COUNT).withGroups(groups);
     RaftSharding.get(system).init(TicketOffice.entity(), sharding, RaftSettings.create(system));
     return "started";
   }
 
   /**
-   * Returns the number of retries. A failed command can be retried safely, because selling a seat
-   * again to the same customer changes nothing.
+   * Creates each entity by selling a seat, and returns the number of retries. A failed command can
+   * be retried safely, because selling a seat again to the same customer changes nothing.
    */
   private String createEntities(int from, int to) {
     var permits = new Semaphore(IN_FLIGHT);

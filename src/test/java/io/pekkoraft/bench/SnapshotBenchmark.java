@@ -77,15 +77,15 @@ public final class SnapshotBenchmark {
                         "4 GiB"))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
-      var prepared = FileState.prepare(directory.resolve("prepared.bin"), stateBytes);
-      measure(system, new FileState(prepared), inFlight);
+      var prepared = FileStateMachine.prepare(directory.resolve("prepared.bin"), stateBytes);
+      measure(system, new FileStateMachine(prepared), inFlight);
     } finally {
       system.terminate();
       system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
     }
   }
 
-  private static void measure(ActorSystem<?> system, FileState stateMachine, int inFlight)
+  private static void measure(ActorSystem<?> system, FileStateMachine stateMachine, int inFlight)
       throws Exception {
     var settings = RaftSettings.create(system);
     var ids = PeerId.setOf("p1", "p2", "p3");
@@ -98,7 +98,7 @@ public final class SnapshotBenchmark {
               peer, id.value(), DispatcherSelector.fromConfig(settings.dispatcherId())));
     }
     var group = RaftGroup.of(system, "bench", ids, settings);
-    group.propose(FileState.FILL).toCompletableFuture().get(10, TimeUnit.SECONDS);
+    group.propose(FileStateMachine.FILL).toCompletableFuture().get(10, TimeUnit.SECONDS);
     var leader =
         group.admin().leader().toCompletableFuture().get(10, TimeUnit.SECONDS).orElseThrow().id();
     var control = new ClosedLoop.Control();
@@ -107,7 +107,7 @@ public final class SnapshotBenchmark {
             peers.get(leader), replyTo -> new Propose<>(COMMAND, replyTo), inFlight, control),
         "load",
         Props.empty());
-    TimeUnit.SECONDS.sleep(5);
+    TimeUnit.SECONDS.sleep(5); // Lets the JVM warm up.
     var ratios = new ArrayList<Double>();
     for (var repeat = 0; repeat < REPEATS; repeat++) {
       var without = measureWritesDuring(control, () -> TimeUnit.SECONDS.sleep(5));

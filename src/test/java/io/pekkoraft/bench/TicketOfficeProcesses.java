@@ -84,18 +84,19 @@ final class TicketOfficeProcesses implements AutoCloseable {
    * @param jvmOptions the JVM options of each node
    * @return the duration of the outage in seconds, by variant
    */
-  static Map<String, Double> measureOutages(Path data, String node, List<String> jvmOptions)
+  static Map<String, Double> measureOutages(Path data, String nodeToKill, List<String> jvmOptions)
       throws Exception {
     try (var office = new TicketOfficeProcesses(data, jvmOptions)) {
-      var all = Set.copyOf(office.httpPorts.values());
-      office.sellInEachShow(all); // Waits until the peers are placed.
+      var allPorts = Set.copyOf(office.httpPorts.values());
+      office.sellInEachShow(allPorts); // Waits until the peers are placed.
       TimeUnit.SECONDS.sleep(3); // Lets the nodes finish their start.
-      office.sellInEachShow(all);
-      // Peers are named after their store. The count assumes that node n1 has store s1, and so on.
-      var peer = node.replace('n', 's');
-      System.out.print("(" + node + " leads " + office.ledGroups(data, peer) + " groups) ");
-      office.nodes.get(node).destroyForcibly();
-      office.httpPorts.remove(node);
+      office.sellInEachShow(allPorts);
+      // Peers are named after their store. Node n1 is assumed to have store s1, and so on.
+      var peer = nodeToKill.replace('n', 's');
+      System.out.print(
+          "(" + nodeToKill + " leads " + office.ledGroupCount(data, peer) + " groups) ");
+      office.nodes.get(nodeToKill).destroyForcibly();
+      office.httpPorts.remove(nodeToKill);
       return office.sellInEachShow(Set.copyOf(office.httpPorts.values()));
     }
   }
@@ -107,24 +108,24 @@ final class TicketOfficeProcesses implements AutoCloseable {
    */
   private Map<String, Double> sellInEachShow(Set<Integer> ports) throws Exception {
     var began = System.nanoTime();
-    var all = new ArrayList<CompletableFuture<?>>();
+    var sales = new ArrayList<CompletableFuture<?>>();
     var longest = new ConcurrentHashMap<String, Double>();
     PATH_PREFIX_BY_VARIANT.forEach(
         (variant, prefix) -> {
           for (var i = 0; i < SHOWS; i++) {
             var port = List.copyOf(ports).get(i % ports.size());
-            all.add(
+            sales.add(
                 sellWithRetries(port, prefix + "/shows/probe-" + i, 0)
                     .thenRun(() -> longest.merge(variant, secondsSince(began), Math::max)));
           }
         });
-    CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
+    CompletableFuture.allOf(sales.toArray(CompletableFuture<?>[]::new))
         .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     return new TreeMap<>(longest);
   }
 
   /** The number of groups that the peer leads, according to the output of all nodes. */
-  private long ledGroups(Path data, String peer) throws IOException {
+  private long ledGroupCount(Path data, String peer) throws IOException {
     var leaders = new TreeMap<String, String>();
     var lines = new ArrayList<String>();
     for (var node : nodes.keySet()) {
@@ -142,26 +143,28 @@ final class TicketOfficeProcesses implements AutoCloseable {
     return (System.nanoTime() - began) / 1e9;
   }
 
-  private CompletableFuture<?> sellWithRetries(int port, String show, int seat) {
+  /** Each retry uses the next seat, because a failed attempt may have left its seat sold. */
+  private CompletableFuture<?> sellWithRetries(int port, String showPath, int seat) {
     var afterPause =
         CompletableFuture.delayedExecutor(RETRY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-    return sellAndCancel(port, show + "/seats/" + (char) ('A' + seat / 10) + (seat % 10 + 1))
+    return sellAndCancel(port, showPath + "/seats/" + (char) ('A' + seat / 10) + (seat % 10 + 1))
         .<CompletableFuture<?>>handle(
             (sold, failure) ->
                 failure == null
                     ? CompletableFuture.completedFuture(sold)
                     : CompletableFuture.runAsync(() -> {}, afterPause)
-                        .thenCompose(again -> sellWithRetries(port, show, (seat + 1) % SEATS)))
+                        .thenCompose(again -> sellWithRetries(port, showPath, (seat + 1) % SEATS)))
         .thenCompose(last -> last);
   }
 
-  private CompletableFuture<?> sellAndCancel(int port, String seat) {
-    return send(port, "POST", seat).thenCompose(sold -> send(port, "DELETE", seat));
+  private CompletableFuture<?> sellAndCancel(int port, String seatPath) {
+    return send(port, "POST", seatPath).thenCompose(sold -> send(port, "DELETE", seatPath));
   }
 
-  private CompletableFuture<?> send(int port, String method, String seat) {
+  private CompletableFuture<?> send(int port, String method, String seatPath) {
     var request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + seat + "?customer=prober"))
+        HttpRequest.newBuilder(
+                URI.create("http://127.0.0.1:" + port + seatPath + "?customer=prober"))
             .timeout(REQUEST_TIMEOUT)
             .method(method, BodyPublishers.noBody())
             .build();
@@ -171,7 +174,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
             response -> {
               if (response.statusCode() != 200) {
                 throw new IllegalStateException(
-                    method + " " + seat + " returned status " + response.statusCode());
+                    method + " " + seatPath + " returned status " + response.statusCode());
               }
             });
   }

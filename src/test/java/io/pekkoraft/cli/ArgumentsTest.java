@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ArgumentsTest {
-  private static final String[] IN_C_LOCALE = {"put", "k\uFFFD\uFFFDy", "plain"};
+  private static final String[] DECODED_IN_C_LOCALE = {"put", "k\uFFFD\uFFFDy", "plain"};
 
   @TempDir private Path directory;
 
-  private Path commandLine(byte[] key) throws IOException {
+  private Path writeCommandLine(byte[] key) throws IOException {
     var file = directory.resolve("cmdline");
     Files.write(file, "java\0-jar\0pekko-raft.jar\0put\0".getBytes(StandardCharsets.UTF_8));
     Files.write(file, key, StandardOpenOption.APPEND);
@@ -29,19 +29,20 @@ class ArgumentsTest {
   @DisplayName(
       "arguments that the C locale made unreadable are restored from the process's command line")
   void restoresUnreadableArguments() throws IOException {
-    var typed = commandLine("k\u00e9y".getBytes(StandardCharsets.UTF_8));
-    assertThat(Arguments.restore(IN_C_LOCALE, typed)).containsExactly("put", "k\u00e9y", "plain");
+    var utf8File = writeCommandLine("k\u00e9y".getBytes(StandardCharsets.UTF_8));
+    assertThat(Arguments.restore(DECODED_IN_C_LOCALE, utf8File))
+        .containsExactly("put", "k\u00e9y", "plain");
   }
 
   @Test
   @DisplayName("arguments that can't be restored are rejected")
   void rejectsUnrestorableArguments() throws IOException {
-    var latin = commandLine("k\u00e9y".getBytes(StandardCharsets.ISO_8859_1));
-    for (var file : new Path[] {latin, directory.resolve("none")}) {
-      assertThatThrownBy(() -> Arguments.restore(IN_C_LOCALE, file))
+    var latin1File = writeCommandLine("k\u00e9y".getBytes(StandardCharsets.ISO_8859_1));
+    for (var file : new Path[] {latin1File, directory.resolve("none")}) {
+      assertThatThrownBy(() -> Arguments.restore(DECODED_IN_C_LOCALE, file))
           .isInstanceOfSatisfying(
               CommandException.class,
-              refused -> assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE))
+              failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.USAGE))
           .hasMessageContaining("LC_ALL=C.UTF-8");
     }
   }
@@ -49,7 +50,7 @@ class ArgumentsTest {
   @Test
   @DisplayName("readable arguments are kept, even if the process's command line is unknown")
   void keepsReadableArguments() {
-    String[] plain = {"put", "key"};
-    assertThat(Arguments.restore(plain, directory.resolve("none"))).isEqualTo(plain);
+    String[] readable = {"put", "key"};
+    assertThat(Arguments.restore(readable, directory.resolve("none"))).isEqualTo(readable);
   }
 }

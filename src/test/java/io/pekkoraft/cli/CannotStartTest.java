@@ -21,7 +21,7 @@ class CannotStartTest {
   /** 0 selects a free port. */
   private int httpPort;
 
-  private static ServerSocket listen() throws IOException {
+  private static ServerSocket occupyPort() throws IOException {
     return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 
@@ -43,7 +43,7 @@ class CannotStartTest {
   @Test
   @DisplayName("if the port for other nodes is in use, the error names the port and --cluster")
   void reportsNodePortInUse() throws IOException {
-    try (var taken = listen()) {
+    try (var taken = occupyPort()) {
       nodePort = taken.getLocalPort();
       assertThat(startupError())
           .contains("127.0.0.1:" + taken.getLocalPort() + " for the other nodes", "--cluster");
@@ -53,7 +53,7 @@ class CannotStartTest {
   @Test
   @DisplayName("if the port for clients is in use, the error names the port and --http")
   void reportsHttpPortInUse() throws IOException {
-    try (var taken = listen()) {
+    try (var taken = occupyPort()) {
       httpPort = taken.getLocalPort();
       assertThat(startupError())
           .contains("127.0.0.1:" + taken.getLocalPort() + " for clients", "--http");
@@ -66,6 +66,15 @@ class CannotStartTest {
     try (var lock = DirectoryLock.take(data).orElseThrow()) {
       assertThat(lock).isNotNull();
       assertThat(startupError()).contains(data.toString(), "is in use by another process");
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "if the demo's data directory is in use, the error names the directory and its setting")
+  void demoReportsDirectoryInUse() throws IOException {
+    try (var lock = DirectoryLock.take(data).orElseThrow()) {
+      assertThat(lock).isNotNull();
       assertThat(
               Shell.run("demo", "--port=0", "--data=" + data).exits(ExitCode.FAILED).err().lines())
           .singleElement()
@@ -78,6 +87,7 @@ class CannotStartTest {
   @Test
   @DisplayName("if the data directory has lost its segments, the error names the directory")
   void reportsDamagedDirectory() throws IOException {
+    // The marker shows that the directory once held a journal.
     Files.createFile(data.resolve("journal.marker"));
     assertThat(startupError()).contains(data.toString(), "has no valid segment");
   }

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of docs/operations/command-line.md. */
+/**
+ * Runs the examples of docs/operations/command-line.md, and parses every pekko-raft command in
+ * docs/.
+ */
 class CommandLineDocTest {
   private static final String PROMPT = "$ pekko-raft ";
   private static final String CODE_FENCE = "```";
@@ -96,13 +99,15 @@ class CommandLineDocTest {
     } finally {
       kit.shutdownTestKit();
     }
+    // The journal examples read the data that the group has written, so the group must have
+    // stopped.
     for (var example : examples("journal")) {
       assertOutput(example, example.arguments(data.toString()).toArray(String[]::new));
     }
   }
 
   @Test
-  @DisplayName("every command in docs/ is valid")
+  @DisplayName("every pekko-raft command in docs/ is parsed without an error")
   void documentedCommandsAreValid() throws IOException {
     var commands = new ArrayList<String>();
     try (var files = Files.walk(Path.of("docs"))) {
@@ -119,6 +124,7 @@ class CommandLineDocTest {
                     .doesNotThrowAnyException());
   }
 
+  /** Starts a key-value store of three peers with an HTTP server, and returns its endpoint. */
   private static String serve(ActorTestKit kit) {
     RaftGroup group =
         RaftGroup.spawn(

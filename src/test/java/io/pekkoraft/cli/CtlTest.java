@@ -86,12 +86,12 @@ class CtlTest {
 
   @Test
   @DisplayName("a value from a file is returned unchanged")
-  void valueFromFile(@TempDir Path directory) throws IOException {
+  void preservesValueFromFile(@TempDir Path directory) throws IOException {
     var binary = new byte[4096];
     new SplittableRandom(29).nextBytes(binary);
     var file = Files.write(directory.resolve("value"), binary);
     ctl("put", "binary", "--file", file.toString()).exits(ExitCode.OK);
-    assertThat(ctl("get", "binary").exits(ExitCode.OK).bytes()).isEqualTo(binary);
+    assertThat(ctl("get", "binary").exits(ExitCode.OK).outBytes()).isEqualTo(binary);
     var json = ctl("get", "binary", "--json").exits(ExitCode.OK).json();
     assertThat(json.get("base64").binaryValue()).isEqualTo(binary);
   }
@@ -99,7 +99,7 @@ class CtlTest {
   @Test
   @DisplayName(
       "a value from an argument is returned unchanged; after -- it may look like an option")
-  void valueFromArgument(@TempDir Path directory) throws IOException {
+  void preservesValueFromArgument(@TempDir Path directory) throws IOException {
     var atFile = "@" + Files.writeString(directory.resolve("file"), "content");
     for (var value :
         List.of(atFile, "@@x", "-5", "", " ", "'quoted'", "${env:HOME}", "caf\u00e9")) {
@@ -114,7 +114,7 @@ class CtlTest {
 
   @Test
   @DisplayName("a node without entities has no placement, and the error says so")
-  void noPlacement() {
+  void reportsMissingPlacement() {
     assertThat(ctl("placement").exits(ExitCode.FAILED).err()).contains("does not report");
     assertThat(ctl("drain", "n1").exits(ExitCode.FAILED).err()).contains("does not report");
   }
@@ -153,6 +153,7 @@ class CtlTest {
   @Test
   @DisplayName("after a timeout the outcome of a write is unknown, even if later attempts fail")
   void unknownOutcomeStaysUnknown() throws IOException {
+    // The first attempt times out (504), and the three retries find no leader (503).
     var statuses = List.of(504, 503, 503, 503).iterator();
     var content = "{\"status\": STATUS, \"detail\": \"status STATUS\"}";
     try (var server = StubServer.start(statuses::next, content)) {
@@ -167,11 +168,11 @@ class CtlTest {
   void failsWhenOutputCannotBeWritten() {
     var fullDisk =
         new OutputStream() {
-          private int left = 100;
+          private int freeBytes = 100;
 
           @Override
           public void write(int singleByte) throws IOException {
-            if (left-- <= 0) {
+            if (freeBytes-- <= 0) {
               throw new IOException("No space left on device");
             }
           }
@@ -183,20 +184,26 @@ class CtlTest {
   }
 
   @Test
-  @DisplayName(
-      "the status has a line for each peer and names the leader; without a terminal it has no"
-          + " colors")
+  @DisplayName("the status has a line for each peer and names the leader")
   void printsStatusOfEachPeer() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     var table = ctl("status").exits(ExitCode.OK);
-    assertThat(table.out().lines().toList()).hasSize(5);
+    assertThat(table.out().lines().toList())
+        .as("a summary, the headings and three peers")
+        .hasSize(5);
     assertThat(table.out()).contains("Group kv: p", "PEER", "leader", "follower", "p1", "p2", "p3");
-    assertThat(table.out()).doesNotContain("\u001B");
 
     var json = ctl("status", "--json").exits(ExitCode.OK).json();
     assertThat(json.get("peers").size()).isEqualTo(3);
     var leader = json.get("leader").asText();
     assertThat(json.get("peers").get(leader).get("role").asText()).isEqualTo("LEADER");
+  }
+
+  @Test
+  @DisplayName("without a terminal, the status has no ANSI escape codes")
+  void printsNoColorsWithoutTerminal() {
+    ctl("put", "x", "y").exits(ExitCode.OK);
+    assertThat(ctl("status").exits(ExitCode.OK).out()).doesNotContain("\u001B");
   }
 
   @Test
@@ -217,6 +224,12 @@ class CtlTest {
     ctl("remove", "p4", "p1").exits(ExitCode.OK);
     var members = ctl("members", "--json").exits(ExitCode.OK).json();
     assertThat(members.get("voters").toString()).isEqualTo("[\"p2\",\"p3\"]");
+  }
+
+  @Test
+  @DisplayName("the removal of a peer that is not a member fails, and the error names the peer")
+  void refusesToRemoveUnknownPeer() {
+    ctl("put", "x", "y").exits(ExitCode.OK);
     assertThat(ctl("remove", "p9").exits(ExitCode.FAILED).err()).contains("p9");
   }
 
@@ -249,7 +262,7 @@ class CtlTest {
 
   @Test
   @DisplayName("an entry is skipped only with --yes, in the named group, if no peer has applied it")
-  void skipEntry() {
+  void refusesSkipUnlessConfirmedAndSafe() {
     ctl("put", "x", "y").exits(ExitCode.OK);
     assertThat(ctl("skip-entry", "kv", "2").exits(ExitCode.FAILED).err()).contains("--yes");
     assertThat(ctl("skip-entry", "other", "2", "--yes").exits(ExitCode.FAILED).err())
@@ -312,17 +325,27 @@ class CtlTest {
     Shell.run("ctl", "put", "x", "y", "--if-version", "\"5\"").exits(ExitCode.USAGE);
     Shell.run("ctl", "put", "x", "y", "--if-absent", "--if-version", "1").exits(ExitCode.USAGE);
     Shell.run("ctl", "put", "x", "y", "--file", "value").exits(ExitCode.USAGE);
-    for (var value : List.of("--json", "-e", "--")) {
-      assertThat(ctl("put", "x", value).exits(ExitCode.USAGE).err()).contains(" -- ");
-    }
     Shell.run("ctl", "-e", "http://me:secret@127.0.0.1:8080", "status").exits(ExitCode.USAGE);
     Shell.run("ctl").exits(ExitCode.USAGE);
   }
 
   @Test
-  @DisplayName("a key with a special meaning in URLs and a missing file are rejected")
-  void unusableKeyOrFile(@TempDir Path directory) {
+  @DisplayName("if the value of put looks like an option, the error says to put it after --")
+  void explainsValueThatLooksLikeOption() {
+    for (var value : List.of("--json", "-e", "--")) {
+      assertThat(ctl("put", "x", value).exits(ExitCode.USAGE).err()).contains(" -- ");
+    }
+  }
+
+  @Test
+  @DisplayName("a key with a special meaning in URLs is rejected")
+  void rejectsKeyWithSpecialMeaningInUrls() {
     assertThat(ctl("put", "..", "x").exits(ExitCode.FAILED).err()).contains("URL");
+  }
+
+  @Test
+  @DisplayName("if the file with the value is missing, the error names the file")
+  void reportsMissingValueFile(@TempDir Path directory) {
     var missing = directory.resolve("none").toString();
     assertThat(ctl("put", "x", "--file", missing).exits(ExitCode.FAILED).err()).contains(missing);
   }

@@ -72,11 +72,15 @@ class CtlTlsTest {
   }
 
   @Test
-  @DisplayName(
-      "a client with a certificate reads and writes keys, and needs the token to change the group")
+  @DisplayName("a client with a certificate reads and writes keys without the admin token")
   void withCertificate() {
     asAlice("put", "x", "y").exits(ExitCode.OK);
     assertThat(asAlice("get", "x").exits(ExitCode.OK).out().strip()).isEqualTo("y");
+  }
+
+  @Test
+  @DisplayName("a client with a certificate still needs the admin token to transfer leadership")
+  void transferNeedsToken() {
     assertThat(asAlice("transfer").exits(ExitCode.FAILED).err()).contains("--token");
     asAlice("transfer", "--token", TOKEN).exits(ExitCode.OK);
   }

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Test;
 
 class EndpointsTest {
   private static final String NO_LEADER = "{\"status\": 503, \"detail\": \"no leader\"}";
+
+  /** A response that no node has sent, so it leaves the outcome of the request unknown. */
   private static final String PROXY_PAGE = "<html>Sign in, please</html>";
 
   private final List<StubServer> servers = new ArrayList<>();
@@ -76,6 +78,12 @@ class EndpointsTest {
   void noEffect() throws IOException {
     var follower = serve(503, NO_LEADER);
     assertThat(send(Method.POST, follower, serve(201, "{\"done\": true}")).status()).isEqualTo(201);
+  }
+
+  @Test
+  @DisplayName("if a POST request had no effect at any endpoint, the refusal is returned")
+  void noEffectAnywhere() throws IOException {
+    var follower = serve(503, NO_LEADER);
     assertThat(send(Method.POST, follower, follower).status()).isEqualTo(503);
   }
 
@@ -89,6 +97,14 @@ class EndpointsTest {
       assertThat(exitCodeOf(method, follower, proxy)).isEqualTo(ExitCode.UNKNOWN);
     }
     assertThat(exitCodeOf(Method.PUT, proxy, follower)).isEqualTo(ExitCode.UNKNOWN);
+  }
+
+  @Test
+  @DisplayName(
+      "a GET request changes nothing, so its refusal is returned even after an unknown outcome")
+  void refusedRead() throws IOException {
+    var follower = serve(503, NO_LEADER);
+    var proxy = serve(200, PROXY_PAGE);
     assertThat(send(Method.GET, proxy, follower).status()).isEqualTo(503);
   }
 }

@@ -39,10 +39,6 @@ class EntityCommandsTest {
             Entity.of(TicketOffice.KEY, context -> new TicketOffice()),
             ShardingSettings.create(system).withGroups(2),
             RaftSettings.create(system)));
-    await(
-        sharding
-            .entityRefFor(TicketOffice.KEY, "hamlet")
-            .<Reply>ask(replyTo -> new Buy("A1", "ann", replyTo), Duration.ofSeconds(20)));
     var route = EntitiesRoute.of(sharding, TicketOffice.KEY);
     var binding = await(RaftHttp.bind(system, "127.0.0.1", 0, route, 1024 * 1024));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
@@ -53,34 +49,55 @@ class EntityCommandsTest {
     kit.shutdownTestKit();
   }
 
+  /** Writes once to a new entity, which then has version 1. */
+  private void createEntity(String entityId) throws Exception {
+    await(
+        RaftSharding.get(kit.system())
+            .entityRefFor(TicketOffice.KEY, entityId)
+            .<Reply>ask(replyTo -> new Buy("A1", "ann", replyTo), Duration.ofSeconds(20)));
+  }
+
   private Outcome ctl(String... arguments) {
     return Shell.run(new String[] {"ctl", "-e", endpoint}, arguments);
   }
 
   @Test
   @DisplayName("an entity that can be loaded is not listed as set aside")
-  void listsOnlySetAside() {
+  void listsOnlySetAside() throws Exception {
+    createEntity("hamlet");
     assertThat(ctl("entities").exits(ExitCode.OK).out()).doesNotContain("hamlet");
   }
 
   @Test
-  @DisplayName("an entity is exported, replaced with the export, and deleted")
-  void exportsReplacesAndDeletes(@TempDir Path directory) throws Exception {
-    var exported = ctl("export-entity", "hamlet").exits(ExitCode.OK);
+  @DisplayName("an export contains the version, the state and the writer epoch of the entity")
+  void exportsEntity() throws Exception {
+    createEntity("macbeth");
+    var exported = ctl("export-entity", "macbeth").exits(ExitCode.OK);
     assertThat(exported.json().path("version").asLong()).isEqualTo(1);
     assertThat(exported.json().path("state").asText()).isNotEmpty();
     assertThat(exported.json().path("writerEpoch").isTextual())
         .as("writerEpoch is text, because many JSON tools round 64-bit numbers")
         .isTrue();
+  }
 
-    var file = Files.writeString(directory.resolve("hamlet.json"), exported.out()).toString();
+  @Test
+  @DisplayName("an export replaces an entity only while the entity has the exported version")
+  void replacesOnlyExportedVersion(@TempDir Path directory) throws Exception {
+    createEntity("othello");
+    var exported = ctl("export-entity", "othello").exits(ExitCode.OK);
+    var file = Files.writeString(directory.resolve("othello.json"), exported.out()).toString();
     ctl("replace-entity", file).exits(ExitCode.OK);
     // The replacement has increased the entity's version, so the export is outdated.
     assertThat(ctl("replace-entity", file).exits(ExitCode.FAILED).err())
         .contains("has changed since version 1");
+  }
 
-    assertThat(ctl("delete-entity", "hamlet").exits(ExitCode.OK).out())
-        .isEqualToIgnoringNewLines("Entity hamlet: deleted");
-    ctl("export-entity", "hamlet").exits(ExitCode.FAILED);
+  @Test
+  @DisplayName("a deleted entity can no longer be exported")
+  void deletesEntity() throws Exception {
+    createEntity("tempest");
+    assertThat(ctl("delete-entity", "tempest").exits(ExitCode.OK).out())
+        .isEqualToIgnoringNewLines("Entity tempest: deleted");
+    ctl("export-entity", "tempest").exits(ExitCode.FAILED);
   }
 }

@@ -31,6 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class JournalTest {
   private static final String SEGMENT = "\\d+\\.segment";
+  private static final int WRITES = 120;
+  private static final int WRITES_BEFORE_SNAPSHOT = 81;
 
   @TempDir static Path original;
   @TempDir Path temporary;
@@ -54,9 +56,9 @@ class JournalTest {
       RaftGroup group =
           RaftGroup.spawn(
               kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
-      for (var i = 0; i < 120; i++) {
+      for (var i = 0; i < WRITES; i++) {
         put(group, i);
-        if (i == 80) {
+        if (i + 1 == WRITES_BEFORE_SNAPSHOT) {
           for (var peer : group.admin().peers()) {
             group.admin().takeSnapshot(peer, Duration.ofSeconds(30)).toCompletableFuture().join();
           }
@@ -135,9 +137,10 @@ class JournalTest {
     assertThat(json.get("intact").asBoolean()).isTrue();
     assertThat(json.get("peers")).hasSize(3);
     for (var peer : json.get("peers")) {
-      assertThat(peer.get("lastIndex").asLong()).isGreaterThanOrEqualTo(120);
+      assertThat(peer.get("lastIndex").asLong()).isGreaterThanOrEqualTo(WRITES);
       assertThat(peer.get("firstIndex").asLong()).isGreaterThan(1);
-      assertThat(peer.get("snapshot").get("index").asLong()).isGreaterThanOrEqualTo(81);
+      assertThat(peer.get("snapshot").get("index").asLong())
+          .isGreaterThanOrEqualTo(WRITES_BEFORE_SNAPSHOT);
     }
     assertThat(verify("--progress").exits(ExitCode.OK).err()).contains("100 %");
     assertThat(fileFingerprints()).isEqualTo(before);
@@ -161,8 +164,8 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName("truncated and missing files are found")
-  void truncatedAndMissing() throws IOException {
+  @DisplayName("a truncated or missing snapshot is reported as damage")
+  void truncatedOrMissingSnapshot() throws IOException {
     var snapshot = files(".*\\.snapshot").get(0);
     var intact = Files.readAllBytes(snapshot);
     change(snapshot, JournalTest::halved);
@@ -173,9 +176,12 @@ class JournalTest {
     assertThat(missing.out()).contains("ctl remove", "ctl add");
     Files.write(snapshot, intact);
     verify().exits(ExitCode.OK);
+  }
 
+  @Test
+  @DisplayName("a truncated or missing segment is reported as damage")
+  void truncatedOrMissingSegment() throws IOException {
     var segment = files(SEGMENT).get(0);
-    intact = Files.readAllBytes(segment);
     change(segment, JournalTest::halved);
     verify().exits(ExitCode.DAMAGED);
     Files.delete(segment);
@@ -183,21 +189,25 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName(
-      "a new group is forced only with a single surviving peer, and only after confirmation")
-  void forceNewGroup() throws Exception {
+  @DisplayName("force-new-group refuses a directory with several peers of one group")
+  void forceNewGroupRefusesSeveralPeers() {
     var refused = Shell.run("journal", "force-new-group", data.toString(), "--yes");
     assertThat(refused.exits(ExitCode.FAILED).err()).contains("several peers of group kv");
+  }
 
+  @Test
+  @DisplayName("force-new-group gives the surviving peer a new group id only with --yes")
+  void forceNewGroupNeedsConfirmation() throws Exception {
     var directory = temporary.resolve("survivor");
-    var former = writeWithSinglePeer(directory);
+    var formerGroupId = writeWithSinglePeer(directory);
     var preview = Shell.run("journal", "force-new-group", directory.toString()).exits(ExitCode.OK);
-    assertThat(preview.out()).contains("kv/n1", former.toString(), "Nothing was changed", "--yes");
-    assertThat(writeWithSinglePeer(directory)).isEqualTo(former);
+    assertThat(preview.out())
+        .contains("kv/n1", formerGroupId.toString(), "Nothing was changed", "--yes");
+    assertThat(writeWithSinglePeer(directory)).isEqualTo(formerGroupId);
 
     var forced = Shell.run("journal", "force-new-group", directory.toString(), "--yes");
     assertThat(forced.exits(ExitCode.OK).out()).contains("the only peer of the new group");
-    assertThat(writeWithSinglePeer(directory)).isNotEqualTo(former);
+    assertThat(writeWithSinglePeer(directory)).isNotEqualTo(formerGroupId);
     Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
   }
 
@@ -254,6 +264,12 @@ class JournalTest {
                 .filter(line -> line.contains("bytes"))
                 .filter(line -> line.contains(" command ")))
         .hasSize(5);
+  }
+
+  @Test
+  @DisplayName(
+      "with --commands and --json, a dump prints the commands, as one JSON object per line")
+  void dumpsCommandsAsJson() {
     var dump = Shell.run("journal", "dump", data.toString(), "--peer=p2", "--commands", "--json");
     assertThat(dump.exits(ExitCode.OK).out()).contains("KeyValue$Put", "key-100");
     assertThat(dump.out().lines()).allMatch(line -> line.startsWith("{") && line.endsWith("}"));

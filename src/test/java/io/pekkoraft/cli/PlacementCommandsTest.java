@@ -11,6 +11,7 @@ class PlacementCommandsTest {
   @Test
   @DisplayName("if the progress of a drain can't be read, the outcome is unknown")
   void unknownProgress() throws IOException {
+    // The server accepts the drain request, and then refuses the request for the progress.
     var statuses = List.of(200, 503).iterator();
     var content =
         """

@@ -37,18 +37,19 @@ final class Shell {
   /**
    * The result of a command.
    *
-   * @param bytes the standard output
+   * @param outBytes the standard output
    * @param err the standard error
    */
-  record Outcome(int exitCode, byte[] bytes, String err) {
+  record Outcome(int exitCode, byte[] outBytes, String err) {
     private Outcome withOutput(byte[] written) {
       return new Outcome(exitCode, written, err);
     }
 
     String out() {
-      return new String(bytes, StandardCharsets.UTF_8);
+      return new String(outBytes, StandardCharsets.UTF_8);
     }
 
+    /** Asserts that the command has ended with the {@code expected} exit code. */
     Outcome exits(int expected) {
       assertThat(exitCode).describedAs("%s%n%s", out(), err).isEqualTo(expected);
       return this;
@@ -56,7 +57,7 @@ final class Shell {
 
     JsonNode json() {
       try {
-        return new ObjectMapper().readTree(bytes);
+        return new ObjectMapper().readTree(outBytes);
       } catch (IOException e) {
         throw new UncheckedIOException("The output is not JSON: " + out(), e);
       }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -29,6 +30,11 @@ class DashboardSettingsTest {
     assertThatThrownBy(() -> DashboardSettings.create(config))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.dashboard." + setting.split(" ")[0]);
+  }
+
+  @Test
+  @DisplayName("the default settings are accepted")
+  void acceptsDefaults() {
     assertThat(DashboardSettings.create(ConfigFactory.load()).maxPages()).isPositive();
   }
 }

@@ -29,19 +29,18 @@ class EventHistoryTest {
   }
 
   @ParameterizedTest
-  @DisplayName(
-      "for an unknown event id a page gets all events that are kept, and none counts as missed")
+  @DisplayName("without a known event id, a page gets all kept events, and none counts as missed")
   @ValueSource(strings = {"other-4", "run-x", "", "run-", "run-99", "run--1"})
   void unknownId(String id) {
     var history = new EventHistory("run", 3);
     history.add("event");
-    var since = history.since(Optional.of(id));
-    assertThat(since.missed()).isZero();
-    assertThat(data(since)).containsExactly("event");
+    var replay = history.since(Optional.of(id));
+    assertThat(replay.missed()).isZero();
+    assertThat(data(replay)).containsExactly("event");
     assertThat(data(history.since(Optional.empty()))).containsExactly("event");
   }
 
-  private static List<String> data(EventHistory.Replay since) {
-    return since.events().stream().map(ServerSentEvent::getData).toList();
+  private static List<String> data(EventHistory.Replay replay) {
+    return replay.events().stream().map(ServerSentEvent::getData).toList();
   }
 }

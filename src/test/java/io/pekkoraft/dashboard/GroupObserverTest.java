@@ -86,23 +86,26 @@ class GroupObserverTest {
   @Test
   @DisplayName("a new page gets all events that are kept, even if they exceed its buffer")
   void pastEvents() throws Exception {
-    // Given: the observer has kept more than 100 events. A first page confirms each of them.
+    // Given: the observer has kept more than 100 events. A first page has received each of them.
     var page = openPage();
-    next(page);
-    var first = page.pull().toCompletableFuture();
+    next(page); // Skips the hello message.
+    var firstEvent = page.pull().toCompletableFuture();
     kit.createTestProbe()
         .awaitAssert(
             () -> {
               publishEventInTerm(1); // The observer may not have subscribed to the events yet.
-              return assertThat(first).isDone();
+              return assertThat(firstEvent).isDone();
             });
     for (var term = 2; term <= 101; term++) {
       publishEventInTerm(term);
       awaitTerm(page, term); // One at a time, because the page has a small buffer.
     }
 
-    // When: a second page connects. Then: its first update contains all these events.
-    assertThat(next(openPage())).hasSizeGreaterThan(100);
+    // When: a second page connects.
+    var secondPage = openPage();
+
+    // Then: its first update contains all these events.
+    assertThat(next(secondPage)).hasSizeGreaterThan(100);
   }
 
   @Test

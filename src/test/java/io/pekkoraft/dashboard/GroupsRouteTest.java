@@ -23,12 +23,18 @@ import org.junit.jupiter.api.Test;
 class GroupsRouteTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
+  private static final int LEADER_LAST_INDEX = 10;
+  private static final int FOLLOWER_MATCH_INDEX = 3;
 
   private static RaftStatus status(String group, PeerId id, PeerId leader) {
     var followers = new TreeMap<PeerId, FollowerStatus>();
     if (id.equals(leader)) {
       followers.put(
-          P2, new FollowerStatus(LogIndex.of(3), LogIndex.of(4), FollowerStatus.State.REPLICATE));
+          P2,
+          new FollowerStatus(
+              LogIndex.of(FOLLOWER_MATCH_INDEX),
+              LogIndex.of(FOLLOWER_MATCH_INDEX + 1),
+              FollowerStatus.State.REPLICATE));
     }
     return RaftStatus.recovering(id, group)
         .withRole(id.equals(leader) ? RaftStatus.Role.LEADER : RaftStatus.Role.FOLLOWER)
@@ -36,7 +42,7 @@ class GroupsRouteTest {
         .withLeader(Optional.of(leader))
         .withCommitIndex(LogIndex.of(9))
         .withLastApplied(LogIndex.of(9))
-        .withLastIndex(LogIndex.of(10))
+        .withLastIndex(LogIndex.of(LEADER_LAST_INDEX))
         .withFollowers(followers)
         .withConfiguration(
             VersionedConfiguration.initial(Configuration.of(PeerId.setOf("p1", "p2"))));
@@ -50,7 +56,7 @@ class GroupsRouteTest {
     var follower = status("g1", P2, P1);
     var group = GroupsRoute.json(List.of(follower, leader)).get("groups").get(0);
     assertThat(group.get("leads").booleanValue()).isTrue();
-    assertThat(group.get("lag").longValue()).isEqualTo(7);
+    assertThat(group.get("lag").longValue()).isEqualTo(LEADER_LAST_INDEX - FOLLOWER_MATCH_INDEX);
     assertThat(group.get("localPeers")).hasSize(2);
     var withoutLeader = GroupsRoute.json(List.of(follower)).get("groups").get(0);
     assertThat(withoutLeader.get("leads").booleanValue()).isFalse();

@@ -20,8 +20,9 @@ class MessageSamplerTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
   private static final Term TERM = Term.of(3);
+  private static final int MAX_SAMPLES_PER_KIND = 4;
 
-  private final MessageSampler messageSampler = new MessageSampler("kv", 4);
+  private final MessageSampler messageSampler = new MessageSampler("kv", MAX_SAMPLES_PER_KIND);
 
   private static PeerMessage append(LogEntry... entries) {
     return new PeerMessage.AppendEntries(
@@ -53,6 +54,18 @@ class MessageSamplerTest {
             MessageSample.Kind.HEARTBEAT,
             MessageSample.Kind.VOTE,
             MessageSample.Kind.APPEND);
+  }
+
+  @Test
+  @DisplayName("taking the samples resets the samples, the count and the limit")
+  void takingSamplesResetsSampler() {
+    for (var i = 0; i <= MAX_SAMPLES_PER_KIND; i++) {
+      messageSampler.sent("kv", P1, P2, append());
+    }
+    messageSampler.sent("kv", P1, P2, vote());
+
+    messageSampler.takeSamples();
+
     assertThat(messageSampler.takeSamples()).isEqualTo(new MessageSampler.Samples(List.of(), 0));
     messageSampler.sent("kv", P1, P2, append());
     assertThat(messageSampler.takeSamples().messageSamples()).hasSize(1);
@@ -69,6 +82,8 @@ class MessageSamplerTest {
         .isEqualTo(new MessageSampler.BatchLatencies(100, 51_000, 100_000));
     assertThat(messageSampler.takeLatencies())
         .isEqualTo(new MessageSampler.BatchLatencies(0, 0, 0));
+
+    // The sampler keeps only 1024 latencies, but counts all batches.
     for (var i = 0; i < 5000; i++) {
       messageSampler.applied("kv", P1, 1, 7_000);
     }

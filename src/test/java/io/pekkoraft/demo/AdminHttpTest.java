@@ -25,6 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AdminHttpTest {
+  /** How often a read is repeated, so that different peers may answer it. */
+  private static final int READ_REPETITIONS = 6;
+
   private final ActorTestKit kit =
       ActorTestKit.create("kv-admin", ConfigFactory.load("in-memory-long-timeouts.conf"));
   private HttpTestClient http;
@@ -54,23 +57,26 @@ class AdminHttpTest {
   @ValueSource(strings = {"", "?read=linearizable", "?read=lease", "?read=follower"})
   void freshReads(String parameters) {
     http.putWithRetries("/kv/fresh", parameters);
-    for (var i = 0; i < 6; i++) { // Different peers may answer.
+    for (var i = 0; i < READ_REPETITIONS; i++) {
       assertThat(http.get("/kv/fresh" + parameters).is(200).text()).isEqualTo(parameters);
     }
   }
 
   @Test
-  @DisplayName(
-      "a stale read is at most as old as requested; an invalid consistency or max-age is answered"
-          + " with 400")
+  @DisplayName("a stale read is at most as old as requested")
   void staleReads() {
     http.putWithRetries("/kv/stale", "x");
-    // The first reads bring the peers up to date.
+    // The reads with max-age=0ms bring the peers up to date for the reads without max-age.
     for (var parameters : List.of("?read=stale&max-age=0ms", "?read=stale")) {
-      for (var i = 0; i < 6; i++) {
+      for (var i = 0; i < READ_REPETITIONS; i++) {
         assertThat(http.get("/kv/stale" + parameters).is(200).text()).isEqualTo("x");
       }
     }
+  }
+
+  @Test
+  @DisplayName("a read with an invalid consistency or max-age is rejected with 400")
+  void rejectsInvalidReadParameters() {
     http.get("/kv/stale?read=eventual").isProblem(400);
     http.get("/kv/stale?read=stale&max-age=soon").isProblem(400);
   }
@@ -84,6 +90,11 @@ class AdminHttpTest {
     assertThat(onePeer.get("p2").get("index").longValue()).isPositive();
     var allPeers = post("/raft/snapshot", "").is(200).json();
     assertThat(allPeers.fieldNames()).toIterable().contains("p1", "p2", "p3");
+  }
+
+  @Test
+  @DisplayName("a snapshot request that is malformed or names an unknown peer is rejected")
+  void rejectsInvalidSnapshotRequest() {
     post("/raft/snapshot", "{\"peer\": \"p9\"}").isProblem(422);
     post("/raft/snapshot", "{\"peers\": []}").isProblem(400);
   }
@@ -94,14 +105,14 @@ class AdminHttpTest {
   void transfer() {
     http.putWithRetries("/kv/transfer", "x");
     for (var i = 0; i < 3; i++) {
-      var leader = http.get("/raft/status").json();
-      var to = leader.get("peers").fieldNames().next();
-      var done = post("/raft/transfer", "{\"to\": \"" + to + "\"}").is(200).json();
-      assertThat(done.get("to").textValue()).isEqualTo(to);
+      var leaderStatus = http.get("/raft/status").json();
+      var to = leaderStatus.get("peers").fieldNames().next();
+      var transferred = post("/raft/transfer", "{\"to\": \"" + to + "\"}").is(200).json();
+      assertThat(transferred.get("to").textValue()).isEqualTo(to);
       http.get("/kv/transfer").is(200);
       assertThat(http.get("/raft/status").json().get("leader").textValue()).isEqualTo(to);
-      var next = post("/raft/transfer", "").is(200).json().get("to").textValue();
-      assertThat(next).isNotEqualTo(to);
+      var nextLeader = post("/raft/transfer", "").is(200).json().get("to").textValue();
+      assertThat(nextLeader).isNotEqualTo(to);
       http.get("/kv/transfer").is(200);
     }
   }
@@ -123,19 +134,29 @@ class AdminHttpTest {
     assertThat(afterAdding.get("outgoing")).isEmpty();
 
     post("/raft/members", "{\"remove\": [\"p4\"], \"from\": %d}", version).isProblem(409);
-    var next = afterAdding.get("version").longValue();
-    post("/raft/members", "{\"remove\": [\"p9\"], \"from\": %d}", next).isProblem(422);
-    post("/raft/members", "{\"add\": [\"p4\"], \"from\": %d}", next).isProblem(422);
-    post("/raft/members", "{\"from\": %d}", next).isProblem(422);
-    post("/raft/members", "{\"remove\": [\"p4\"]}").isProblem(400);
-    post("/raft/members", "{\"remove\": \"p4\", \"from\": %d}", next).isProblem(400);
-    post("/raft/members", "{\"add\": [], \"form\": %d}", next).isProblem(400);
 
+    var newVersion = afterAdding.get("version").longValue();
     var afterRemoving =
-        post("/raft/members", "{\"remove\": [\"p4\", \"p5\"], \"from\": %d}", next).is(200).json();
+        post("/raft/members", "{\"remove\": [\"p4\", \"p5\"], \"from\": %d}", newVersion)
+            .is(200)
+            .json();
     assertThat(afterRemoving.get("voters")).isEqualTo(before.get("voters"));
     assertThat(http.get("/raft/members").is(200).json()).isEqualTo(afterRemoving);
     assertThat(http.get("/raft/status").json().get("configuration")).isEqualTo(afterRemoving);
+  }
+
+  @Test
+  @DisplayName("a membership change that is malformed or does not fit the members is rejected")
+  void rejectsInvalidMembershipChange() {
+    http.putWithRetries("/kv/members", "x");
+    var version = http.get("/raft/members").is(200).json().get("version").longValue();
+
+    post("/raft/members", "{\"remove\": [\"p9\"], \"from\": %d}", version).isProblem(422);
+    post("/raft/members", "{\"add\": [\"p3\"], \"from\": %d}", version).isProblem(422);
+    post("/raft/members", "{\"from\": %d}", version).isProblem(422);
+    post("/raft/members", "{\"remove\": [\"p3\"]}").isProblem(400);
+    post("/raft/members", "{\"remove\": \"p3\", \"from\": %d}", version).isProblem(400);
+    post("/raft/members", "{\"add\": [], \"form\": %d}", version).isProblem(400);
   }
 
   private Response post(String path, String bodyTemplate, long version) {
@@ -153,23 +174,28 @@ class AdminHttpTest {
     assertThat(explanation.get("role").textValue()).isEqualTo("LEADER");
     assertThat(explanation.get("description").textValue()).startsWith(leader + " (LEADER)");
     assertThat(explanation.get("diagnostics").isArray()).isTrue();
+  }
+
+  @Test
+  @DisplayName("/raft/explain allows only GET and HEAD")
+  void explainIsReadOnly() {
     assertThat(http.put("/raft/explain", "x").isProblem(405).header("Allow"))
         .isEqualTo("GET, HEAD");
   }
 
   @Test
   @DisplayName(
-      "a transfer request that is malformed or names an unknown peer is refused, and the term stays"
-          + " the same")
-  void refusesInvalidTransfer() {
+      "a transfer request that is malformed or names an unknown peer is rejected, and the term"
+          + " stays the same")
+  void rejectsInvalidTransfer() {
     http.putWithRetries("/kv/transfer", "x");
-    var before = http.get("/raft/status").json().get("term");
+    var termBefore = http.get("/raft/status").json().get("term");
     post("/raft/transfer", "{\"to\": \"p9\"}").isProblem(422);
     post("/raft/transfer", "{\"too\": \"p2\"}").isProblem(400);
     post("/raft/transfer", "{\"to\": \"a/b\"}").isProblem(400);
     post("/raft/transfer", "p2").isProblem(400);
     post("/raft/transfer", " ".repeat(100_000)).isProblem(413);
     assertThat(http.get("/raft/transfer").isProblem(405).header("Allow")).isEqualTo("POST");
-    assertThat(http.get("/raft/status").json().get("term")).isEqualTo(before);
+    assertThat(http.get("/raft/status").json().get("term")).isEqualTo(termBefore);
   }
 }

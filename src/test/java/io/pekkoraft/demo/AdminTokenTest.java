@@ -51,7 +51,7 @@ class AdminTokenTest {
   }
 
   @ParameterizedTest
-  @DisplayName("an admin call needs the token, even if the routes have a path prefix")
+  @DisplayName("an admin request needs the token, even if the routes have a path prefix")
   @ValueSource(
       strings = {
         "/raft/transfer",
@@ -81,12 +81,18 @@ class AdminTokenTest {
   }
 
   @Test
-  @DisplayName(
-      "an admin call with the token is accepted; status and key-value requests need no token")
-  void acceptsToken() {
+  @DisplayName("status and key-value requests need no token")
+  void otherRequestsNeedNoToken() {
     http.putWithRetries("/orders/kv/x", "1");
     assertThat(http.get("/orders/kv/x").is(200).text()).isEqualTo("1");
     http.get("/orders/raft/status").is(200);
+  }
+
+  @Test
+  @DisplayName("an admin request with the token is accepted")
+  void acceptsToken() {
+    http.putWithRetries("/orders/kv/in-the-snapshot", "1");
+
     http.send(
             "POST",
             "/orders/raft/snapshot",

@@ -51,7 +51,7 @@ class BackupTest {
     writeKeysAndSnapshot(data);
     copy(data, backup);
     try (var server = DemoServer.start(data)) {
-      server.http().putWithRetries("/kv/later", "3");
+      server.http().putWithRetries("/kv/after-the-backup", "3");
     }
 
     delete(data);
@@ -60,14 +60,14 @@ class BackupTest {
       var http = server.http();
       assertThat(http.get("/kv/before-the-snapshot").is(200).text()).isEqualTo("1");
       assertThat(http.get("/kv/after-the-snapshot").is(200).text()).isEqualTo("2");
-      http.get("/kv/later").is(404);
-      http.putWithRetries("/kv/new", "4");
+      http.get("/kv/after-the-backup").is(404);
+      http.putWithRetries("/kv/after-the-restore", "4");
     }
   }
 
   @Test
   @DisplayName(
-      "a copy without the journal's segments fails to start, instead of starting as a new group")
+      "if a copy lacks the journal's segments, the start fails instead of creating a new group")
   void incompleteCopy() throws Exception {
     var data = directory.resolve("data");
     writeKeysAndSnapshot(data);

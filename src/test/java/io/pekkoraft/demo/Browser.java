@@ -24,6 +24,9 @@ import org.openqa.selenium.support.ui.WebDriverWait;
  * is skipped, except in CI, where it fails.
  */
 final class Browser implements AutoCloseable {
+  /** A viewport that is narrower than this emulates a mobile device. */
+  private static final int MIN_DESKTOP_WIDTH_PIXELS = 600;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final ChromeDriver driver;
@@ -82,7 +85,15 @@ final class Browser implements AutoCloseable {
   void resize(int width, int height) {
     driver.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
-        Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
+        Map.of(
+            "width",
+            width,
+            "height",
+            height,
+            "deviceScaleFactor",
+            1,
+            "mobile",
+            width < MIN_DESKTOP_WIDTH_PIXELS));
   }
 
   WebElement find(String css) {
@@ -106,9 +117,9 @@ final class Browser implements AutoCloseable {
   /** Taps an element, at the given offset in pixels from its upper left corner. */
   void tap(String css, int offsetX, int offsetY) {
     run("arguments[0].scrollIntoView({ block: 'center' })", find(css));
-    var corner = (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
-    var x = ((Number) corner.get("left")).doubleValue() + offsetX;
-    var y = ((Number) corner.get("top")).doubleValue() + offsetY;
+    var bounds = (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
+    var x = ((Number) bounds.get("left")).doubleValue() + offsetX;
+    var y = ((Number) bounds.get("top")).doubleValue() + offsetY;
     driver.executeCdpCommand(
         "Input.dispatchTouchEvent",
         Map.of("type", "touchStart", "touchPoints", List.of(Map.of("x", x, "y", y))));

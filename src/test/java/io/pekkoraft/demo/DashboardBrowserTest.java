@@ -33,7 +33,7 @@ class DashboardBrowserTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
           "kv-browser",
-          // On a machine that also runs a browser, a pause must not look like a failed leader.
+          // The election timeout is long, because the browser competes with the peers for the CPU.
           ConfigFactory.parseString(
                   """
                   pekko-raft {
@@ -101,6 +101,10 @@ class DashboardBrowserTest {
     browser.click(row(peer) + " [data-action=" + action + "]:not([disabled])");
   }
 
+  private void expandRow(String peer) {
+    browser.click(row(peer) + " .peer-buttons .quiet");
+  }
+
   private boolean hasRole(String peer, String role) {
     return role.equals(browser.find(row(peer)).getAttribute("data-role"));
   }
@@ -127,10 +131,15 @@ class DashboardBrowserTest {
     browser.await(
         "the page has an election timeout",
         () -> browser.text("#peers").matches("(?s).*timeout \\d+ ms.*"));
+    assertThat(browser.text("#connection")).isEqualTo("Live");
+  }
+
+  @Test
+  @DisplayName("the page says that it shows only a sample of the messages")
+  void saysThatMessagesAreSampled() {
     browser.await(
         "the page says that messages are sampled",
         () -> browser.text("#sampled").matches("A sample: about \\d+ of [\\d,]+ messages .*"));
-    assertThat(browser.text("#connection")).isEqualTo("Live");
   }
 
   @Test
@@ -177,7 +186,7 @@ class DashboardBrowserTest {
   }
 
   @Test
-  @DisplayName("an isolated leader is replaced, and is a follower after it is connected again")
+  @DisplayName("an isolated leader is replaced, and is a follower after it is healed")
   void isolatesTheLeader() {
     var oldLeader = awaitLeader();
     press(oldLeader, "isolate");
@@ -195,27 +204,40 @@ class DashboardBrowserTest {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE) // Runs last, because the page keeps a row for the removed peer.
-  @DisplayName("the page can transfer leadership, take a snapshot, and add and remove a peer")
-  void adminActions() {
+  @DisplayName("the page can transfer leadership to a follower")
+  void transfersLeadership() {
     var oldLeader = awaitLeader();
     var successor = oldLeader.equals("p1") ? "p2" : "p1";
-    browser.click(row(successor) + " .peer-buttons .quiet");
+    expandRow(successor);
     press(successor, "transfer");
     browser.await(successor + " leads", () -> browser.text("h1").equals(successor + " leads"));
-    press(successor, "snapshot");
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE - 1) // Runs late, because a snapshot compacts the shared log.
+  @DisplayName("a snapshot that is requested from the page is confirmed, and shown in the log")
+  void takesSnapshot() {
+    var leader = awaitLeader();
+    expandRow(leader);
+    press(leader, "snapshot");
     browser.await(
         "the page confirms the snapshot",
-        () -> browser.text("#toasts").contains(successor + " has a snapshot"));
+        () -> browser.text("#toasts").contains(leader + " has a snapshot"));
     browser.await(
         "the log shows the end of the snapshot",
-        () -> browser.count("#log tr[data-peer=" + successor + "] td.snapend") == 1);
+        () -> browser.count("#log tr[data-peer=" + leader + "] td.snapend") == 1);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE) // Runs last, because the page keeps a row for the removed peer.
+  @DisplayName("the page can add a voter, and removes it again after a confirmation")
+  void addsAndRemovesVoter() {
     browser.run("document.getElementById('add-id').value = 'p4'");
     browser.click("#add-form button");
     browser.await(
         "there are four voters, and the change is complete",
         () -> browser.text("#subline").equals("4 voters."));
-    browser.click(row("p4") + " .peer-buttons .quiet");
+    expandRow("p4");
     press("p4", "remove");
     browser.await(
         "the page asks for a confirmation",

@@ -164,16 +164,22 @@ class DashboardHttpTest {
   }
 
   @Test
-  @DisplayName("the page has a strict content security policy, and is not sent again if unchanged")
-  void pageHeaders() {
+  @DisplayName("the page has a strict content security policy, and no inline styles or handlers")
+  void contentSecurityPolicy() {
     var page = http.get("/").is(200);
     assertThat(page.header("Content-Type")).isEqualTo("text/html; charset=UTF-8");
     assertThat(page.header("Content-Security-Policy"))
         .contains("default-src 'none'", "script-src 'self'")
         .doesNotContain("unsafe");
     assertThat(page.header("X-Content-Type-Options")).isEqualTo("nosniff");
-    assertThat(page.header("Cache-Control")).isEqualTo("no-cache");
     assertThat(page.text()).doesNotContain("style=").doesNotContain("onclick");
+  }
+
+  @Test
+  @DisplayName("the page is not sent again to a client that has its current ETag")
+  void unchangedPageIsNotSentAgain() {
+    var page = http.get("/").is(200);
+    assertThat(page.header("Cache-Control")).isEqualTo("no-cache");
     var again = http.get("/", "If-None-Match", "\"other\", " + page.etag()).is(304);
     assertThat(again.text()).isEmpty();
     http.get("/", "If-None-Match", "\"other\"").is(200);
@@ -207,7 +213,7 @@ class DashboardHttpTest {
   }
 
   @ParameterizedTest
-  @DisplayName("no other file is served")
+  @DisplayName("a path that names no file of the dashboard is answered with 404")
   @ValueSource(
       strings = {
         "/dashboard/",
@@ -216,7 +222,7 @@ class DashboardHttpTest {
         "/dashboard/%2e%2e/reference.conf",
         "/index.html"
       })
-  void noOtherFile(String path) {
+  void servesOnlyDashboardFiles(String path) {
     http.get(path).isProblem(404);
   }
 
@@ -321,21 +327,24 @@ class DashboardHttpTest {
     try (var plain = new GZIPInputStream(new ByteArrayInputStream(compressed.response().body()))) {
       assertThat(JSON.readTree(plain).get("groups")).isNotEmpty();
     }
-    var refused = http.get("/raft/groups", "Accept-Encoding", "deflate, gzip;q=0").is(200);
-    assertThat(refused.header("Content-Encoding")).isNull();
+    var uncompressed = http.get("/raft/groups", "Accept-Encoding", "deflate, gzip;q=0").is(200);
+    assertThat(uncompressed.header("Content-Encoding")).isNull();
   }
 
   @Test
-  @DisplayName(
-      "an isolated peer is shown as isolated until it is reconnected; isolating an unknown peer is"
-          + " answered with 404")
-  void isolates() throws Exception {
+  @DisplayName("an isolated peer is shown as isolated until it is healed")
+  void showsIsolatedPeer() throws Exception {
     http.send("POST", "/demo/peers/p3/isolate", BodyPublishers.noBody()).is(204);
     try (var page = openPage()) {
       page.await("frame", data -> data.get("peers").get(2).get("isolated").booleanValue());
       http.send("POST", "/demo/peers/p3/heal", BodyPublishers.noBody()).is(204);
       page.await("frame", data -> !data.get("peers").get(2).get("isolated").booleanValue());
     }
+  }
+
+  @Test
+  @DisplayName("a request to isolate an unknown peer is answered with 404")
+  void rejectsIsolationOfUnknownPeer() {
     http.send("POST", "/demo/peers/p9/isolate", BodyPublishers.noBody()).isProblem(404);
   }
 }

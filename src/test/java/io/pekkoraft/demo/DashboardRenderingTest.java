@@ -38,6 +38,9 @@ import org.openqa.selenium.Keys;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class DashboardRenderingTest {
+  /** The theme button cycles through auto, light and dark. */
+  private static final int THEME_COUNT = 3;
+
   private final ActorTestKit kit =
       ActorTestKit.create("kv-rendering", ConfigFactory.load("in-memory.conf"));
   private final AtomicReference<String> groups = new AtomicReference<>();
@@ -89,7 +92,7 @@ class DashboardRenderingTest {
   }
 
   @AfterEach
-  void noErrors() {
+  void assertNoBrowserErrors() {
     assertThat(browser.errors()).isEmpty();
   }
 
@@ -147,6 +150,10 @@ class DashboardRenderingTest {
         .formatted(at, peer, role);
   }
 
+  /**
+   * The body of {@code /raft/groups} for 1000 groups. Every third group is led by this node, every
+   * second is quiescent, and every 97th has no leader.
+   */
   private static String groupsJson() {
     return IntStream.range(0, 1000)
         .mapToObj(
@@ -209,6 +216,13 @@ class DashboardRenderingTest {
       assertThat(browser.text("#log tr[data-peer=" + name + "] th")).isEqualTo("\u2026-" + i);
       assertThat(browser.text(row(name) + " .peer-id")).isEqualTo(name);
     }
+    assertPageFitsScreen();
+  }
+
+  @Test
+  @DisplayName("a long peer id loses its common prefix or its end, and a short id is unchanged")
+  void shortensLongIds() {
+    visit(1280);
     assertThat(
             browser.run(
                 """
@@ -218,7 +232,6 @@ class DashboardRenderingTest {
                     .map((ids) => [...shorten(ids).values()].join(' ')).join('; '));
                 """))
         .isEqualTo("n1 n2; \u2026-0 \u2026-10 n4; frank\u2026; a aaaaa\u2026");
-    assertPageFitsScreen();
   }
 
   @Test
@@ -263,19 +276,27 @@ class DashboardRenderingTest {
     visit(width);
     browser.await("the voter is counted", () -> browser.text("#subline").startsWith("1 voter."));
     awaitGroups();
-    for (var theme = 0; theme < 3; theme++) {
+    for (var theme = 0; theme < THEME_COUNT; theme++) {
       browser.click("#theme");
       assertPageFitsScreen();
     }
+  }
+
+  @ParameterizedTest
+  @DisplayName("an arrow key selects a group, whatever the width of the screen")
+  @ValueSource(ints = {360, 390, 768, 1280, 1920})
+  void arrowKeySelectsGroup(int width) {
+    groups.set(groupsJson());
+    visit(width);
+    awaitGroups();
     browser.run("document.getElementById('groups').focus()");
     browser.find("#groups").sendKeys(Keys.ARROW_RIGHT);
     browser.await("a group is selected", () -> browser.text("#groups-detail").startsWith("shard-"));
   }
 
   @Test
-  @DisplayName(
-      "a thousand groups are drawn within 33 ms, and the details of the selected group are updated")
-  void thousandGroups() {
+  @DisplayName("a thousand groups are drawn within 33 ms")
+  void drawsThousandGroupsInOneFrame() {
     groups.set(groupsJson());
     visit(1280);
     awaitGroups();
@@ -294,6 +315,14 @@ class DashboardRenderingTest {
                 """);
     // A frame takes 33 ms at 30 frames per second.
     assertThat(millis.doubleValue()).as("milliseconds to draw the groups").isLessThan(33);
+  }
+
+  @Test
+  @DisplayName("the details of the selected group are updated when the group changes")
+  void updatesSelectedGroup() {
+    groups.set(groupsJson());
+    visit(1280);
+    awaitGroups();
     browser.run("document.getElementById('groups').focus()");
     browser.find("#groups").sendKeys(Keys.ARROW_RIGHT, Keys.ARROW_RIGHT);
     browser.await(
@@ -331,16 +360,16 @@ class DashboardRenderingTest {
   }
 
   @Test
-  @DisplayName("the contrast of text is at least 4.5 to 1, in light and dark mode")
+  @DisplayName("WCAG 2: the contrast of text is at least 4.5 to 1, in light and dark mode")
   void contrast() {
     visit(1280);
-    for (var theme = 0; theme < 3; theme++) {
+    for (var theme = 0; theme < THEME_COUNT; theme++) {
       browser.click("#theme");
       var worst =
           browser.run(
               """
               const css = getComputedStyle(document.documentElement);
-              const light = (name) => {
+              const luminance = (name) => {
                 const hex = css.getPropertyValue('--' + name).trim().slice(1);
                 const [r, g, b] = [0, 2, 4].map((i) => parseInt(hex.slice(i, i + 2), 16) / 255)
                   .map((c) => (c <= 0.03928 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
@@ -353,7 +382,7 @@ class DashboardRenderingTest {
                 ['amber', 'amber-soft'], ['red', 'red-soft'],
                 ...[0, 1, 2, 3, 4].map((t) => ['ink', 't' + t])];
               return Math.min(...pairs.map(([a, b]) => {
-                const [x, y] = [light(a), light(b)].sort((p, q) => q - p);
+                const [x, y] = [luminance(a), luminance(b)].sort((p, q) => q - p);
                 return (x + 0.05) / (y + 0.05);
               }));
               """);

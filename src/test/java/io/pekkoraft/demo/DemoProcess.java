@@ -116,7 +116,7 @@ final class DemoProcess implements AutoCloseable {
     try (var node = run(command)) {
       node.awaitLine(Pattern.compile("/kv/"));
       node.terminate();
-      node.exitCode();
+      node.awaitExit();
     }
   }
 
@@ -197,7 +197,7 @@ final class DemoProcess implements AutoCloseable {
   /** Kills the process, like {@code kill -9}. */
   void kill() {
     process.destroyForcibly();
-    exitCode();
+    awaitExit();
   }
 
   /**
@@ -221,7 +221,7 @@ final class DemoProcess implements AutoCloseable {
   }
 
   /** Waits until the process has ended, and returns its exit code. */
-  int exitCode() {
+  int awaitExit() {
     try {
       if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new IllegalStateException(

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DemoProcessTest {
+  private static final int EXIT_CODE_AFTER_SIGTERM = 143;
   private static final String UNEXPECTED_OUTPUT =
       "^(SLF4J.*|\\s+at .*|.*(Exception|Error|WARN|ERROR).*)$";
 
@@ -23,18 +24,19 @@ class DemoProcessTest {
 
   @Test
   @DisplayName(
-      "SIGTERM during writes stops the demo without an error, and no acknowledged write is lost")
+      "SIGTERM during writes stops the demo without an error, and no acknowledged write or"
+          + " idempotency key is lost")
   void stopsGracefully() throws InterruptedException {
-    String firstTag;
-    String tag;
+    String freeEtag;
+    String takenEtag;
     var acknowledged = new ConcurrentHashMap<String, String>(); // The ETag of each path.
     try (var demo = DemoProcess.start(data, 0, DemoProcess.LONG_TIMEOUTS)) {
       var http = demo.http();
       demo.awaitLine(Pattern.compile(" p[123] leads, term \\d+$"));
-      firstTag =
+      freeEtag =
           http.putWithRetries("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201).etag();
-      tag = http.put("/kv/seat-12A", "taken", "If-Match", firstTag).is(204).etag();
-      http.put("/kv/seat-12A", "taken twice", "If-Match", firstTag).isProblem(412);
+      takenEtag = http.put("/kv/seat-12A", "taken", "If-Match", freeEtag).is(204).etag();
+      http.put("/kv/seat-12A", "taken twice", "If-Match", freeEtag).isProblem(412);
       http.putWithRetries("/kv/gone", "x");
       http.delete("/kv/gone").is(204);
       assertThat(http.get("/raft/status").is(200).json().get("group").textValue()).isEqualTo("kv");
@@ -45,14 +47,14 @@ class DemoProcessTest {
               http,
               4,
               "/kv/",
-              (path, writtenTag) -> {
-                acknowledged.put(path, writtenTag);
+              (path, etag) -> {
+                acknowledged.put(path, etag);
                 fiftyWrites.countDown();
               });
       assertThat(fiftyWrites.await(60, TimeUnit.SECONDS)).as("50 writes within 60 s").isTrue();
       var startNanos = System.nanoTime();
       demo.terminate();
-      assertThat(demo.exitCode()).isEqualTo(143);
+      assertThat(demo.awaitExit()).isEqualTo(EXIT_CODE_AFTER_SIGTERM);
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isLessThan(Duration.ofSeconds(20));
       writers.awaitEnd();
@@ -61,18 +63,18 @@ class DemoProcessTest {
     try (var restarted = DemoServer.start(data)) {
       var http = restarted.http();
       acknowledged.forEach(
-          (path, writtenTag) -> {
+          (path, etag) -> {
             var stored = http.get(path).is(200);
             assertThat(stored.text()).isEqualTo(path);
-            assertThat(stored.etag()).isEqualTo(writtenTag);
+            assertThat(stored.etag()).isEqualTo(etag);
           });
       var found = http.get("/kv/seat-12A").is(200);
       assertThat(found.text()).isEqualTo("taken");
-      assertThat(found.etag()).isEqualTo(tag);
+      assertThat(found.etag()).isEqualTo(takenEtag);
       http.get("/kv/gone").isProblem(404);
       var repeated = http.put("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201);
-      assertThat(repeated.etag()).isEqualTo(firstTag);
-      http.put("/kv/seat-12A", "free", "If-Match", tag).is(204);
+      assertThat(repeated.etag()).isEqualTo(freeEtag);
+      http.put("/kv/seat-12A", "free", "If-Match", takenEtag).is(204);
     }
   }
 
@@ -81,7 +83,7 @@ class DemoProcessTest {
   void portInUse() throws IOException {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var demo = DemoProcess.start(data, taken.getLocalPort())) {
-      assertThat(demo.exitCode()).isEqualTo(1);
+      assertThat(demo.awaitExit()).isEqualTo(1);
       assertThat(demo.lines())
           .hasSize(2)
           .last()

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class DemoTest {
   @Test
   @DisplayName(
-      "if the port for health probes is in use, the error names that port and not the main port")
+      "if the port for health checks is in use, the error names that port and not the main port")
   void probesPortInUse() throws IOException {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       var settings =

@@ -31,7 +31,7 @@ class GrowingClusterTest {
   private static final long FAULT_SECONDS = Long.getLong("nodes.seconds", 0);
   private static final int GROUPS = Integer.getInteger("nodes.groups", 12);
 
-  /** For how long the latency is measured before groups move. Use 30 s for reliable figures. */
+  /** How long the latency is measured before groups move. Use 30 s for reliable figures. */
   private static final long BASELINE_SECONDS = Long.getLong("nodes.baseline-seconds", 1);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -108,6 +108,7 @@ class GrowingClusterTest {
         && allLeaders.getSum() == GROUPS;
   }
 
+  /** Whether a move is running, or more stores than the three initial ones have replicas. */
   private static boolean hasMoveBegun(JsonNode placement) {
     return !placement.path("moves").isEmpty()
         || storesThatAre(placement, "up").stream()
@@ -137,7 +138,7 @@ class GrowingClusterTest {
       printBaselineP99("before nodes are added", load);
       var whileAdding = addNodes(cluster, load, List.of("n4", "n5", "n6"));
       if (FAULT_SECONDS > 0) {
-        surviveFaults(cluster);
+        injectRandomFaults(cluster);
       }
 
       printBaselineP99("before the drain", load);
@@ -158,13 +159,13 @@ class GrowingClusterTest {
       for (var id : List.of("n1", "n2", "n3")) {
         cluster.stopPermanently(id);
       }
-      await(cluster, "n4", "the other three are balanced", now -> isBalanced(now, 3));
+      await(cluster, "n4", "n4 to n6 are balanced", now -> isBalanced(now, 3));
 
       System.out.println("acknowledged: " + load.acknowledged() + ", seed " + SEED);
       load.requireLinearizable();
       assertThat(load.acknowledged()).isPositive();
       if (FAULT_SECONDS == 0) {
-        assertThat(load.unanswered()).as("requests without an answer").isEmpty();
+        assertThat(load.unanswered()).as("requests without a result").isEmpty();
       }
     }
   }
@@ -218,7 +219,7 @@ class GrowingClusterTest {
     System.out.println("p99 " + phase + ": " + p99.toMillis() + " ms");
   }
 
-  private static void surviveFaults(NodeCluster cluster) throws Exception {
+  private static void injectRandomFaults(NodeCluster cluster) throws Exception {
     var random = new Random(SEED);
     var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(FAULT_SECONDS);
     while (System.nanoTime() - end < 0) {

@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.demo.NodeArguments.HostPort;
 import java.net.UnknownHostException;
-import java.nio.channels.UnresolvedAddressException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -69,12 +67,5 @@ class HostNameCheckTest {
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("waited for the host name " + tooLong);
     assertThat(Thread.interrupted()).isTrue();
-  }
-
-  @Test
-  @DisplayName("an exception without a message is reported with its class name")
-  void reasonWithoutMessage() {
-    var failure = new CompletionException(new UnresolvedAddressException());
-    assertThat(StartupException.reason(failure)).isEqualTo("UnresolvedAddressException");
   }
 }

@@ -63,14 +63,14 @@ class IdempotencyHttpTest {
 
   @Test
   @DisplayName(
-      "a rejected request that is repeated with the same idempotency key is rejected again, even if"
+      "a refused request that is repeated with the same idempotency key is refused again, even if"
           + " its precondition now holds")
   void refusalReplayed() {
     var path = newPath();
     http.put(path, "one", IDEMPOTENCY_KEY, "cas-1", "If-Match", "*").isProblem(412);
-    var tag = http.put(path, "one").is(201).etag();
+    var etag = http.put(path, "one").is(201).etag();
     http.put(path, "one", IDEMPOTENCY_KEY, "cas-1", "If-Match", "*").isProblem(412);
-    http.put(path, "two", IDEMPOTENCY_KEY, "cas-2", "If-Match", tag).is(204);
+    http.put(path, "two", IDEMPOTENCY_KEY, "cas-2", "If-Match", etag).is(204);
   }
 
   @Test
@@ -90,9 +90,9 @@ class IdempotencyHttpTest {
   @DisplayName("after a leadership transfer, a repeated request still gets the first response")
   void replayedAfterTransfer() throws Exception {
     var path = newPath();
-    var tag = http.put(path, "one", IDEMPOTENCY_KEY, "before").is(201).etag();
+    var etag = http.put(path, "one", IDEMPOTENCY_KEY, "before").is(201).etag();
     group.admin().transferLeadership().toCompletableFuture().get(20, TimeUnit.SECONDS);
-    assertThat(http.put(path, "one", IDEMPOTENCY_KEY, "before").is(201).etag()).isEqualTo(tag);
+    assertThat(http.put(path, "one", IDEMPOTENCY_KEY, "before").is(201).etag()).isEqualTo(etag);
   }
 
   @Test

@@ -109,6 +109,15 @@ class IdempotentKeyValueTest {
             new Removed(),
             new Missing(),
             new PreconditionFailed(OptionalLong.empty()));
+  }
+
+  @Test
+  @DisplayName("a truncated snapshot is rejected with an IOException")
+  void rejectsTruncatedSnapshot() throws IOException {
+    apply(1, idempotentWrite("a", put("k", "1")));
+    var format = machine.snapshotFormat(null);
+    var out = new ByteArrayOutputStream();
+    format.write(state, out);
     var truncated = new ByteArrayInputStream(out.toByteArray(), 0, out.size() - 1);
     assertThatThrownBy(() -> format.read(truncated)).isInstanceOf(IOException.class);
   }

@@ -122,20 +122,27 @@ class KeyValueHttpTest {
 
   @Test
   @DisplayName(
-      "If-None-Match: * only creates a key; GET with the current ETag is answered with 304")
-  void ifNoneMatch() {
+      "a write gets 412 if its If-None-Match matches the key's ETag, and succeeds otherwise")
+  void writeIfNoneMatch() {
     var path = newPath();
     var etag = http.put(path, "one", "If-None-Match", "*").is(201).etag();
     http.put(path, "two", "If-None-Match", "*").isProblem(412);
     http.put(path, "two", "If-None-Match", "W/" + etag).isProblem(412);
     http.delete(path, "If-None-Match", etag).isProblem(412);
+    http.put(path, "two", "If-None-Match", "\"x\"").is(204);
+  }
+
+  @Test
+  @DisplayName("a GET gets 304 only if its If-None-Match matches the key's ETag")
+  void getIfNoneMatch() {
+    var path = newPath();
+    var etag = http.put(path, "one").is(201).etag();
     for (var known : List.of(etag, "W/" + etag, "\"x\", " + etag, "*")) {
       var unchanged = http.get(path, "If-None-Match", known).is(304);
       assertThat(unchanged.etag()).isEqualTo(etag);
       assertThat(unchanged.text()).isEmpty();
     }
     http.get(path, "If-None-Match", "\"x\"").is(200);
-    http.put(path, "two", "If-None-Match", "\"x\"").is(204);
     http.get(newPath(), "If-None-Match", "*").isProblem(404);
   }
 
@@ -225,13 +232,13 @@ class KeyValueHttpTest {
     assertThat(leader.get("role").textValue()).isEqualTo("LEADER");
     assertThat(leader.get("leader").textValue()).isEqualTo(id);
     assertThat(leader.get("peers")).hasSize(2);
-    var other = leader.get("peers").fieldNames().next();
-    assertThat(leader.get("peers").get(other).fieldNames())
+    var followerId = leader.get("peers").fieldNames().next();
+    assertThat(leader.get("peers").get(followerId).fieldNames())
         .toIterable()
         .containsExactlyInAnyOrder("matchIndex", "nextIndex", "state");
 
-    var follower = http.get("/raft/status?peer=" + other).is(200).json();
-    assertThat(follower.get("id").textValue()).isEqualTo(other);
+    var follower = http.get("/raft/status?peer=" + followerId).is(200).json();
+    assertThat(follower.get("id").textValue()).isEqualTo(followerId);
     assertThat(follower.get("role").textValue()).isEqualTo("FOLLOWER");
     assertThat(follower.has("peers")).isFalse();
     http.get("/raft/status?peer=p4").isProblem(404);

@@ -46,11 +46,11 @@ final class KeyValueLoad extends Load<KeyValueLoad.KeyRequest> {
 
   KeyValueLoad(NodeCluster cluster, long seed) {
     super(cluster, new Register(), TIMEOUT);
-    begin(seed);
+    startClients(seed);
   }
 
   @Override
-  KeyRequest next(String client, int number, Random random) {
+  KeyRequest nextRequest(String client, int number, Random random) {
     var key = "key-" + number / OPERATIONS_PER_KEY;
     return random.nextBoolean() ? new Put(key, client + "-" + number) : new Get(key);
   }

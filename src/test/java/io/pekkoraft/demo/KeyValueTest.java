@@ -70,7 +70,12 @@ class KeyValueTest {
     assertThat(apply(2, put("k", "b", new Absent())))
         .isEqualTo(new PreconditionFailed(OptionalLong.of(1)));
     assertStored("k", "a", 1);
-    assertThat(apply(3, put("other", "c", new Present())))
+  }
+
+  @Test
+  @DisplayName("update-only: a missing key is not created")
+  void updateOnly() {
+    assertThat(apply(1, put("k", "a", new Present())))
         .isEqualTo(new PreconditionFailed(OptionalLong.empty()));
   }
 
@@ -110,8 +115,8 @@ class KeyValueTest {
   }
 
   @Test
-  @DisplayName("§7 a snapshot restores the state, and does not depend on the order of the writes")
-  void snapshots() throws IOException {
+  @DisplayName("§7 a snapshot restores the state")
+  void snapshotRestoresState() throws IOException {
     apply(1, put("b", "1"));
     apply(2, put("\u00e4", ""));
     apply(3, put("a", "2"));
@@ -123,11 +128,29 @@ class KeyValueTest {
     assertStored("a", "2", 3);
     assertThat(state).hasSize(3);
     assertThat(writeSnapshot(format)).isEqualTo(written);
+  }
+
+  @Test
+  @DisplayName("a snapshot does not depend on the order of the writes")
+  void snapshotIgnoresWriteOrder() throws IOException {
+    apply(1, put("b", "1"));
+    apply(2, put("\u00e4", ""));
+    apply(3, put("a", "2"));
+    var format = new KeyValueFormat();
+    var written = writeSnapshot(format);
     state = machine.emptyState();
     apply(3, put("a", "2"));
     apply(2, put("\u00e4", ""));
     apply(1, put("b", "1"));
     assertThat(writeSnapshot(format)).isEqualTo(written);
+  }
+
+  @Test
+  @DisplayName("a truncated snapshot is rejected with an IOException")
+  void rejectsTruncatedSnapshot() throws IOException {
+    apply(1, put("k", "a"));
+    var format = new KeyValueFormat();
+    var written = writeSnapshot(format);
     assertThatThrownBy(() -> format.read(new ByteArrayInputStream(written, 0, written.length - 1)))
         .isInstanceOf(IOException.class);
   }

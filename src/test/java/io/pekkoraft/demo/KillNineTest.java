@@ -26,7 +26,7 @@ class KillNineTest {
 
   @TempDir private Path data;
 
-  /** The ETag of each acknowledged write, by key. */
+  /** The ETag of each acknowledged write, by path. */
   private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
 
   @Test
@@ -43,8 +43,8 @@ class KillNineTest {
                 http,
                 WRITERS,
                 prefix(round),
-                (key, etag) -> {
-                  acknowledged.put(key, etag);
+                (path, etag) -> {
+                  acknowledged.put(path, etag);
                   writesBeforeKill.countDown();
                 });
         assertThat(writesBeforeKill.await(60, TimeUnit.SECONDS))
@@ -64,9 +64,9 @@ class KillNineTest {
   }
 
   private void requireAllStored(HttpTestClient http, String prefix) {
-    var keys = acknowledged.keySet().stream().filter(key -> key.startsWith(prefix)).toList();
-    for (var from = 0; from < keys.size(); from += CONCURRENT_READS) {
-      var batch = keys.subList(from, Math.min(from + CONCURRENT_READS, keys.size()));
+    var paths = acknowledged.keySet().stream().filter(path -> path.startsWith(prefix)).toList();
+    for (var from = 0; from < paths.size(); from += CONCURRENT_READS) {
+      var batch = paths.subList(from, Math.min(from + CONCURRENT_READS, paths.size()));
       var responses = batch.stream().map(http::getAsync).toList();
       for (var i = 0; i < batch.size(); i++) {
         requireStored(batch.get(i), responses.get(i).join());
@@ -74,9 +74,11 @@ class KillNineTest {
     }
   }
 
-  private void requireStored(String key, Response response) {
-    assertThat(response.status()).describedAs("%s, seed %d", key, SEED).isEqualTo(200);
-    assertThat(response.text()).isEqualTo(key);
-    assertThat(response.etag()).describedAs("the ETag of %s", key).isEqualTo(acknowledged.get(key));
+  private void requireStored(String path, Response response) {
+    assertThat(response.status()).describedAs("%s, seed %d", path, SEED).isEqualTo(200);
+    assertThat(response.text()).isEqualTo(path);
+    assertThat(response.etag())
+        .describedAs("the ETag of %s", path)
+        .isEqualTo(acknowledged.get(path));
   }
 }

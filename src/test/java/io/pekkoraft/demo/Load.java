@@ -28,7 +28,7 @@ abstract class Load<Request> {
   private static final int CLIENTS = Integer.getInteger("nodes.clients", 4);
   static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** The pause between two requests of a client. Nodes need processor time to start. */
+  /** The pause between two requests of a client. It leaves processor time for starting nodes. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final NodeCluster cluster;
@@ -36,7 +36,7 @@ abstract class Load<Request> {
   private final Duration timeout;
   private final History history = new History();
   private final List<FutureTask<Void>> clients = new ArrayList<>();
-  private final AtomicInteger operations = new AtomicInteger();
+  private final AtomicInteger requestCount = new AtomicInteger();
   private final AtomicInteger acknowledged = new AtomicInteger();
   private final Queue<String> unanswered = new ConcurrentLinkedQueue<>();
 
@@ -58,9 +58,9 @@ abstract class Load<Request> {
   }
 
   /**
-   * The HTTP request for an operation.
+   * The HTTP form of a command or query.
    *
-   * @param result returns the result in a response; empty if the outcome is unknown
+   * @param result extracts the result from a response; returns empty if the outcome is unknown
    */
   record HttpCall(
       String method,
@@ -73,14 +73,14 @@ abstract class Load<Request> {
    *
    * @param number counts the requests of all clients, from 1
    */
-  abstract Request next(String client, int number, Random random);
+  abstract Request nextRequest(String client, int number, Random random);
 
   abstract HttpCall toHttp(Request request);
 
   /** The key of a request. A request must not read or change other keys. */
   abstract String key(Object request);
 
-  final void begin(long seed) {
+  final void startClients(long seed) {
     System.out.println(getClass().getSimpleName() + ": -Dnodes.seed=" + seed);
     for (var i = 0; i < CLIENTS; i++) {
       var name = "client-" + i;
@@ -102,7 +102,7 @@ abstract class Load<Request> {
     while (!stopped) {
       var nodes = cluster.serving();
       var node = nodes.get(random.nextInt(nodes.size()));
-      send(name, node, next(name, operations.incrementAndGet(), random));
+      send(name, node, nextRequest(name, requestCount.incrementAndGet(), random));
       LockSupport.parkNanos(PAUSE.toNanos());
     }
   }
@@ -110,23 +110,25 @@ abstract class Load<Request> {
   private void send(String name, String node, Request request) throws InterruptedException {
     var recorded = history.called(name, request);
     var call = toHttp(request);
-    var sent = System.nanoTime();
+    var sentAtNanos = System.nanoTime();
     String problem;
     try {
-      var answer = cluster.send(node, call.method(), call.path(), call.body(), timeout);
-      var result = call.result().apply(answer);
+      var response = cluster.send(node, call.method(), call.path(), call.body(), timeout);
+      var result = call.result().apply(response);
       if (result.isPresent()) {
         recorded.returned(result.get());
         acknowledged.incrementAndGet();
-        latencies.add(new Latency(System.nanoTime(), Duration.ofNanos(System.nanoTime() - sent)));
+        latencies.add(
+            new Latency(System.nanoTime(), Duration.ofNanos(System.nanoTime() - sentAtNanos)));
         return;
       }
-      problem = answer.statusCode() + " " + answer.body();
+      problem = response.statusCode() + " " + response.body();
     } catch (IOException e) { // The outcome is unknown.
       problem = e.toString();
     }
     recorded.unknown();
-    unanswered.add(node + " after " + (System.nanoTime() - sent) / 1_000_000 + " ms: " + problem);
+    unanswered.add(
+        node + " after " + (System.nanoTime() - sentAtNanos) / 1_000_000 + " ms: " + problem);
   }
 
   /** The requests without a result, each with the reason. */
@@ -148,6 +150,7 @@ abstract class Load<Request> {
     return taken;
   }
 
+  /** The number of requests that have returned a result so far. */
   final int acknowledged() {
     return acknowledged.get();
   }

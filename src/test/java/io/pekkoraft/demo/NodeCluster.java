@@ -90,9 +90,9 @@ final class NodeCluster implements AutoCloseable {
                 "--data",
                 directory(id).toString()));
     arguments.addAll(List.of(extraArguments));
-    var all = new ArrayList<>(jvmOptions);
-    links.ifPresent(proxies -> all.addAll(proxies.jvmOptions(id)));
-    running.put(id, DemoProcess.ofNode(all, arguments));
+    var options = new ArrayList<>(jvmOptions);
+    links.ifPresent(proxies -> options.addAll(proxies.jvmOptions(id)));
+    running.put(id, DemoProcess.ofNode(options, arguments));
   }
 
   void awaitStarted(String id) {
@@ -113,7 +113,7 @@ final class NodeCluster implements AutoCloseable {
   void stop(String id) {
     var process = running.remove(id);
     process.terminate();
-    process.exitCode();
+    process.awaitExit();
   }
 
   void awaitLine(String id, String pattern) {
@@ -121,8 +121,8 @@ final class NodeCluster implements AutoCloseable {
   }
 
   /** Waits until a node has ended by itself, and returns its exit code. */
-  int exitCode(String id) {
-    return running.remove(id).exitCode();
+  int awaitExit(String id) {
+    return running.remove(id).awaitExit();
   }
 
   void signal(String id, String signal) {
@@ -150,7 +150,7 @@ final class NodeCluster implements AutoCloseable {
       if (inFlight.getOrDefault(id, 0) > 0) {
         idlePolls = 0;
       }
-      pause();
+      sleepBetweenPolls();
     }
     stop(id);
     httpPorts.remove(id);
@@ -160,7 +160,7 @@ final class NodeCluster implements AutoCloseable {
     return List.copyOf(httpPorts.keySet());
   }
 
-  List<String> without(String excluded) {
+  List<String> idsExcept(String excluded) {
     return ids().stream().filter(id -> !id.equals(excluded)).toList();
   }
 
@@ -193,14 +193,14 @@ final class NodeCluster implements AutoCloseable {
   }
 
   /** Waits until a node reports a leader, and returns the leader's id. */
-  String leader(String id) throws InterruptedException {
+  String awaitLeader(String id) throws InterruptedException {
     var deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
     while (System.nanoTime() - deadline < 0) {
       var leader = leaderAccordingTo(id);
       if (leader.isPresent()) {
         return leader.get();
       }
-      pause();
+      sleepBetweenPolls();
     }
     throw new AssertionError(
         id + " has reported no leader for 20 s. The last output of the nodes:\n" + logs());
@@ -254,7 +254,7 @@ final class NodeCluster implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }
-    pause();
+    sleepBetweenPolls();
     return false;
   }
 
@@ -269,7 +269,7 @@ final class NodeCluster implements AutoCloseable {
         .collect(Collectors.joining("\n"));
   }
 
-  static void pause() {
+  static void sleepBetweenPolls() {
     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
   }
 

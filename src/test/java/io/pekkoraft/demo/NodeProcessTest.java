@@ -39,31 +39,32 @@ class NodeProcessTest {
       cluster.awaitWrite(cluster.ids());
       var load = new KeyValueLoad(cluster, SEED);
 
-      var leader = cluster.leader("n1");
-      var others = cluster.without(leader);
+      var leader = cluster.awaitLeader("n1");
+      var others = cluster.idsExcept(leader);
       cluster.signal(leader, "STOP");
       requirePromptRecovery("the leader is paused", cluster.awaitWrite(others));
       cluster.signal(leader, "CONT");
       cluster.awaitWrite(List.of(leader));
 
-      leader = cluster.leader("n1");
-      var follower = cluster.without(leader).get(0);
+      leader = cluster.awaitLeader("n1");
+      var follower = cluster.idsExcept(leader).get(0);
       cluster.kill(follower);
-      requirePromptRecovery("a follower is killed", cluster.awaitWrite(cluster.without(follower)));
+      requirePromptRecovery(
+          "a follower is killed", cluster.awaitWrite(cluster.idsExcept(follower)));
       cluster.loseDisk(follower);
       cluster.start(follower);
       cluster.awaitStarted(follower);
       removeAndAddAgain(cluster, leader, follower);
 
-      leader = cluster.leader("n1");
+      leader = cluster.awaitLeader("n1");
       cluster.stop(leader);
-      requirePromptRecovery("the leader is stopped", cluster.awaitWrite(cluster.without(leader)));
+      requirePromptRecovery("the leader is stopped", cluster.awaitWrite(cluster.idsExcept(leader)));
       cluster.start(leader);
       cluster.awaitStarted(leader);
       cluster.awaitWrite(List.of(leader));
 
-      leader = cluster.leader("n1");
-      others = cluster.without(leader);
+      leader = cluster.awaitLeader("n1");
+      others = cluster.idsExcept(leader);
       cluster.kill(leader);
       requirePromptRecovery("the leader is killed", cluster.awaitWrite(others));
       others.forEach(cluster::kill);
@@ -120,7 +121,7 @@ class NodeProcessTest {
       } catch (IOException e) {
         response = e.toString();
       }
-      NodeCluster.pause();
+      NodeCluster.sleepBetweenPolls();
     }
     throw new AssertionError(
         "The group did not "
@@ -142,7 +143,7 @@ class NodeProcessTest {
   @EnabledIfSystemProperty(named = "nodes.seconds", matches = "\\d+")
   @DisplayName(
       "with a kill or a pause every 3 s, all operations are linearizable and the next write"
-          + " succeeds within 2 s")
+          + " succeeds within 2 s, with a median below 600 ms")
   void faultAfterFault() throws Exception {
     var random = new Random(SEED);
     var recoveryMillis = new ArrayList<Long>();
@@ -151,10 +152,10 @@ class NodeProcessTest {
       cluster.awaitWrite(cluster.ids());
       var load = new KeyValueLoad(cluster, SEED);
       for (var round = 0; round < Integer.getInteger("nodes.seconds") / 3; round++) {
-        var next = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+        var nextFaultAtNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
         var victim =
             random.nextBoolean()
-                ? cluster.leader(cluster.ids().get(random.nextInt(3)))
+                ? cluster.awaitLeader(cluster.ids().get(random.nextInt(3)))
                 : cluster.ids().get(random.nextInt(3));
         var isKill = random.nextBoolean();
         if (isKill) {
@@ -162,7 +163,7 @@ class NodeProcessTest {
         } else {
           cluster.signal(victim, "STOP");
         }
-        var millis = cluster.awaitWrite(cluster.without(victim)).toMillis();
+        var millis = cluster.awaitWrite(cluster.idsExcept(victim)).toMillis();
         recoveryMillis.add(millis);
         System.out.println((isKill ? "kill " : "pause ") + victim + ": " + millis + " ms");
         if (isKill) {
@@ -171,7 +172,7 @@ class NodeProcessTest {
         } else {
           cluster.signal(victim, "CONT");
         }
-        new CountDownLatch(1).await(next - System.nanoTime(), TimeUnit.NANOSECONDS);
+        new CountDownLatch(1).await(nextFaultAtNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
       load.requireLinearizable();
       System.out.println("acknowledged: " + load.acknowledged());
@@ -188,8 +189,8 @@ class NodeProcessTest {
             + " ms, seed "
             + SEED);
     assertThat(recoveryMillis.get(recoveryMillis.size() - 1))
-        .as("the longest time in ms")
+        .as("the longest recovery time in ms")
         .isLessThan(2000);
-    assertThat(median).as("the median time in ms").isLessThan(600);
+    assertThat(median).as("the median recovery time in ms").isLessThan(600);
   }
 }

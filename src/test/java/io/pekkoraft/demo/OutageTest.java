@@ -24,9 +24,9 @@ class OutageTest {
         THREE_SHOWS_WAITING.writeAccepted("b", millis(3)).writeAccepted("c", millis(420));
     assertThat(oneShowWaiting.state()).isEqualTo(State.ONGOING);
     assertThat(oneShowWaiting.duration(millis(900))).isEqualTo(millis(900));
-    var over = oneShowWaiting.writeAccepted("a", millis(410));
-    assertThat(over.state()).isEqualTo(State.ENDED);
-    assertThat(over.duration(millis(5000))).isEqualTo(millis(420));
+    var ended = oneShowWaiting.writeAccepted("a", millis(410));
+    assertThat(ended.state()).isEqualTo(State.ENDED);
+    assertThat(ended.duration(millis(5000))).isEqualTo(millis(420));
   }
 
   @Test
@@ -55,7 +55,12 @@ class OutageTest {
     assertThat(outage.state()).isEqualTo(State.UNFINISHED);
     assertThat(outage.duration(millis(9000))).isEqualTo(millis(2000));
     assertThat(outage.writeAccepted("b", millis(9000))).isEqualTo(outage);
-    var over = Outage.of(Set.of("a")).writeAccepted("a", millis(5));
-    assertThat(over.probeStopped(millis(9))).isEqualTo(over);
+  }
+
+  @Test
+  @DisplayName("stopping the measurement does not change an outage that has ended")
+  void stopAfterEndChangesNothing() {
+    var ended = Outage.of(Set.of("a")).writeAccepted("a", millis(5));
+    assertThat(ended.probeStopped(millis(9))).isEqualTo(ended);
   }
 }

@@ -57,15 +57,27 @@ class PackagedTest {
   }
 
   @Test
-  @DisplayName("the jar prints its version and contains the licences")
-  void printsVersion() throws IOException {
+  @DisplayName("the jar prints its version")
+  void printsVersion() {
     try (var version = DemoProcess.ofJar(JAR, "--version")) {
-      assertThat(version.exitCode()).isZero();
+      assertThat(version.awaitExit()).isZero();
       assertThat(version.lines().get(0)).matches("pekko-raft \\d+\\.\\d+\\.\\d+.*");
     }
+  }
+
+  @Test
+  @DisplayName("the jar contains the licence and the notice")
+  void containsLicence() throws IOException {
     try (var jar = new JarFile(JAR.toFile())) {
       assertThat(jar.getEntry("META-INF/LICENSE")).isNotNull();
       assertThat(jar.getEntry("META-INF/NOTICE")).isNotNull();
+    }
+  }
+
+  @Test
+  @DisplayName("the jar is a multi-release jar without signature files")
+  void isUnsignedMultiReleaseJar() throws IOException {
+    try (var jar = new JarFile(JAR.toFile())) {
       assertThat(jar.getManifest().getMainAttributes().getValue("Multi-Release")).isEqualTo("true");
       assertThat(jar.stream().map(entry -> entry.getName()))
           .noneMatch(name -> name.matches("META-INF/.*\\.(SF|RSA|DSA)"));
@@ -147,11 +159,11 @@ class PackagedTest {
   }
 
   @Test
-  @DisplayName("a counter needs none of the optional dependencies")
+  @DisplayName("the guide's counter example needs none of the optional dependencies")
   void counter() {
     try (var counter = startApplication(Counter.class)) {
       counter.awaitLine(Pattern.compile("The sum is 42"));
-      assertThat(counter.exitCode()).isZero();
+      assertThat(counter.awaitExit()).isZero();
     }
   }
 

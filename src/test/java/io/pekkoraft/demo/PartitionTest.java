@@ -27,33 +27,34 @@ class PartitionTest {
       var load = new KeyValueLoad(cluster, SEED);
       var links = cluster.links();
 
-      var leader = cluster.leader("n1");
+      var leader = cluster.awaitLeader("n1");
       links.isolate(leader);
-      requirePromptRecovery("the leader is isolated", cluster.awaitWrite(cluster.without(leader)));
+      requirePromptRecovery(
+          "the leader is isolated", cluster.awaitWrite(cluster.idsExcept(leader)));
       requireNotAcknowledged(cluster, leader);
       healAndAwaitWrite(cluster, leader);
 
-      leader = cluster.leader("n1");
-      for (var other : cluster.without(leader)) {
+      leader = cluster.awaitLeader("n1");
+      for (var other : cluster.idsExcept(leader)) {
         links.cut(other, leader);
       }
       requirePromptRecovery(
-          "the leader receives nothing", cluster.awaitWrite(cluster.without(leader)));
+          "the leader receives nothing", cluster.awaitWrite(cluster.idsExcept(leader)));
       healAndAwaitWrite(cluster, leader);
 
-      leader = cluster.leader("n1");
-      for (var other : cluster.without(leader)) {
+      leader = cluster.awaitLeader("n1");
+      for (var other : cluster.idsExcept(leader)) {
         links.cut(leader, other);
       }
       requirePromptRecovery(
-          "the leader sends nothing", cluster.awaitWrite(cluster.without(leader)));
+          "the leader sends nothing", cluster.awaitWrite(cluster.idsExcept(leader)));
       healAndAwaitWrite(cluster, leader);
 
-      leader = cluster.leader("n1");
-      var follower = cluster.without(leader).get(0);
+      leader = cluster.awaitLeader("n1");
+      var follower = cluster.idsExcept(leader).get(0);
       links.isolate(follower);
       requirePromptRecovery(
-          "a follower is isolated", cluster.awaitWrite(cluster.without(follower)));
+          "a follower is isolated", cluster.awaitWrite(cluster.idsExcept(follower)));
       healAndAwaitWrite(cluster, follower);
 
       assertThat(load.acknowledged()).isPositive();
@@ -61,9 +62,10 @@ class PartitionTest {
     }
   }
 
-  private static void requirePromptRecovery(String fault, Duration took) {
-    System.out.println(fault + ": the next write succeeds after " + took.toMillis() + " ms");
-    assertThat(took).describedAs(fault + ", seed " + SEED).isLessThan(WRITE_TIMEOUT);
+  private static void requirePromptRecovery(String fault, Duration recoveryTime) {
+    System.out.println(
+        fault + ": the next write succeeds after " + recoveryTime.toMillis() + " ms");
+    assertThat(recoveryTime).describedAs(fault + ", seed " + SEED).isLessThan(WRITE_TIMEOUT);
   }
 
   private static void requireNotAcknowledged(NodeCluster cluster, String isolated)

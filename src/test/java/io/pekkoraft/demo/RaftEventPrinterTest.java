@@ -12,6 +12,8 @@ import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftEventPrinterTest {
+  private static final int MAX_STASHED = 1000;
+
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
 
   @AfterAll
@@ -28,15 +30,17 @@ class RaftEventPrinterTest {
     var printer =
         kit.spawn(RaftEventPrinter.create(console.getRef()::tell, event -> Optional.empty()));
     // Events without a line must not fill the stash.
-    for (var i = 0; i < 1001; i++) {
+    for (var i = 0; i < MAX_STASHED + 1; i++) {
       printer.tell(new Received(Optional.empty()));
     }
-    for (var i = 0; i < 1001; i++) {
+    for (var i = 0; i < MAX_STASHED + 1; i++) {
       printer.tell(new Received(Optional.of("early")));
     }
+
     printer.tell(new Begin());
     printer.tell(new Received(Optional.of("late")));
-    for (var i = 0; i < 1000; i++) {
+
+    for (var i = 0; i < MAX_STASHED; i++) {
       console.expectMessage("early");
     }
     console.expectMessage("late");

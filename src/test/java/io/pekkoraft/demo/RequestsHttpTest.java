@@ -51,23 +51,24 @@ class RequestsHttpTest {
   @DisplayName(
       "a value may have up to 1 MiB of any bytes; a larger value gets 413, even if it is sent in"
           + " chunks")
-  void sizes() {
-    var key = "/kv/value";
-    http.put(key, "").is(201);
-    assertThat(http.get(key).is(200).response().body()).isEmpty();
+  void valueSize() {
+    var path = "/kv/value";
+    http.put(path, "").is(201);
+    assertThat(http.get(path).is(200).response().body()).isEmpty();
 
     var largest = new byte[MIB];
-    largest[0] = -1;
-    largest[MIB - 1] = 13;
-    var tag = http.send("PUT", key, BodyPublishers.ofByteArray(largest)).is(204).etag();
-    assertThat(http.get(key).is(200).response().body()).isEqualTo(largest);
+    // Handling the value as text would change these two bytes.
+    largest[0] = (byte) 0xFF;
+    largest[MIB - 1] = '\r';
+    var tag = http.send("PUT", path, BodyPublishers.ofByteArray(largest)).is(204).etag();
+    assertThat(http.get(path).is(200).response().body()).isEqualTo(largest);
 
     var tooLarge = new byte[MIB + 1];
-    http.send("PUT", key, BodyPublishers.ofByteArray(tooLarge)).isProblem(413);
-    http.send("PUT", key, chunked(tooLarge)).isProblem(413);
-    http.send("PUT", key, chunked(new byte[3 * MIB])).isProblem(413);
-    assertThat(http.get(key).etag()).isEqualTo(tag);
-    http.send("PUT", key, chunked(largest)).is(204);
+    http.send("PUT", path, BodyPublishers.ofByteArray(tooLarge)).isProblem(413);
+    http.send("PUT", path, chunked(tooLarge)).isProblem(413);
+    http.send("PUT", path, chunked(new byte[3 * MIB])).isProblem(413);
+    assertThat(http.get(path).etag()).isEqualTo(tag);
+    http.send("PUT", path, chunked(largest)).is(204);
   }
 
   @Test
@@ -96,7 +97,7 @@ class RequestsHttpTest {
   @ParameterizedTest
   @DisplayName("a key may contain any character, and a slash as %2F")
   @ValueSource(strings = {"a%2Fb", "%C3%A4%20%3F%23", "%00", "a+b", "%25", ";=,@:", "%F0%9F%9A%A3"})
-  void keys(String key) {
+  void keyCharacters(String key) {
     http.delete("/kv/" + key);
     http.put("/kv/" + key, key).is(201);
     assertThat(http.get("/kv/" + key).is(200).text()).isEqualTo(key);
@@ -114,8 +115,8 @@ class RequestsHttpTest {
   }
 
   @Test
-  @DisplayName("an empty key or invalid UTF-8 is answered with 400, and other paths with 404")
-  void paths() throws IOException {
+  @DisplayName("a request whose key is empty or wrongly encoded is answered with 400")
+  void invalidKey() throws IOException {
     http.get("/kv/").isProblem(400);
     http.put("/kv/", "x").isProblem(400);
     http.get("/kv/%FF").isProblem(400);
@@ -123,6 +124,11 @@ class RequestsHttpTest {
     assertThat(sendRaw("GET /kv/%zz HTTP/1.1\r\nHost: x\r\n\r\n"))
         .startsWith("HTTP/1.1 400 ")
         .contains("application/problem+json");
+  }
+
+  @Test
+  @DisplayName("a request for an unknown path is answered with 404")
+  void unknownPath() {
     for (var path : List.of("/", "/kv", "/kvx", "/kv/a/b", "/kv/a/", "/raft", "/raft/status/x")) {
       http.get(path).isProblem(404);
     }
@@ -130,7 +136,7 @@ class RequestsHttpTest {
 
   @Test
   @DisplayName("an unsupported method is answered with 405 and the allowed methods")
-  void methods() {
+  void unsupportedMethod() {
     for (var method : List.of("POST", "PATCH", "OPTIONS")) {
       var refused = http.send(method, "/kv/k", BodyPublishers.ofString("x")).isProblem(405);
       assertThat(refused.header("Allow")).isEqualTo("DELETE, GET, HEAD, PUT");

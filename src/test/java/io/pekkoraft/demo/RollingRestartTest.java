@@ -58,7 +58,7 @@ class RollingRestartTest {
       var http = demo.http();
       http.putWithRetries("/kv/first", "x");
       var earlierRoleChanges = reportedRoles(http).size();
-      var term = http.get("/raft/status").json().get("term").longValue();
+      var termBefore = http.get("/raft/status").json().get("term").longValue();
       var clients = IntStream.range(0, CLIENTS).mapToObj(i -> runClient(http, i, 0)).toList();
       var leaderRestarts = 0;
       for (var peer : List.of("p1", "p2", "p3")) {
@@ -76,7 +76,7 @@ class RollingRestartTest {
           .allMatch(response -> response.latency().compareTo(ELECTION_TIMEOUT) < 0);
       assertThat(leaderRestarts).isPositive();
       assertThat(http.get("/raft/status").json().get("term").longValue())
-          .isEqualTo(term + leaderRestarts);
+          .isEqualTo(termBefore + leaderRestarts);
       var roles = reportedRoles(http);
       assertThat(roles.subList(earlierRoleChanges, roles.size()))
           .contains(Role.LEADER.name())
@@ -107,18 +107,18 @@ class RollingRestartTest {
         .isTrue();
   }
 
-  private CompletableFuture<Void> runClient(HttpTestClient http, int client, int number) {
+  private CompletableFuture<Void> runClient(HttpTestClient http, int client, int keyNumber) {
     if (stopped.get()) {
       return CompletableFuture.completedFuture(null);
     }
-    var path = "/kv/client-" + client + "-" + number;
-    return timed(http.putAsync(path, path))
-        .thenCompose(put -> timed(http.getAsync(path + "?read=follower")))
-        .thenCompose(get -> timed(http.getAsync(path)))
-        .thenCompose(get -> runClient(http, client, number + 1));
+    var path = "/kv/client-" + client + "-" + keyNumber;
+    return recordWithLatency(http.putAsync(path, path))
+        .thenCompose(put -> recordWithLatency(http.getAsync(path + "?read=follower")))
+        .thenCompose(get -> recordWithLatency(http.getAsync(path)))
+        .thenCompose(get -> runClient(http, client, keyNumber + 1));
   }
 
-  private CompletableFuture<Response> timed(CompletableFuture<Response> response) {
+  private CompletableFuture<Response> recordWithLatency(CompletableFuture<Response> response) {
     var startNanos = System.nanoTime();
     return response.thenApply(
         received -> {

@@ -75,11 +75,11 @@ final class SeatLoad extends Load<SeatLoad.SeatRequest> {
 
   SeatLoad(NodeCluster cluster, long seed, Duration timeout) {
     super(cluster, new Seat(), timeout);
-    begin(seed);
+    startClients(seed);
   }
 
   @Override
-  SeatRequest next(String client, int number, Random random) {
+  SeatRequest nextRequest(String client, int number, Random random) {
     var kind = random.nextInt(3);
     var show = "show-" + number / (SEATS * OPERATIONS_PER_KEY);
     var seat = "A" + (1 + random.nextInt(SEATS));

@@ -26,16 +26,21 @@ class SeatRulesTest {
   }
 
   @Test
-  @DisplayName("a free seat can be sold, and a sold seat can't be sold to another customer")
-  void sells() {
-    var first = SeatRules.buy(SeatRules.EMPTY, buy("A1", "ann"));
-    assertThat(first.events()).containsExactly(new SeatSold("A1", "ann"));
-    assertThat(first.reply()).isEqualTo(new Sold("A1", "ann"));
+  @DisplayName("a free seat can be sold")
+  void sellsFreeSeat() {
+    var sale = SeatRules.buy(SeatRules.EMPTY, buy("A1", "ann"));
+    assertThat(sale.events()).containsExactly(new SeatSold("A1", "ann"));
+    assertThat(sale.reply()).isEqualTo(new Sold("A1", "ann"));
     assertThat(SeatRules.onSold(SeatRules.EMPTY, new SeatSold("A1", "ann")))
         .isEqualTo(A1_SOLD_TO_ANN);
-    var second = SeatRules.buy(A1_SOLD_TO_ANN, buy("A1", "bob"));
-    assertThat(second.events()).isEmpty();
-    assertThat(second.reply()).isEqualTo(new Taken("A1", "ann"));
+  }
+
+  @Test
+  @DisplayName("a sold seat can't be sold to another customer")
+  void refusesSoldSeat() {
+    var refused = SeatRules.buy(A1_SOLD_TO_ANN, buy("A1", "bob"));
+    assertThat(refused.events()).isEmpty();
+    assertThat(refused.reply()).isEqualTo(new Taken("A1", "ann"));
   }
 
   @Test

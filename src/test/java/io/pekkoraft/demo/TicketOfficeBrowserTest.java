@@ -66,16 +66,16 @@ class TicketOfficeBrowserTest {
 
   @AfterEach
   void noUnexpectedErrors() {
-    // The browser logs an error when a seat belongs to another customer.
+    // The browser logs the 409 response to a click on another customer's seat as an error.
     assertThat(browser.errors()).filteredOn(line -> !line.contains("409")).isEmpty();
   }
 
-  private static String seat(String number) {
-    return "[data-seat=" + number + "]";
+  private static String seatSelector(String seat) {
+    return "[data-seat=" + seat + "]";
   }
 
   private boolean isMarked(String seat, String state) {
-    return browser.find(seat(seat)).getAttribute("class").contains(state);
+    return browser.find(seatSelector(seat)).getAttribute("class").contains(state);
   }
 
   private void chooseVariant(String variant) {
@@ -83,32 +83,39 @@ class TicketOfficeBrowserTest {
   }
 
   @Test
-  @DisplayName("a click buys a seat, other pages show it, and another click cancels it")
+  @DisplayName(
+      "a click buys a seat, a second click cancels it, and another customer's seat is shown as"
+          + " taken")
   void sells() {
     assertThat(browser.count(".seat")).isEqualTo(100);
-    browser.click(seat("C4"));
+    browser.click(seatSelector("C4"));
     browser.await("C4 is mine", () -> isMarked("C4", "mine"));
     browser.await(
         "the page confirms the sale", () -> browser.text("#says").startsWith("C4 is yours"));
     new HttpTestClient(demo.port()).postAsync("/shows/hamlet/seats/C5?customer=bob").join().is(200);
     browser.await("C5 is shown as taken without a reload", () -> isMarked("C5", "taken"));
-    browser.click(seat("C5"));
+    browser.click(seatSelector("C5"));
     browser.await(
         "the page names the customer", () -> browser.text("#says").startsWith("C5 belongs to bob"));
-    browser.click(seat("C4"));
+    browser.click(seatSelector("C4"));
     browser.await("C4 is free", () -> !isMarked("C4", "mine"));
   }
 
   @Test
-  @DisplayName("the page works with the keyboard, and fits the screen of a phone")
+  @DisplayName("a customer can choose and buy a seat with the keyboard")
   void byKeyboard() {
     browser.run("document.querySelector('[data-seat=A1]').focus()");
-    browser.find(seat("A1")).sendKeys(Keys.ARROW_RIGHT);
-    browser.find(seat("A2")).sendKeys(Keys.ARROW_DOWN);
-    browser.find(seat("B2")).sendKeys(Keys.ENTER);
+    browser.find(seatSelector("A1")).sendKeys(Keys.ARROW_RIGHT);
+    browser.find(seatSelector("A2")).sendKeys(Keys.ARROW_DOWN);
+    browser.find(seatSelector("B2")).sendKeys(Keys.ENTER);
     browser.await("B2 is mine", () -> isMarked("B2", "mine"));
-    assertThat(browser.find(seat("B2")).getAttribute("aria-label")).isEqualTo("B2, yours");
-    assertThat(browser.find(seat("A1")).getAttribute("tabindex")).isEqualTo("-1");
+    assertThat(browser.find(seatSelector("B2")).getAttribute("aria-label")).isEqualTo("B2, yours");
+    assertThat(browser.find(seatSelector("A1")).getAttribute("tabindex")).isEqualTo("-1");
+  }
+
+  @Test
+  @DisplayName("the page fits the screen of a phone")
+  void fitsPhone() {
     browser.resize(360, 740);
     assertThat(browser.run("return document.documentElement.scrollWidth")).isEqualTo(360L);
   }
@@ -119,7 +126,7 @@ class TicketOfficeBrowserTest {
     chooseVariant("plain");
     browser.await(
         "the seats of the plain show are counted", () -> browser.text("#count").endsWith("sold"));
-    browser.click(seat("J10"));
+    browser.click(seatSelector("J10"));
     browser.await("J10 is mine", () -> isMarked("J10", "mine"));
     chooseVariant("replicated");
     browser.await("J10 is not sold in the replicated show", () -> !isMarked("J10", "mine"));
@@ -136,7 +143,7 @@ class TicketOfficeBrowserTest {
             "ended"
                 .equals(browser.find(".bar[data-variant=replicated]").getAttribute("data-state")));
     assertThat(browser.text(".bar[data-variant=replicated] .long")).matches("\\d+\\.\\d+ s *");
-    browser.click(seat("D5"));
+    browser.click(seatSelector("D5"));
     browser.await("D5 is mine", () -> isMarked("D5", "mine"));
     browser.click("[data-node=n2] button");
     browser.await(
@@ -152,7 +159,7 @@ class TicketOfficeBrowserTest {
     browser.await(
         "n4 has replicas",
         () -> browser.text("[data-node=n4] .what").matches("[3-9] replicas, leads .*"));
-    browser.click(seat("E6"));
+    browser.click(seatSelector("E6"));
     browser.await("E6 is mine", () -> isMarked("E6", "mine"));
     browser.click("[data-node=n4] .remove");
     browser.await("n4 is removed", () -> browser.count("[data-node=n4]") == 0);

@@ -91,7 +91,7 @@ class TicketOfficeDemoTest {
     return withRetries(() -> post(http, path));
   }
 
-  private static Response get(HttpTestClient http, String path) throws Exception {
+  private static Response getWithRetries(HttpTestClient http, String path) throws Exception {
     return withRetries(() -> http.get(path));
   }
 
@@ -107,7 +107,7 @@ class TicketOfficeDemoTest {
         .orElseThrow();
   }
 
-  private static List<String> ids(HttpTestClient http) {
+  private static List<String> nodeIds(HttpTestClient http) {
     return http.get("/demo/nodes").is(200).json().get("nodes").findValuesAsText("id");
   }
 
@@ -138,8 +138,8 @@ class TicketOfficeDemoTest {
     var response = killed.join().is(200).json();
     assertThat(response.get("then").textValue()).contains("quorum");
     post(http, "/demo/nodes/" + victim + "/kill").isProblem(409);
-    requireOneHolderEach(http, before, during);
-    assertThat(get(http, "/shows/hamlet").is(200).json().at("/taken/A1").textValue())
+    requireOneHolderPerSeat(http, before, during);
+    assertThat(getWithRetries(http, "/shows/hamlet").is(200).json().at("/taken/A1").textValue())
         .isEqualTo("ann");
 
     awaitUntil(
@@ -164,7 +164,7 @@ class TicketOfficeDemoTest {
                 && node(http, victim).get("member").textValue().equals("up"));
     var other = victim.equals("n1") ? "n2" : "n1";
     post(http, "/demo/nodes/" + other + "/kill").is(200);
-    requireOneHolderEach(http, before, sendCompetingSales(http, "after"));
+    requireOneHolderPerSeat(http, before, sendCompetingSales(http, "after"));
   }
 
   /**
@@ -186,7 +186,7 @@ class TicketOfficeDemoTest {
   }
 
   @SafeVarargs
-  private static void requireOneHolderEach(
+  private static void requireOneHolderPerSeat(
       HttpTestClient http, Map<Integer, Map<String, CompletableFuture<Response>>>... rounds)
       throws Exception {
     var holders = new ArrayList<HashSet<String>>();
@@ -205,7 +205,7 @@ class TicketOfficeDemoTest {
                     }
                   }));
     }
-    var taken = get(http, "/shows/contended").is(200).json().get("taken");
+    var taken = getWithRetries(http, "/shows/contended").is(200).json().get("taken");
     for (var seat = 0; seat < SEATS; seat++) {
       var holder = taken.at("/" + seat(seat)).textValue();
       assertThat(holder).describedAs("the customer of " + seat(seat)).isNotNull();
@@ -216,26 +216,46 @@ class TicketOfficeDemoTest {
   }
 
   @Test
+  @DisplayName("a node serves the dashboard and the placement on its admin port")
+  void adminRoutes() throws Exception {
+    var http = new HttpTestClient(start().port());
+    // A sale succeeds only after the groups have been placed.
+    sell(http, "/shows/hamlet/seats/B2?customer=ann").is(200);
+
+    var adminUrl = URI.create(node(http, "n1").get("console").textValue());
+    var admin = new HttpTestClient(adminUrl.getPort());
+
+    assertThat(admin.get("/dashboard").is(200).text()).contains("<html");
+    assertThat(admin.get("/raft/placement").is(200).json().get("stores")).hasSize(3);
+  }
+
+  @Test
   @DisplayName(
-      "a sold seat is still sold after a restart, and a second demo with the same data is refused")
+      "a sold seat is still sold after a second demo has failed to start on the same data, and"
+          + " after a restart")
   void seatsSurviveRestart() throws Exception {
     var demo = start();
     var http = new HttpTestClient(demo.port());
     sell(http, "/shows/hamlet/seats/B2?customer=ann").is(200);
     sell(http, "/plain/shows/hamlet/seats/B2?customer=bob").is(200);
     assertThatThrownBy(this::start).isInstanceOf(StartupException.class);
-    var adminUrl = URI.create(node(http, "n1").get("console").textValue());
-    var node = new HttpTestClient(adminUrl.getPort());
-    assertThat(node.get("/dashboard").is(200).text()).contains("<html");
-    assertThat(node.get("/raft/placement").is(200).json().get("stores")).hasSize(3);
     await(demo.stop());
 
     var restarted = start();
     var httpAfterRestart = new HttpTestClient(restarted.port());
-    assertThat(get(httpAfterRestart, "/shows/hamlet").is(200).json().at("/taken/B2").textValue())
+    assertThat(
+            getWithRetries(httpAfterRestart, "/shows/hamlet")
+                .is(200)
+                .json()
+                .at("/taken/B2")
+                .textValue())
         .isEqualTo("ann");
     assertThat(
-            get(httpAfterRestart, "/plain/shows/hamlet").is(200).json().at("/taken/B2").textValue())
+            getWithRetries(httpAfterRestart, "/plain/shows/hamlet")
+                .is(200)
+                .json()
+                .at("/taken/B2")
+                .textValue())
         .isEqualTo("bob");
   }
 
@@ -252,12 +272,13 @@ class TicketOfficeDemoTest {
     var during = sendCompetingSales(http, "during");
     // The four entity groups and the placement group have 15 replicas, which four nodes share.
     awaitUntil(() -> node(http, "n4").get("replicas").intValue() >= 3);
-    requireOneHolderEach(http, before, during, sendCompetingSales(http, "after"));
+    requireOneHolderPerSeat(http, before, during, sendCompetingSales(http, "after"));
     await(demo.stop());
 
     var restarted = start();
     var httpAfterRestart = new HttpTestClient(restarted.port());
     assertThat(node(httpAfterRestart, "n4").get("replicas").intValue()).isGreaterThanOrEqualTo(3);
+    // The demo has at most six nodes.
     post(httpAfterRestart, "/demo/nodes").is(201);
     post(httpAfterRestart, "/demo/nodes").is(201);
     post(httpAfterRestart, "/demo/nodes").isProblem(409);
@@ -275,16 +296,16 @@ class TicketOfficeDemoTest {
     post(http, "/demo/nodes").is(201);
     post(http, "/demo/nodes/n1/remove").is(202);
     var during = sendCompetingSales(http, "during");
-    awaitUntil(() -> !ids(http).contains("n1"));
+    awaitUntil(() -> !nodeIds(http).contains("n1"));
     post(http, "/demo/nodes/n2/remove").isProblem(409);
-    requireOneHolderEach(http, before, during, sendCompetingSales(http, "after"));
+    requireOneHolderPerSeat(http, before, during, sendCompetingSales(http, "after"));
     awaitUntil(() -> !Files.exists(data.resolve("n1")));
     await(demo.stop());
 
     var restarted = start();
     var httpAfterRestart = new HttpTestClient(restarted.port());
-    assertThat(ids(httpAfterRestart)).containsExactly("n2", "n3", "n4");
-    requireOneHolderEach(httpAfterRestart, before, during);
+    assertThat(nodeIds(httpAfterRestart)).containsExactly("n2", "n3", "n4");
+    requireOneHolderPerSeat(httpAfterRestart, before, during);
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {

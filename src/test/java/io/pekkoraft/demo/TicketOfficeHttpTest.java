@@ -102,13 +102,16 @@ class TicketOfficeHttpTest {
   }
 
   @Test
-  @DisplayName(
-      "the server delivers the page and its files, and reports that it has no plain shows and no"
-          + " node control")
+  @DisplayName("the server delivers the page and its files")
   void page() throws Exception {
     assertThat(send("GET", "/").body()).contains("Ticket office");
     assertThat(send("GET", "/office/office.js").statusCode()).isEqualTo(200);
     assertThat(send("GET", "/office/other.js").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  @DisplayName("a server without plain shows and node control neither lists nor serves them")
+  void withoutOptionalRoutes() throws Exception {
     assertThat(send("GET", "/office").body())
         .isEqualTo("{\"variants\":[\"replicated\"],\"nodes\":false}");
     assertThat(send("GET", "/plain/shows/hamlet").statusCode()).isEqualTo(404);
@@ -163,7 +166,7 @@ class TicketOfficeHttpTest {
       assertThat(lines.readLine()).contains("\"taken\":{}");
       send("POST", "/shows/live/seats/C3?customer=ann");
       var next = lines.readLine();
-      while (!next.startsWith("data:") || next.length() < 6) {
+      while (!next.startsWith("data:") || next.equals("data:")) {
         next = lines.readLine();
       }
       assertThat(next).contains("\"C3\":\"ann\"");

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class TicketOfficeNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
+  private static final int EXIT_CODE_DOWNED = 6;
+
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
   private static final long KILL_PHASE_SECONDS = Long.getLong("nodes.seconds", 0);
 
@@ -44,9 +46,9 @@ class TicketOfficeNodesTest {
         var cluster = new NodeCluster(data, JVM_OPTIONS)) {
       String[] arguments = {"--sharding", "--plain", database.url()};
       cluster.startAll(arguments);
-      sell(cluster, "n1", "/plain/shows/hamlet/seats/A1?customer=ann", 200);
-      sell(cluster, "n2", "/plain/shows/hamlet/seats/A1?customer=bob", 409);
-      sell(cluster, "n1", "/shows/hamlet/seats/A1?customer=ann", 200);
+      requireSaleStatus(cluster, "n1", "/plain/shows/hamlet/seats/A1?customer=ann", 200);
+      requireSaleStatus(cluster, "n2", "/plain/shows/hamlet/seats/A1?customer=bob", 409);
+      requireSaleStatus(cluster, "n1", "/shows/hamlet/seats/A1?customer=ann", 200);
 
       var load = new SeatLoad(cluster, SEED);
       var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(KILL_PHASE_SECONDS);
@@ -54,9 +56,10 @@ class TicketOfficeNodesTest {
         var victim = round % 2 == 0 ? "n1" : "n2"; // n1 created the cluster.
         cluster.kill(victim);
         var startNanos = System.nanoTime();
-        var other = cluster.without(victim).get(random.nextInt(2));
-        sell(cluster, other, "/shows/hamlet/seats/A1?customer=bob", 409);
-        sell(cluster, other, "/shows/probe-" + round + "/seats/A1?customer=ann", 200);
+        var survivor = cluster.idsExcept(victim).get(random.nextInt(2));
+        requireSaleStatus(cluster, survivor, "/shows/hamlet/seats/A1?customer=bob", 409);
+        requireSaleStatus(
+            cluster, survivor, "/shows/probe-" + round + "/seats/A1?customer=ann", 200);
         System.out.println(
             victim
                 + " is killed: the next sale succeeds after "
@@ -65,18 +68,18 @@ class TicketOfficeNodesTest {
         cluster.start(victim, arguments);
         cluster.awaitStarted(victim);
         // The next node is killed only after this one serves requests again.
-        sell(cluster, victim, "/shows/probe-" + round + "/seats/A1?customer=bob", 409);
+        requireSaleStatus(cluster, victim, "/shows/probe-" + round + "/seats/A1?customer=bob", 409);
       }
 
       cluster.signal("n3", "STOP");
       cluster.awaitLine("n1", ":" + cluster.port("n3") + "\\D.* removed, previous status \\[Down");
-      sell(cluster, "n1", "/shows/hamlet/seats/A2?customer=ann", 200);
+      requireSaleStatus(cluster, "n1", "/shows/hamlet/seats/A2?customer=ann", 200);
       cluster.signal("n3", "CONT");
       cluster.awaitLine("n3", "n3 was unreachable and was removed from the cluster");
-      assertThat(cluster.exitCode("n3")).isEqualTo(6);
+      assertThat(cluster.awaitExit("n3")).isEqualTo(EXIT_CODE_DOWNED);
       cluster.start("n3", arguments);
       cluster.awaitStarted("n3");
-      sell(cluster, "n3", "/shows/hamlet/seats/A2?customer=bob", 409);
+      requireSaleStatus(cluster, "n3", "/shows/hamlet/seats/A2?customer=bob", 409);
 
       assertThat(load.acknowledged()).isPositive();
       System.out.println("acknowledged: " + load.acknowledged() + ", seed " + SEED);
@@ -87,7 +90,7 @@ class TicketOfficeNodesTest {
   /**
    * Repeats a sale until it succeeds (200) or is refused (409), and asserts the expected status.
    */
-  private static void sell(NodeCluster cluster, String node, String path, int expected)
+  private static void requireSaleStatus(NodeCluster cluster, String node, String path, int expected)
       throws Exception {
     var startNanos = System.nanoTime();
     for (; ; ) {
@@ -99,7 +102,7 @@ class TicketOfficeNodesTest {
       assertThat(System.nanoTime() - startNanos)
           .describedAs("waiting for %s to answer %s%n%s", node, path, cluster.logs())
           .isLessThan(TIMEOUT.toNanos());
-      NodeCluster.pause();
+      NodeCluster.sleepBetweenPolls();
     }
   }
 

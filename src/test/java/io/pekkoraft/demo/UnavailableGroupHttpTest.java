@@ -58,7 +58,7 @@ class UnavailableGroupHttpTest {
     kit.shutdownTestKit();
   }
 
-  private Response whenPutFailsWith(Throwable failure) {
+  private Response putFailingWith(Throwable failure) {
     outcome = CompletableFuture.failedStage(failure);
     return http.put("/kv/k", "x");
   }
@@ -67,23 +67,23 @@ class UnavailableGroupHttpTest {
   @DisplayName(
       "a request that had no effect and can be repeated is answered with 503 and Retry-After")
   void noEffect() {
-    var noLeader = whenPutFailsWith(new NotLeader(Optional.empty())).isProblem(503);
+    var noLeader = putFailingWith(new NotLeader(Optional.empty())).isProblem(503);
     assertThat(noLeader.header("Retry-After")).isEqualTo("1");
-    var overloaded = whenPutFailsWith(new Overloaded("full")).isProblem(503);
+    var overloaded = putFailingWith(new Overloaded("full")).isProblem(503);
     assertThat(overloaded.header("Retry-After")).isEqualTo("1");
   }
 
   @Test
   @DisplayName("a request whose outcome is unknown is answered with 504 and no Retry-After")
   void outcomeUnknown() {
-    var unknown = whenPutFailsWith(new OutcomeUnknown("late")).isProblem(504);
+    var unknown = putFailingWith(new OutcomeUnknown("late")).isProblem(504);
     assertThat(unknown.header("Retry-After")).isNull();
   }
 
   @Test
   @DisplayName("a command that is too large when serialized is answered with 413")
   void commandTooLarge() {
-    whenPutFailsWith(new CommandRefused(Reason.TOO_LARGE, "The command has 2 bytes too many."))
+    putFailingWith(new CommandRefused(Reason.TOO_LARGE, "The command has 2 bytes too many."))
         .isProblem(413);
   }
 
@@ -92,10 +92,9 @@ class UnavailableGroupHttpTest {
       "a refused membership change is answered with 409 if another is in progress, 422 for an"
           + " unknown peer, and 503 after a timeout")
   void changeRefused() {
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.IN_PROGRESS, "refused")).isProblem(409);
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "refused"))
-        .isProblem(422);
-    whenPutFailsWith(new ChangeRefused(ChangeRefused.Reason.TIMED_OUT, "refused")).isProblem(503);
+    putFailingWith(new ChangeRefused(ChangeRefused.Reason.IN_PROGRESS, "refused")).isProblem(409);
+    putFailingWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "refused")).isProblem(422);
+    putFailingWith(new ChangeRefused(ChangeRefused.Reason.TIMED_OUT, "refused")).isProblem(503);
   }
 
   @Test
@@ -115,8 +114,9 @@ class UnavailableGroupHttpTest {
     logger.addAppender(log);
     try {
       for (var failure : failures) {
-        assertThat(whenPutFailsWith(failure).isProblem(500).text()).doesNotContain("secret");
+        assertThat(putFailingWith(failure).isProblem(500).text()).doesNotContain("secret");
       }
+      // A missing key is not an internal error, and is not logged.
       outcome = CompletableFuture.completedStage(new Missing());
       http.get("/kv/k").isProblem(404);
       // Only a write can return Removed, so this result of a read is the fourth internal error.

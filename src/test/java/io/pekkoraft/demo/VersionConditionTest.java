@@ -34,7 +34,7 @@ class VersionConditionTest {
       })
   void ifMatch(String header, Long version, boolean holds) {
     var condition = ETags.ifMatch(EntityTags.parse(header));
-    assertThat(condition.holdsFor(optional(version))).isEqualTo(holds);
+    assertThat(condition.holdsFor(optionalVersion(version))).isEqualTo(holds);
   }
 
   @ParameterizedTest(name = "If-None-Match: {0} against {1} is {2}")
@@ -54,7 +54,7 @@ class VersionConditionTest {
       })
   void ifNoneMatch(String header, Long version, boolean holds) {
     var condition = ETags.ifNoneMatch(EntityTags.parse(header));
-    assertThat(condition.holdsFor(optional(version))).isEqualTo(holds);
+    assertThat(condition.holdsFor(optionalVersion(version))).isEqualTo(holds);
   }
 
   @Test
@@ -74,7 +74,7 @@ class VersionConditionTest {
     assertThat(VersionCondition.allHold(List.of(), OptionalLong.empty())).isTrue();
   }
 
-  private static OptionalLong optional(Long version) {
+  private static OptionalLong optionalVersion(Long version) {
     return version == null ? OptionalLong.empty() : OptionalLong.of(version);
   }
 }

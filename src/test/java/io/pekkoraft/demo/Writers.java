@@ -28,7 +28,7 @@ final class Writers {
   }
 
   /**
-   * @param prefix the prefix of the keys' URL paths. Each key gets its own path as its value
+   * @param prefix the prefix of the keys' URL paths; the value of each key is its path
    * @param onAcknowledged receives the path and the ETag of each acknowledged write
    */
   static Writers start(
@@ -42,6 +42,7 @@ final class Writers {
         .handle(
             (response, failure) -> {
               if (failure != null) {
+                // Without a response, the client assumes that the server has stopped.
                 return CompletableFuture.<Void>completedFuture(null);
               }
               if (response.status() < 503) {

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.pattern.StatusReply;
 
-/** A test stub of sharding that sends all commands to one actor, which rejects every deposit. */
+/** A test stub of sharding that sends all commands to one actor, which refuses every deposit. */
 final class ClosedAccounts extends RaftSharding {
   private final ActorSystem<?> system;
   private final ActorRef<Account.Command> account;

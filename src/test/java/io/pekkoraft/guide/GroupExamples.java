@@ -24,7 +24,7 @@ final class GroupExamples {
     system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, subscriber));
   }
 
-  static RaftGroup withSettings(ActorSystem<?> system) {
+  static RaftGroup spawnWithSettings(ActorSystem<?> system) {
     var peers = PeerId.setOf("p1", "p2", "p3");
     var defaults = RaftSettings.create(system);
     var settings =
@@ -36,7 +36,7 @@ final class GroupExamples {
     return counter;
   }
 
-  static void spawn(ActorContext<?> context) {
+  static void spawnPeersAsChildren(ActorContext<?> context) {
     var peers = PeerId.setOf("p1", "p2", "p3");
     for (var id : peers) {
       context.spawn(
@@ -49,7 +49,7 @@ final class GroupExamples {
     counter.propose(new Counter.Add(1));
   }
 
-  static CompletionStage<VersionedConfiguration> replace(RaftGroup counter) {
+  static CompletionStage<VersionedConfiguration> replacePeer(RaftGroup counter) {
     var admin = counter.admin();
     var replaced =
         admin
@@ -72,7 +72,7 @@ final class GroupExamples {
     return joined;
   }
 
-  static CompletionStage<PeerId> transfer(RaftGroup counter) {
+  static CompletionStage<PeerId> transferLeadership(RaftGroup counter) {
     return counter.admin().transferLeadership(PeerId.of("p2"));
   }
 }

@@ -75,7 +75,7 @@ class GuideTest {
         files(Path.of("docs", "guide")).stream());
   }
 
-  private static List<String> blocks(Path page, String language) throws IOException {
+  private static List<String> codeBlocks(Path page, String language) throws IOException {
     return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
         .matcher(Files.readString(page))
         .results()
@@ -87,7 +87,7 @@ class GuideTest {
     return code.replaceAll("\\s+", "");
   }
 
-  private static String source(String file) throws IOException {
+  private static String sourceWithoutWhitespace(String file) throws IOException {
     return withoutWhitespace(Files.readString(SOURCES.resolve(file)));
   }
 
@@ -103,7 +103,7 @@ class GuideTest {
     for (var file : files(SOURCES)) {
       examples.append(withoutWhitespace(Files.readString(file)));
     }
-    assertThat(blocks(page, "java"))
+    assertThat(codeBlocks(page, "java"))
         .allSatisfy(block -> assertThat(examples).contains(withoutWhitespace(block)));
   }
 
@@ -144,8 +144,8 @@ class GuideTest {
   @DisplayName("the three nodes of several-nodes.md form a group, and a fourth one joins it")
   void nodes() throws Exception {
     var applicationConf =
-        blocks(Path.of("docs", "guide", "several-nodes.md"), "hocon").get(0)
-            + blocks(Path.of("docs", "guide", "membership.md"), "hocon").get(0);
+        codeBlocks(Path.of("docs", "guide", "several-nodes.md"), "hocon").get(0)
+            + codeBlocks(Path.of("docs", "guide", "membership.md"), "hocon").get(0);
     var nodes = new TreeMap<PeerId, Address>();
     for (var id : PeerId.setOf("n1", "n2", "n3")) {
       nodes.put(id, new Address("pekko", "shop", "127.0.0.1", FreePorts.next()));
@@ -183,15 +183,15 @@ class GuideTest {
   @DisplayName("the examples of requests, sessions, events and administration work on one group")
   void group() throws Exception {
     var events = kit.<RaftEvent>createTestProbe();
-    var counter = GroupExamples.withSettings(kit.system());
+    var counter = GroupExamples.spawnWithSettings(kit.system());
 
-    assertThat(await(RequestExamples.requests(counter))).isEqualTo(42);
-    assertThat(await(RequestExamples.errors(counter))).isEqualTo("The sum is 84");
-    assertThat(await(RequestExamples.session(kit.system()))).isEqualTo(85);
+    assertThat(await(RequestExamples.proposeAndRead(counter))).isEqualTo(42);
+    assertThat(await(RequestExamples.proposeAndHandleErrors(counter))).isEqualTo("The sum is 84");
+    assertThat(await(RequestExamples.proposeAndReadInSession(kit.system()))).isEqualTo(85);
     GroupExamples.subscribe(kit.system(), events.ref());
-    assertThat(await(GroupExamples.transfer(counter))).isEqualTo(PeerId.of("p2"));
+    assertThat(await(GroupExamples.transferLeadership(counter))).isEqualTo(PeerId.of("p2"));
     events.expectMessageClass(RaftEvent.class);
-    assertThat(await(GroupExamples.replace(counter)).configuration().voters())
+    assertThat(await(GroupExamples.replacePeer(counter)).configuration().voters())
         .isEqualTo(PeerId.setOf("p2", "p3", "p4"));
     assertThat(await(counter.read(new Get()))).isEqualTo(85);
     assertThat(await(counter.propose(new Add(1)))).isEqualTo(86);
@@ -219,8 +219,8 @@ class GuideTest {
   }
 
   /** A node's configuration as shown in entities.md, but with the given ports. */
-  private Config accountNode(int node, List<Integer> ports) throws IOException {
-    var text = blocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);
+  private Config accountNodeConfig(int node, List<Integer> ports) throws IOException {
+    var text = codeBlocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);
     for (var seed = 1; seed <= 3; seed++) {
       text = text.replace("127.0.0.1:740" + seed, "127.0.0.1:" + ports.get(seed - 1));
     }
@@ -238,10 +238,11 @@ class GuideTest {
     var ports = Stream.generate(FreePorts::next).distinct().limit(4).toList();
     var configs = new ArrayList<Config>();
     for (var node = 1; node <= 4; node++) {
-      configs.add(accountNode(node, ports));
+      configs.add(accountNodeConfig(node, ports));
     }
     var systems = new ArrayList<ActorSystem<?>>();
     try {
+      // The nodes share the 192 replicas of the 64 groups equally.
       awaitOutput(
           "",
           () -> configs.subList(0, 3).forEach(config -> systems.add(AccountNode.start(config))),
@@ -276,11 +277,11 @@ class GuideTest {
   @Test
   @DisplayName("the replicated Account has the same handlers as its EventSourcedBehavior version")
   void handlers() throws IOException {
-    assertThat(handlers("Account.java")).isEqualTo(handlers("PlainAccount.java"));
+    assertThat(handlerSource("Account.java")).isEqualTo(handlerSource("PlainAccount.java"));
   }
 
-  private static String handlers(String file) throws IOException {
-    var code = source(file);
+  private static String handlerSource(String file) throws IOException {
+    var code = sourceWithoutWhitespace(file);
     return code.substring(code.indexOf("@OverridepublicBalanceemptyState()"));
   }
 
@@ -289,9 +290,10 @@ class GuideTest {
       "each line of the diff in entities.md occurs in the EventSourcedBehavior or the replicated"
           + " version, as marked")
   void comparison() throws IOException {
-    var before = source("PlainAccount.java").replace("PlainAccount", "Account");
-    var after = source("Account.java") + source("EntityExamples.java");
-    var diff = blocks(Path.of("docs", "guide", "entities.md"), "diff").get(0);
+    var before = sourceWithoutWhitespace("PlainAccount.java").replace("PlainAccount", "Account");
+    var after =
+        sourceWithoutWhitespace("Account.java") + sourceWithoutWhitespace("EntityExamples.java");
+    var diff = codeBlocks(Path.of("docs", "guide", "entities.md"), "diff").get(0);
     assertThat(diff.lines().filter(line -> !line.isBlank()))
         .hasSizeGreaterThan(5)
         .allSatisfy(
@@ -311,7 +313,7 @@ class GuideTest {
   void logback() throws Exception {
     var page = Path.of("docs", "guide", "getting-started.md");
     var xml =
-        blocks(page, "xml").stream()
+        codeBlocks(page, "xml").stream()
             .filter(block -> block.startsWith("<configuration>"))
             .collect(Collectors.joining());
     var context = new LoggerContext();
@@ -329,7 +331,7 @@ class GuideTest {
   void otherJournal() throws IOException {
     var page = Path.of("docs", "guide", "snapshots-and-storage.md");
     var documented =
-        blocks(page, "hocon").stream()
+        codeBlocks(page, "hocon").stream()
             .filter(block -> block.startsWith("pekko-raft.store"))
             .findFirst()
             .orElseThrow();

@@ -20,7 +20,7 @@ import org.apache.pekko.pattern.StatusReply;
 final class RequestExamples {
   private RequestExamples() {}
 
-  static CompletionStage<Long> requests(RaftGroup counter) {
+  static CompletionStage<Long> proposeAndRead(RaftGroup counter) {
     var sum = counter.propose(new Add(42));
     var latest = counter.read(new Get());
     var recent = counter.read(new Get(), ReadConsistency.stale(Duration.ofSeconds(1)));
@@ -28,7 +28,7 @@ final class RequestExamples {
     return sum.thenCombine(latest, Math::max).thenCombine(recent, Math::max);
   }
 
-  static CompletionStage<String> errors(RaftGroup counter) {
+  static CompletionStage<String> proposeAndHandleErrors(RaftGroup counter) {
     return counter
         .propose(new Add(42))
         .handle(
@@ -47,7 +47,7 @@ final class RequestExamples {
             });
   }
 
-  static CompletionStage<Long> session(ActorSystem<?> system) {
+  static CompletionStage<Long> proposeAndReadInSession(ActorSystem<?> system) {
     var client = RaftClient.start(system, "counter", PeerId.setOf("p1", "p2", "p3"));
     var sum =
         client
@@ -58,7 +58,7 @@ final class RequestExamples {
     return sum;
   }
 
-  static void peer(ActorContext<String> context, ActorRef<ClientMessage> peer) {
+  static void proposeToPeer(ActorContext<String> context, ActorRef<ClientMessage> peer) {
     context.askWithStatus(
         Long.class,
         peer,

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class HealthReportTest {
-  private static LocalPeerStatus.PeerReport silent() {
+  private static LocalPeerStatus.PeerReport unresponsivePeer() {
     return new LocalPeerStatus.PeerReport(
         "kv", PeerId.of("p1"), Optional.empty(), Optional.empty(), false);
   }
@@ -44,7 +44,7 @@ class HealthReportTest {
     return peer(Role.FOLLOWER, leader, PeerId.setOf("p1", "p2", "p3"), false);
   }
 
-  private static List<String> problems(LocalPeerStatus.PeerReport... peers) {
+  private static List<String> readinessProblems(LocalPeerStatus.PeerReport... peers) {
     var report = HealthReport.ofReadiness(List.of(peers), List.of());
     assertThat(report.isHealthy()).isEqualTo(report.problems().isEmpty());
     return report.problems();
@@ -52,18 +52,19 @@ class HealthReportTest {
 
   @Test
   @DisplayName(
-      "a node is not ready while a peer reads its journal, is not a member, or knows no leader")
+      "a node is ready only if each peer answers, has recovered, is a member, has no incarnation"
+          + " mismatch and knows its leader")
   void ready() {
-    assertThat(problems(followerOf("p2"), followerOf("p1"))).isEmpty();
-    assertThat(problems(followerOf("p2"), followerOf(null)))
+    assertThat(readinessProblems(followerOf("p2"), followerOf("p1"))).isEmpty();
+    assertThat(readinessProblems(followerOf("p2"), followerOf(null)))
         .containsExactly("kv/p1 knows no leader.");
-    assertThat(problems(peer(Role.RECOVERING, "p2", PeerId.setOf("p1"), false)))
+    assertThat(readinessProblems(peer(Role.RECOVERING, "p2", PeerId.setOf("p1"), false)))
         .containsExactly("kv/p1 is reading its journal.");
-    assertThat(problems(silent())).containsExactly("kv/p1 does not answer.");
-    assertThat(problems(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false)))
+    assertThat(readinessProblems(unresponsivePeer())).containsExactly("kv/p1 does not answer.");
+    assertThat(readinessProblems(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false)))
         .containsExactly(
             "kv/p1 does not belong to the group: it was removed or has not been added yet.");
-    assertThat(problems(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true)))
+    assertThat(readinessProblems(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true)))
         .containsExactly(
             "kv/p1 has lost its disk or was started with another data directory. Restart it with"
                 + " its former data directory, or remove it from the group and add it again.");
@@ -90,20 +91,32 @@ class HealthReportTest {
   }
 
   @Test
-  @DisplayName("a node is not ready while a peer is behind or has failed, and the report names it")
-  void notReady() {
-    assertThat(problems(behind(followerOf("p2"))))
+  @DisplayName(
+      "a node is not ready while a peer is behind or has failed, and the report names the peer")
+  void peerBehindOrFailed() {
+    assertThat(readinessProblems(behind(followerOf("p2"))))
         .containsExactly("kv/p1 has not caught up: it has applied entry 1 of 900.");
-    var failed = withFailure(silent(), "can't read the state");
-    assertThat(problems(followerOf("p2"), failed))
+    var failed = withFailure(unresponsivePeer(), "can't read the state");
+    assertThat(readinessProblems(followerOf("p2"), failed))
         .containsExactly("kv/p1 has failed: can't read the state");
     var restarted = withFailure(followerOf("p2"), "can't read the state");
-    assertThat(problems(restarted))
+    assertThat(readinessProblems(restarted))
         .as("problems of a peer that has just been restarted after a failure")
         .hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a node with a failed peer is alive")
+  void aliveWithFailedPeer() {
+    var failed = withFailure(unresponsivePeer(), "can't read the state");
     assertThat(HealthReport.ofLiveness(List.of(failed)).isHealthy())
         .as("liveness of a node with a failed peer, which a restart would not repair")
         .isTrue();
+  }
+
+  @Test
+  @DisplayName("the readiness report includes the problems that do not concern a peer")
+  void nodeProblem() {
     var entityTypeProblem =
         ReadinessProblem.local("Entity type Order: set pekko-raft.sharding.groups = 16.");
     assertThat(
@@ -130,10 +143,10 @@ class HealthReportTest {
             "started without a quorum, because the next node may be waiting for this one to"
                 + " start")
         .isTrue();
-    assertThat(problems(alone)).singleElement().asString().contains("no quorum");
+    assertThat(readinessProblems(alone)).singleElement().asString().contains("no quorum");
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p2"), false))).isTrue();
     assertThat(isStarted(peer(Role.FOLLOWER, "p2", PeerId.setOf("p1"), true))).isTrue();
-    assertThat(isStarted(silent())).isFalse();
+    assertThat(isStarted(unresponsivePeer())).isFalse();
     assertThat(isStarted(followerOf("p2"), ReadinessProblem.external("3 nodes are needed")))
         .isTrue();
     assertThat(isStarted(followerOf("p2"), ReadinessProblem.local("no peer runs"))).isFalse();
@@ -144,16 +157,16 @@ class HealthReportTest {
   void alive() {
     assertThat(HealthReport.ofLiveness(List.of()).isHealthy()).isTrue();
     assertThat(HealthReport.ofLiveness(List.of(followerOf(null))).isHealthy()).isTrue();
-    var oneSilent = HealthReport.ofLiveness(List.of(followerOf("p2"), silent()));
-    assertThat(oneSilent.isHealthy()).isFalse();
-    assertThat(oneSilent.peers()).isEqualTo(2);
-    assertThat(oneSilent.problems()).containsExactly("kv/p1 does not answer.");
+    var oneUnresponsive = HealthReport.ofLiveness(List.of(followerOf("p2"), unresponsivePeer()));
+    assertThat(oneUnresponsive.isHealthy()).isFalse();
+    assertThat(oneUnresponsive.peers()).isEqualTo(2);
+    assertThat(oneUnresponsive.problems()).containsExactly("kv/p1 does not answer.");
   }
 
   @Test
   @DisplayName("a report has at most 20 problems")
   void bounded() {
-    var report = HealthReport.ofReadiness(Collections.nCopies(1000, silent()), List.of());
+    var report = HealthReport.ofReadiness(Collections.nCopies(1000, unresponsivePeer()), List.of());
     assertThat(report.peers()).isEqualTo(1000);
     assertThat(report.problems()).hasSize(HealthReport.MAX_PROBLEMS);
   }

@@ -91,16 +91,20 @@ class AdminGuardTest {
   }
 
   @Test
-  @DisplayName(
-      "settings with both a token and a token file, or with a missing token file, are rejected")
-  void badSources() {
-    var file = directory.resolve("missing");
+  @DisplayName("settings with both a token and a token file are rejected")
+  void tokenAndTokenFile() {
     assertThatThrownBy(
             () ->
                 HttpSettings.of(
                     config(
                         "pekko-raft.http { admin-token = " + SECRET + ", admin-token-file = f }")))
         .hasMessageContaining("Set only one");
+  }
+
+  @Test
+  @DisplayName("a missing token file is rejected, and the error names the file")
+  void missingTokenFile() {
+    var file = directory.resolve("missing");
     assertThatThrownBy(
             () -> HttpSettings.of(config("pekko-raft.http.admin-token-file = \"" + file + "\"")))
         .isInstanceOf(IllegalArgumentException.class)
@@ -108,14 +112,14 @@ class AdminGuardTest {
   }
 
   @ParameterizedTest
-  @DisplayName("without a token the server only listens on a loopback address")
+  @DisplayName("the server needs a token unless it listens on a loopback address")
   @CsvSource({
     "127.0.0.1, true", "::1, true", "localhost, true", "127.8.8.8, true",
     "0.0.0.0, false", "::, false", "10.1.2.3, false", "192.168.0.1, false"
   })
-  void loopbackOnly(String host, boolean isAllowed) {
+  void tokenUnlessLoopback(String host, boolean isLoopback) {
     var withoutToken = HttpSettings.of(config(""));
-    if (isAllowed) {
+    if (isLoopback) {
       assertThat(withoutToken.requireTokenUnlessLoopback(host)).isSameAs(withoutToken);
     } else {
       assertThatThrownBy(() -> withoutToken.requireTokenUnlessLoopback(host))

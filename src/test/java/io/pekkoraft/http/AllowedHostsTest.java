@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AllowedHostsTest {
+  private static final long MAX_BODY_BYTES = 1024;
   private static final AllowedHosts HOSTS = new AllowedHosts(Set.of("raft.example"));
 
   @ParameterizedTest
@@ -55,7 +56,9 @@ class AllowedHostsTest {
     try {
       var route = Directives.complete("secret");
       var binding =
-          RaftHttp.bind(kit.system(), "127.0.0.1", 0, route, 1024).toCompletableFuture().join();
+          RaftHttp.bind(kit.system(), "127.0.0.1", 0, route, MAX_BODY_BYTES)
+              .toCompletableFuture()
+              .join();
       var port = binding.localAddress().getPort();
       assertThat(get(port, "/", "evil.example:" + port))
           .startsWith("HTTP/1.1 421 ")

@@ -18,7 +18,7 @@ class ConsistencyParametersTest {
   }
 
   @Test
-  @DisplayName("the parameter read selects the consistency; the default is linearizable")
+  @DisplayName("the query parameter 'read' selects the consistency; the default is linearizable")
   void kinds() {
     assertThat(consistencyOf("")).isEqualTo(ReadConsistency.linearizable());
     assertThat(consistencyOf("?read=linearizable")).isEqualTo(ReadConsistency.linearizable());
@@ -62,6 +62,7 @@ class ConsistencyParametersTest {
     assertThatThrownBy(() -> consistencyOf(query))
         .isInstanceOfSatisfying(
             ProblemException.class,
-            refusal -> assertThat(refusal.problem().status()).isEqualTo(StatusCodes.BAD_REQUEST));
+            rejection ->
+                assertThat(rejection.problem().status()).isEqualTo(StatusCodes.BAD_REQUEST));
   }
 }

@@ -29,7 +29,7 @@ class ExplanationJsonTest {
           + " diagnostics")
   void format() throws Exception {
     var silent = new TreeMap<>(Map.of(P2, Duration.ofMillis(700)));
-    var explanation =
+    var leader =
         new Explanation(
             P1,
             "kv",
@@ -45,7 +45,7 @@ class ExplanationJsonTest {
             Optional.empty(),
             Term.ZERO,
             List.of(new Diagnostic.Down(Optional.of("disk full"))));
-    var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, explanation, P2, down)));
+    var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, leader, P2, down)));
     assertThat(new ObjectMapper().readTree(json.toString()))
         .isEqualTo(
             new ObjectMapper()
@@ -71,9 +71,10 @@ class ExplanationJsonTest {
   }
 
   @Test
-  @DisplayName("a group makes progress if its leader has no obstacle")
+  @DisplayName(
+      "a group makes progress if its leader has no obstacle, even during a snapshot transfer")
   void progressing() {
-    var explanation =
+    var leader =
         new Explanation(
             P1,
             "kv",
@@ -88,7 +89,7 @@ class ExplanationJsonTest {
             Term.of(3),
             List.of(
                 new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50)))));
-    var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, explanation, P2, receiving)));
+    var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, leader, P2, receiving)));
     assertThat(json.get("progressing").booleanValue()).isTrue();
     assertThat(json.at("/peers/p2/diagnostics/0/position").textValue()).isNotBlank();
   }

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HttpsTest {
+  private static final long MAX_BODY_BYTES = 1024;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String SECRET = "d41d8cd98f00b204e9800998ecf8427e";
 
@@ -51,7 +52,7 @@ class HttpsTest {
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     var route = Directives.concat(new AdminRoute().route(), Directives.complete("served"));
     port =
-        RaftHttp.bind(kit.system(), "127.0.0.1", 0, route, 1024)
+        RaftHttp.bind(kit.system(), "127.0.0.1", 0, route, MAX_BODY_BYTES)
             .toCompletableFuture()
             .join()
             .localAddress()
@@ -93,6 +94,11 @@ class HttpsTest {
       assertThat(response.statusCode()).isEqualTo(200);
       assertThat(response.body()).isEqualTo("served");
     }
+  }
+
+  @Test
+  @DisplayName("the scheme is https when TLS is configured")
+  void scheme() {
     assertThat(RaftHttp.scheme(kit.system())).isEqualTo("https");
   }
 
@@ -133,16 +139,20 @@ class HttpsTest {
   }
 
   @Test
-  @DisplayName(
-      "a client rejects a server certificate for another address or from another authority")
-  void serverIsVerified() throws Exception {
+  @DisplayName("a client rejects a server certificate from another authority")
+  void serverOfOtherAuthority() throws Exception {
     var ours = certificates.of("alice");
     var theirs = Certificates.in(directory.resolve("fake"), "--client", "alice").of("alice");
     // The server accepts the client's certificate, so only the client can refuse the connection.
     var distrusting = new TlsFiles(ours.certificate(), ours.privateKey(), theirs.authority());
     assertThatThrownBy(() -> send(client(distrusting.context()), "GET", "/kv/a"))
         .isInstanceOf(IOException.class);
-    var client = client(ours.context());
+  }
+
+  @Test
+  @DisplayName("a client rejects a server certificate for another address")
+  void serverOfOtherAddress() throws Exception {
+    var client = client(certificates.of("alice").context());
     var byOtherName = HttpRequest.newBuilder(URI.create("https://localhost:" + port + "/")).build();
     assertThatThrownBy(() -> client.send(byOtherName, BodyHandlers.ofString()))
         .isInstanceOf(IOException.class);
@@ -151,7 +161,7 @@ class HttpsTest {
   @Test
   @DisplayName(
       "an admin request needs the token besides the certificate, and gets a 401 problem without it")
-  void adminCalls() throws Exception {
+  void adminRequests() throws Exception {
     var client = client(certificates.of("alice").context());
     var refused = send(client, "POST", "/change");
     assertThat(refused.statusCode()).isEqualTo(401);
@@ -172,7 +182,9 @@ class HttpsTest {
     var withoutToken = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
     try {
       assertThatThrownBy(
-              () -> RaftHttp.bind(withoutToken.system(), "0.0.0.0", 0, Directives.reject(), 1024))
+              () ->
+                  RaftHttp.bind(
+                      withoutToken.system(), "0.0.0.0", 0, Directives.reject(), MAX_BODY_BYTES))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("admin-token");
     } finally {

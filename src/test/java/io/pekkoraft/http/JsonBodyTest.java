@@ -74,19 +74,29 @@ class JsonBodyTest {
     assertRejected(() -> body(text).optionalNumber("from"), 400);
   }
 
-  @ParameterizedTest
-  @DisplayName("a list of base64 strings may be empty, but not missing")
-  @ValueSource(strings = {"{}", "{\"add\": null}", "{\"add\": \"AA==\"}", "{\"add\": {}}"})
-  void requiredList(String text) {
+  @Test
+  @DisplayName("a list of base64 strings is decoded, and may be empty")
+  void base64List() {
     assertThat(body("{\"add\": []}").base64List("add")).isEmpty();
     assertThat(body("{\"add\": [\"AA==\"]}").base64List("add")).containsExactly(new byte[1]);
+  }
+
+  @ParameterizedTest
+  @DisplayName("a field for a list of base64 strings is rejected if it is missing or not a list")
+  @ValueSource(strings = {"{}", "{\"add\": null}", "{\"add\": \"AA==\"}", "{\"add\": {}}"})
+  void requiredList(String text) {
     assertRejected(() -> body(text).base64List("add"), 400);
   }
 
   @Test
-  @DisplayName("a body above the size limit is rejected with 413, and a deeply nested one with 400")
+  @DisplayName("a body above the size limit is rejected with 413")
   void tooLarge() {
     assertRejected(() -> body(" ".repeat(JsonBody.MAX_BYTES - 1) + "{}"), 413);
+  }
+
+  @Test
+  @DisplayName("a deeply nested body is rejected with 400")
+  void deeplyNested() {
     assertRejected(() -> body("[".repeat(JsonBody.MAX_BYTES)), 400);
   }
 
@@ -94,6 +104,6 @@ class JsonBodyTest {
     assertThatThrownBy(reading::run)
         .isInstanceOfSatisfying(
             ProblemException.class,
-            refusal -> assertThat(refusal.problem().status().intValue()).isEqualTo(status));
+            rejection -> assertThat(rejection.problem().status().intValue()).isEqualTo(status));
   }
 }

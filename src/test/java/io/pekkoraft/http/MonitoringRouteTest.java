@@ -32,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the monitoring routes on the probes port, which needs no client certificate. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MonitoringRouteTest {
+  private static final long MAX_BODY_BYTES = 1024;
+
   @TempDir static Path directory;
   private ActorTestKit kit;
   private final int probesPort = FreePorts.next();
@@ -48,7 +50,7 @@ class MonitoringRouteTest {
                         + ", pekko-raft.monitoring.metrics ="
                         + " io.pekkoraft.metrics.MicrometerRaftMetrics")
                 .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
-    RaftHttp.bind(kit.system(), "127.0.0.1", 0, Directives.complete("secret"), 1024)
+    RaftHttp.bind(kit.system(), "127.0.0.1", 0, Directives.complete("secret"), MAX_BODY_BYTES)
         .toCompletableFuture()
         .join();
   }
@@ -67,8 +69,8 @@ class MonitoringRouteTest {
   }
 
   @Test
-  @DisplayName("the probes port serves health checks and metrics, and nothing else")
-  void probesAndMetrics() throws Exception {
+  @DisplayName("the health checks and metrics on the probes port reflect the start of a group")
+  void healthAndMetrics() throws Exception {
     var json = new ObjectMapper();
     var before = get("/health/ready");
     assertThat(before.statusCode()).isEqualTo(503);
@@ -101,7 +103,11 @@ class MonitoringRouteTest {
     assertThat(metrics.headers().firstValue("Content-Type").orElseThrow())
         .startsWith("text/plain; version=0.0.4");
     assertThat(metrics.body()).contains("pekko_raft_commands_total{group=\"kv\",peer=\"p1\"}");
+  }
 
+  @Test
+  @DisplayName("the probes port does not serve the routes of the main port")
+  void otherRoutes() throws Exception {
     assertThat(get("/").statusCode()).isEqualTo(404);
     assertThat(get("/raft/status").statusCode()).isEqualTo(404);
   }
@@ -112,7 +118,7 @@ class MonitoringRouteTest {
           + " port is closed")
   void probesPortInUse() {
     var port = FreePorts.next();
-    assertThat(RaftHttp.bind(kit.system(), "127.0.0.1", port, Directives.reject(), 1024))
+    assertThat(RaftHttp.bind(kit.system(), "127.0.0.1", port, Directives.reject(), MAX_BODY_BYTES))
         .failsWithin(Duration.ofSeconds(20))
         .withThrowableThat()
         .withMessageContaining("pekko-raft.http.probes-port = " + probesPort);

@@ -40,14 +40,14 @@ class PreconditionsTest {
   @Test
   @DisplayName(
       "a request with a malformed header is rejected with 400, and the problem names the header")
-  void refusesMalformed() {
+  void rejectsMalformed() {
     var request = HttpRequest.PUT("/").addHeader(RawHeader.create("If-None-Match", "5"));
     assertThatThrownBy(() -> Preconditions.of(request))
         .isInstanceOfSatisfying(
             ProblemException.class,
-            refusal -> {
-              assertThat(refusal.problem().status().intValue()).isEqualTo(400);
-              assertThat(refusal.problem().detail()).contains("If-None-Match", "position 1");
+            rejection -> {
+              assertThat(rejection.problem().status().intValue()).isEqualTo(400);
+              assertThat(rejection.problem().detail()).contains("If-None-Match", "position 1");
             });
   }
 }

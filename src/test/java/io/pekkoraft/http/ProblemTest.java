@@ -25,7 +25,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class ProblemTest {
   @ParameterizedTest(name = "{0} is {1}")
-  @DisplayName("each RaftException maps to an HTTP status, and only status 503 has Retry-After")
+  @DisplayName(
+      "the type and reason of a failure determine the status, and only 503 has Retry-After")
   @MethodSource
   void mapsFailures(RaftException failure, int status, boolean hasRetryAfter) {
     var problem = Problem.of(failure).orElseThrow();

@@ -10,7 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RaftHttpTest {
   @ParameterizedTest
   @CsvSource({"10s, 60s, 60", "60s, 60s, 75", "10m, 60s, 615"})
-  @DisplayName("the idle timeout of a connection is longer than the timeout of a membership change")
+  @DisplayName(
+      "the idle timeout is raised to at least the timeout of a membership change plus 15 s")
   void idleTimeout(String changeTimeout, String configuredIdleTimeout, long expectedSeconds) {
     var config =
         ConfigFactory.parseString(

@@ -68,6 +68,6 @@ class RaftJsonTest {
         .withFollowers(new TreeMap<>(followers))
         .withConfiguration(
             new VersionedConfiguration(LogIndex.of(5), Configuration.of(PeerId.setOf("p1", "p2"))))
-        .withGroupId(GroupId.of(300));
+        .withGroupId(GroupId.of(0x12c));
   }
 }

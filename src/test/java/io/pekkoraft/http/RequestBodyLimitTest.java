@@ -82,11 +82,17 @@ class RequestBodyLimitTest {
   }
 
   @Test
-  @DisplayName(
-      "a body of more than eight times the limit is rejected with 413 before all of it has arrived")
-  void stopsReading() throws IOException {
+  @DisplayName("a chunked body of more than eight times the limit is rejected with 413")
+  void chunkedFarAboveLimit() throws IOException {
+    // Chunk sizes are hexadecimal: 0x51 is 81 bytes, one more than eight times the 10-byte limit.
     assertThat(send(port, CHUNKED_HEADERS + "51\r\n" + "x".repeat(81) + "\r\n0\r\n\r\n"))
         .startsWith("HTTP/1.1 413 ");
+  }
+
+  @Test
+  @DisplayName(
+      "a Content-Length above eight times the limit is rejected before the body has arrived")
+  void contentLengthFarAboveLimit() throws IOException {
     assertThat(send(port, "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 81\r\n\r\nx"))
         .startsWith("HTTP/1.1 413 ");
   }

@@ -48,8 +48,8 @@ class RaftClientTest {
   }
 
   @Test
-  @DisplayName("a client reads its own writes from every peer")
-  void proposesAndReads() throws Exception {
+  @DisplayName("a client reads its own writes with session, linearizable and follower consistency")
+  void readsOwnWrites() throws Exception {
     var group = spawnGroup("client");
     var client = RaftClient.start(kit.system(), "client", PEERS);
     for (var sum = 1L; sum <= 20; sum++) {
@@ -58,6 +58,17 @@ class RaftClientTest {
     }
     assertThat(await(client.read(new Get()))).isEqualTo(20);
     assertThat(await(client.read(new Get(), ReadConsistency.follower()))).isEqualTo(20);
+    assertThat(await(client.close())).isEqualTo(Done.done());
+    group.stop();
+  }
+
+  @Test
+  @DisplayName("a query that the state machine does not handle fails with CommandFailed")
+  void unhandledQueryFails() throws Exception {
+    var group = spawnGroup("unhandled");
+    var client = RaftClient.start(kit.system(), "unhandled", PEERS);
+    await(client.propose(new Add(1)));
+
     assertThatThrownBy(() -> await(client.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
     assertThat(await(client.close())).isEqualTo(Done.done());
@@ -88,7 +99,7 @@ class RaftClientTest {
 
   @Test
   @DisplayName(
-      "when its session was evicted, a client opens another one, and each command takes effect"
+      "when its session was evicted, a client opens a new session, and each command takes effect"
           + " once")
   void reopensEvictedSession() throws Exception {
     var settings = settings("sessions.max-sessions = 1");
@@ -96,6 +107,7 @@ class RaftClientTest {
     var firstClient = RaftClient.start(kit.system(), "eviction", PEERS, settings);
     var secondClient = RaftClient.start(kit.system(), "eviction", PEERS, settings);
 
+    // The group keeps only one session, so each client evicts the session of the other client.
     for (var i = 0; i < 5; i++) {
       await(firstClient.propose(new Add(1)));
       await(secondClient.propose(new Add(1)));
@@ -109,14 +121,14 @@ class RaftClientTest {
   void closeCompletesPendingRequests() throws Exception {
     var group = spawnGroup("closing");
     var client = RaftClient.start(kit.system(), "closing", PEERS);
-    var first = client.propose(new Add(1));
+    var pending = client.propose(new Add(1));
 
     var closed = client.close();
     assertThatThrownBy(() -> await(client.propose(new Add(1))))
         .hasCauseInstanceOf(IllegalStateException.class)
         .hasMessageContaining("is closed");
 
-    assertThat(await(first)).isEqualTo(1);
+    assertThat(await(pending)).isEqualTo(1);
     assertThat(await(closed)).isEqualTo(Done.done());
     assertThat(await(client.close())).isEqualTo(Done.done());
     group.stop();

@@ -63,29 +63,67 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a group sends requests to its leader, and returns the status of its peers")
+  @DisplayName("commands and reads return the results of the state machine")
   void proposeAndRead() throws Exception {
-    var events = kit.createTestProbe(RaftEvent.class);
-    kit.system().eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, events.getRef()));
     var group =
         RaftGroup.spawn(kit.system(), "adding", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
     assertThat(await(group.propose(new Add(3)))).isEqualTo(5);
     assertThat(await(group.read(new Get()))).isEqualTo(5);
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("a query that the state machine does not handle fails with CommandFailed")
+  void unhandledQueryFails() throws Exception {
+    var group =
+        RaftGroup.spawn(kit.system(), "unhandled", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
+
     assertThatThrownBy(() -> await(group.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName(
+      "a group returns the status of its leader and of each peer, and none for an unknown peer")
+  void returnsStatus() throws Exception {
+    var group =
+        RaftGroup.spawn(kit.system(), "status", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
 
     var leader = await(group.admin().leader()).orElseThrow();
     assertThat(leader.isLeader()).isTrue();
     assertThat(leader.followers()).hasSize(2);
     assertThat(await(group.admin().status())).containsOnlyKeys(group.admin().peers());
     assertThat(await(group.admin().status(PeerId.of("unknown")))).isEmpty();
-    assertThat(events.receiveMessage()).isInstanceOf(RaftEvent.GroupJoined.class);
-    group.stop();
+    await(group.stop());
   }
 
   @Test
-  @DisplayName("a group answers reads with every read consistency except session consistency")
+  @DisplayName("the first event that a new group publishes is GroupJoined")
+  void publishesGroupJoinedFirst() throws Exception {
+    // A separate actor system, because the groups of other tests publish events too.
+    var ownKit = ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
+    try {
+      var system = ownKit.system();
+      var events = ownKit.createTestProbe(RaftEvent.class);
+      system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, events.getRef()));
+
+      var group =
+          RaftGroup.spawn(system, "events", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+      await(group.propose(new Add(1)));
+
+      assertThat(events.receiveMessage()).isInstanceOf(RaftEvent.GroupJoined.class);
+    } finally {
+      ownKit.shutdownTestKit();
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "linearizable, lease, follower, stale and at-least reads return the result of the query")
   void consistencies() throws Exception {
     var group =
         RaftGroup.spawn(
@@ -107,18 +145,30 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName(
-      "leadership is transferred to the named peer, and a transfer to an unknown peer is refused")
+  @DisplayName("leadership is transferred to the named peer")
   void transfer() throws Exception {
     var group =
         RaftGroup.spawn(kit.system(), "transfer", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(2)));
-    var old = await(group.admin().leader()).orElseThrow().id();
+    var oldLeader = await(group.admin().leader()).orElseThrow().id();
     var successor =
-        group.admin().peers().stream().filter(id -> !id.equals(old)).findFirst().orElseThrow();
+        group.admin().peers().stream()
+            .filter(id -> !id.equals(oldLeader))
+            .findFirst()
+            .orElseThrow();
 
     assertThat(await(group.admin().transferLeadership(successor))).isEqualTo(successor);
     assertThat(await(group.propose(new Add(3)))).isEqualTo(5);
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("a leadership transfer to an unknown peer is refused")
+  void refusesTransferToUnknownPeer() throws Exception {
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "unknown-successor", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
 
     assertThatThrownBy(() -> await(group.admin().transferLeadership(PeerId.of("unknown"))))
         .hasCauseInstanceOf(RaftException.ChangeRefused.class);
@@ -130,7 +180,7 @@ class RaftGroupTest {
   void stopAndStart() throws Exception {
     var group =
         RaftGroup.spawn(
-            kit.system(), "rolling-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+            kit.system(), "leader-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
     var leader = await(group.admin().leader()).orElseThrow();
 
@@ -138,17 +188,55 @@ class RaftGroupTest {
     assertThat(await(group.admin().status(leader.id()))).isEmpty();
     assertThat(await(group.propose(new Add(1)))).isEqualTo(2);
     assertThat(await(group.admin().leader()).orElseThrow().term()).isGreaterThan(leader.term());
-    await(group.admin().stopPeer(leader.id())); // It has already stopped.
 
     await(group.admin().startPeer(leader.id()));
     assertThat(await(group.admin().status(leader.id())).orElseThrow().lastApplied())
         .isGreaterThan(leader.lastApplied());
-    await(group.admin().startPeer(leader.id())); // It is already running.
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("stopping a stopped peer and starting a running peer both succeed")
+  void stopAndStartAreIdempotent() throws Exception {
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "idempotent", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
+    var leader = await(group.admin().leader()).orElseThrow().id();
+
+    await(group.admin().stopPeer(leader));
+    await(group.admin().stopPeer(leader));
+    assertThat(await(group.propose(new Add(1)))).isEqualTo(2);
+
+    await(group.admin().startPeer(leader));
+    await(group.admin().startPeer(leader));
+    assertThat(await(group.admin().status(leader))).isPresent();
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("a group keeps its state while its peers restart one after another")
+  void rollingRestart() throws Exception {
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "rolling-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(2)));
 
     for (var peer : group.admin().peers()) {
       await(group.admin().restartPeer(peer));
     }
     assertThat(await(group.propose(new Add(1)))).isEqualTo(3);
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("stopPeer rejects a peer that the RaftGroup has not spawned")
+  void stopPeerRejectsUnknownPeer() throws Exception {
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "unknown-peer", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
+
     assertThatThrownBy(() -> group.admin().stopPeer(PeerId.of("unknown")))
         .isInstanceOf(IllegalArgumentException.class);
     await(group.stop());
@@ -226,6 +314,19 @@ class RaftGroupTest {
     assertThat(shrunk.configuration().contains(leader)).isFalse();
     assertThat(await(group.propose(new Add(3)))).isEqualTo(5);
     assertThat(await(group.admin().members())).isEqualTo(shrunk);
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("a membership change with an outdated base version is refused")
+  void refusesOutdatedChange() throws Exception {
+    var group =
+        RaftGroup.spawn(kit.system(), "outdated", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
+    await(group.admin().spawnPeer(PeerId.of("p4")));
+    var before = await(group.admin().members());
+    await(group.admin().changeMembership(before.change().add("p4")));
+
     assertThatThrownBy(() -> await(group.admin().changeMembership(before.change().add("p9"))))
         .hasCauseInstanceOf(RaftException.ChangeRefused.class);
     await(group.stop());
@@ -279,6 +380,18 @@ class RaftGroupTest {
 
     assertThat(callbackThread(() -> direct.propose(new Add(1)))).contains("pekko-raft.dispatcher");
     assertThat(callbackThread(() -> direct.read(new Get()))).contains("pekko-raft.dispatcher");
+    await(group.stop());
+  }
+
+  @Test
+  @DisplayName("with direct callbacks, a failed request still completes its future with the error")
+  void directCallbacksReportFailures() throws Exception {
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "direct-failures", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
+    var direct = group.withDirectCallbacks();
+
     assertThatThrownBy(() -> await(direct.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
     await(direct.stop());
@@ -370,8 +483,8 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a group with an invalid name or without peers is refused at once")
-  void refusesInvalidGroup() {
+  @DisplayName("spawn rejects an invalid name and an empty set of peers")
+  void rejectsInvalidGroup() {
     assertThatThrownBy(
             () -> RaftGroup.spawn(kit.system(), "a/b", PeerId.setOf("p1"), SumMachine::new))
         .isInstanceOf(IllegalArgumentException.class)
@@ -399,7 +512,7 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a stop that took too long can be repeated")
+  @DisplayName("a stop that has timed out can be repeated")
   void timedOutStopCanBeRepeated() throws Exception {
     var created = new AtomicInteger();
     var released = new CompletableFuture<Void>();
@@ -409,7 +522,8 @@ class RaftGroupTest {
             "slow",
             PeerId.setOf("p1"),
             () -> {
-              // spawn creates the first state machine only to check it.
+              // spawn creates the first state machine only to check it. The second state machine
+              // belongs to the peer, which cannot stop while it is blocked here.
               if (created.getAndIncrement() > 0) {
                 released.join();
               }
@@ -500,13 +614,24 @@ class RaftGroupTest {
     assertThat(atLeader.first().plus(2)).isEqualTo(atLeader.status().lastIndex());
     assertThat(atLeader.electionTimeout()).isEmpty();
 
-    var atFollower = await(admin.inspect(follower, 99, timeout)).orElseThrow();
+    var moreThanLogLength = 99;
+    var atFollower = await(admin.inspect(follower, moreThanLogLength, timeout)).orElseThrow();
     assertThat(atFollower.first().value()).isEqualTo(1);
     var countdown = atFollower.electionTimeout().orElseThrow();
     assertThat(countdown.remaining()).isLessThanOrEqualTo(countdown.total());
+    await(group.stop());
+  }
 
-    assertThat(await(admin.inspect(PeerId.of("p9"), 1, timeout))).isEmpty();
-    group.stop();
+  @Test
+  @DisplayName("inspect returns nothing for an unknown peer")
+  void inspectsUnknownPeer() throws Exception {
+    var group =
+        RaftGroup.spawn(
+            kit.system(), "inspected-unknown", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    await(group.propose(new Add(1)));
+
+    assertThat(await(group.admin().inspect(PeerId.of("p9"), 1, Duration.ofSeconds(20)))).isEmpty();
+    await(group.stop());
   }
 
   @Test

@@ -1,6 +1,8 @@
 package io.pekkoraft.metrics;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.metrics.ScrapedNode.REQUESTS;
+import static io.pekkoraft.metrics.ScrapedNode.VALUE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,24 +32,47 @@ class MicrometerTest {
   @DisplayName("the meters record the commands, reads, elections and disk writes of a group")
   void recordsWorkload() throws Exception {
     try (var node = new ScrapedNode(directory, "").runWorkload()) {
-      assertThat(node.sum("pekko_raft_commands_total", "")).isEqualTo(10);
-      assertThat(node.sum("pekko_raft_commands_size_bytes_total", "")).isGreaterThan(1000);
-      assertThat(node.sum("pekko_raft_reads_total", "consistency=\"linearizable\"")).isEqualTo(10);
+      assertThat(node.sum("pekko_raft_commands_total", "")).isEqualTo(REQUESTS);
+      assertThat(node.sum("pekko_raft_commands_size_bytes_total", ""))
+          .isGreaterThan(REQUESTS * VALUE_BYTES);
+      assertThat(node.sum("pekko_raft_reads_total", "consistency=\"linearizable\""))
+          .isEqualTo(REQUESTS);
       assertThat(node.sum("pekko_raft_command_latency_seconds_count", "")).isPositive();
       assertThat(node.sum("pekko_raft_write_seconds_count", "peer=\"p3\"")).isPositive();
       assertThat(node.sum("pekko_raft_election_seconds_count", "")).isPositive();
+    }
+  }
+
+  @Test
+  @DisplayName("the journal's meters record its syncs, its writes and the free space on its disk")
+  void recordsJournal() throws Exception {
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
       assertThat(node.sum("pekko_raft_journal_sync_seconds_count", "")).isPositive();
       // One more sync may end between the two scrapes.
       assertThat(node.sum("pekko_raft_journal_writes_total", ""))
           .isGreaterThanOrEqualTo(node.sum("pekko_raft_journal_sync_seconds_count", "") - 1);
       assertThat(node.sum("pekko_raft_journal_free_bytes", "")).isPositive();
+    }
+  }
+
+  @Test
+  @DisplayName("the Prometheus registry includes the meters of the JVM")
+  void includesJvmMeters() throws Exception {
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
       assertThat(node.sum("jvm_memory_used_bytes", "")).isPositive();
+    }
+  }
+
+  @Test
+  @DisplayName("the collector records the roles, commit indexes and snapshots of the peers")
+  void recordsPeerStatusAndSnapshots() throws Exception {
+    try (var node = new ScrapedNode(directory, "").runWorkload()) {
       node.eventually(
           () -> {
             assertThat(node.sum("pekko_raft_leader", "group=\"kv\"")).isEqualTo(1);
             assertThat(node.sum("pekko_raft_peers", "role=\"leader\"")).isEqualTo(1);
             assertThat(node.sum("pekko_raft_peers", "")).isEqualTo(3);
-            assertThat(node.sum("pekko_raft_commit_index", "peer=\"p2\"")).isGreaterThan(10);
+            assertThat(node.sum("pekko_raft_commit_index", "peer=\"p2\"")).isGreaterThan(REQUESTS);
             assertThat(node.sum("pekko_raft_snapshots_total", "action=\"taken\"")).isEqualTo(3);
           });
     }
@@ -87,7 +112,7 @@ class MicrometerTest {
   void groupNamedOther() {
     try (var node = new ScrapedNode(directory, "pekko-raft.metrics.max-groups = 2")) {
       var meters = MeterRegistration.get(node.kit().system());
-      meters.admit("kv");
+      meters.admit("kv"); // "kv" and "other" reach max-groups, so "third" is beyond the limit.
       assertThat(meters.tags("other", PeerId.of("p1")))
           .isEqualTo(Tags.of("group", "other", "peer", "p1"));
       assertThat(meters.tags("third", PeerId.of("p1")))
@@ -136,9 +161,9 @@ class MicrometerTest {
   }
 
   @ParameterizedTest
-  @DisplayName("an invalid setting is refused, and the error names it")
+  @DisplayName("an invalid setting is rejected, and the error names the setting")
   @ValueSource(strings = {"registry = statsd", "max-groups = -1", "interval = 1ms"})
-  void refusesInvalidSetting(String setting) {
+  void rejectsInvalidSetting(String setting) {
     var config =
         ConfigFactory.parseString("pekko-raft.metrics." + setting)
             .withFallback(ConfigFactory.load());

@@ -23,6 +23,12 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
  * would scrape them.
  */
 public final class ScrapedNode implements AutoCloseable {
+  /** The number of commands, and also the number of reads, in {@link #runWorkload}. */
+  static final int REQUESTS = 10;
+
+  /** The size of the value that each command of {@link #runWorkload} writes. */
+  static final int VALUE_BYTES = 100;
+
   private static final Pattern SAMPLE =
       Pattern.compile("(?m)^([a-zA-Z_:][a-zA-Z0-9_:]*)(\\{[^}]*})? (\\S+)$");
 
@@ -70,8 +76,8 @@ public final class ScrapedNode implements AutoCloseable {
    * Runs commands, reads, snapshots and a refused leadership transfer, so that meters have values.
    */
   public ScrapedNode runWorkload() throws Exception {
-    for (var i = 0; i < 10; i++) {
-      await(group.propose(new Put("key" + i, new byte[100], List.of())));
+    for (var i = 0; i < REQUESTS; i++) {
+      await(group.propose(new Put("key" + i, new byte[VALUE_BYTES], List.of())));
       await(group.read(new Get("key" + i)));
     }
     for (var peer : group.admin().peers()) {
@@ -81,6 +87,7 @@ public final class ScrapedNode implements AutoCloseable {
     return this;
   }
 
+  /** The current metrics, in Prometheus's text format. */
   public String text() {
     return PrometheusExposition.of(kit.system()).orElseThrow();
   }

@@ -2,7 +2,7 @@ package io.pekkoraft.mutants;
 
 import static io.pekkoraft.mutants.StoryDsl.elections;
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Cluster;
@@ -18,7 +18,7 @@ final class ClientStories {
   private ClientStories() {}
 
   /** Clients retry their commands while sessions expire. No command may take effect twice. */
-  static void sessions(long seed) {
+  static void expiringSessions(long seed) {
     var random = new SplittableRandom(seed);
     PaperStories.registers(seed)
         .settings(elections(Duration.ofMillis(10), 30, 60))
@@ -42,7 +42,7 @@ final class ClientStories {
   }
 
   /** Clients without a session send commands. No command may take effect twice. */
-  static void proposals(long seed) {
+  static void commandsWithoutSession(long seed) {
     PaperStories.registers(seed)
         .settings(elections(Duration.ofMillis(10), 30, 60))
         .run(
@@ -63,7 +63,7 @@ final class ClientStories {
               var client = cluster.newClient();
               for (var i = 0; i < 40; i++) {
                 client.propose(new Registers.Put("k" + i % 4, "v" + i));
-                pass(cluster, 40);
+                runForMillis(cluster, 40);
               }
             });
   }
@@ -82,7 +82,7 @@ final class ClientStories {
                 if (client.pending() == 0) {
                   client.readInSession(new Registers.Get("k"));
                 }
-                pass(cluster, 20);
+                runForMillis(cluster, 20);
               }
             });
   }
@@ -118,12 +118,12 @@ final class ClientStories {
               var leader = cluster.awaitLeader();
               var client = cluster.newClient();
               client.propose(new Registers.Put("k", "before"));
-              pass(cluster, 100);
+              runForMillis(cluster, 100);
               others(cluster, leader).forEach(follower -> cluster.network().cut(follower, leader));
               client.propose(new Registers.Put("k", "after"));
-              pass(cluster, 100);
+              runForMillis(cluster, 100);
               cluster.newClient().propose(new Registers.Put("other", "x"));
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
             });
   }
 

@@ -94,9 +94,9 @@ final class ElectionMutants {
             Story.OVERLAPPING_ELECTIONS,
             edit(
                 "internal/role/MessageTable.java",
-                "only(Candidate.class, Candidate::onVoteReply)",
-                "only(Candidate.class, Candidate::onVoteReply),"
-                    + " only(Candidate.class, Candidate::onVoteReply)")),
+                "onlyInRole(Candidate.class, Candidate::onVoteReply)",
+                "onlyInRole(Candidate.class, Candidate::onVoteReply),"
+                    + " onlyInRole(Candidate.class, Candidate::onVoteReply)")),
         mutant(
             "a quorum is one peer too small",
             "§5",
@@ -108,16 +108,16 @@ final class ElectionMutants {
             Story.CHAOS,
             edit(
                 "internal/role/VoteHandler.java",
-                "outbox.whenDurable(request.from(), reply);",
-                "outbox.now(request.from(), reply);")),
+                "outbox.sendWhenDurable(request.from(), reply);",
+                "outbox.sendNow(request.from(), reply);")),
         mutant(
             "a candidate requests votes before its own vote is durable",
             "§5.2",
             Story.CHAOS,
             edit(
                 "internal/role/Candidate.java",
-                "peer.outbox().whenDurable(other, request)",
-                "peer.outbox().now(other, request)")),
+                "peer.outbox().sendWhenDurable(other, request)",
+                "peer.outbox().sendNow(other, request)")),
         mutant(
             "a peer forgets its vote when it restarts",
             "§5.2",

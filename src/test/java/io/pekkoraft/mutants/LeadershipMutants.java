@@ -30,7 +30,7 @@ final class LeadershipMutants {
             Story.STALLED_DISK,
             edit(
                 "internal/role/Leader.java",
-                "if (peer.disk().isStalled() && !transfer.isUnderWay()) { return"
+                "if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) { return"
                     + " become.toFollowerByStepDown(); }",
                 ""),
             edit(
@@ -41,7 +41,7 @@ final class LeadershipMutants {
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
-            edit("internal/role/Peer.java", "&& !disk.isStalled();", ";")),
+            edit("internal/role/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",

@@ -1,9 +1,9 @@
 package io.pekkoraft.mutants;
 
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
 import static io.pekkoraft.mutants.StoryDsl.require;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.RaftStatus.Role;
@@ -20,8 +20,8 @@ final class LeadershipStories {
   private LeadershipStories() {}
 
   /**
-   * The peers have different leader priorities, and each is isolated in turn. The other two must
-   * have a leader within 2 s.
+   * The peers have different leader priorities, and each is isolated in turn. The other two peers
+   * must have a leader within 2 s.
    */
   static void preferredLeaderIsolated(long seed) {
     simulation(3, seed)
@@ -31,12 +31,12 @@ final class LeadershipStories {
               cluster.replicate(new Mark("before"), 3);
               for (var isolated : cluster.peers()) {
                 cluster.isolate(isolated);
-                pass(cluster, 2000);
+                runForMillis(cluster, 2000);
                 require(
                     cluster.leader().filter(leader -> !leader.equals(isolated)).isPresent(),
                     "the others have a leader within 2 s");
                 cluster.heal(isolated);
-                pass(cluster, 500);
+                runForMillis(cluster, 500);
               }
             });
   }
@@ -50,18 +50,19 @@ final class LeadershipStories {
               var leader = cluster.awaitLeader();
               cluster.disk(leader).stall(Duration.ofSeconds(8));
               propose(cluster, leader, 3);
-              pass(cluster, 2500);
+              runForMillis(cluster, 2500);
               require(
                   !cluster.status(leader).orElseThrow().isLeader(),
                   "a leader with a stalled disk steps down within 2.5 s");
+              // While the other peers are paused, the former leader's election timer expires.
               for (var i = 0; i < 3; i++) {
                 others(cluster, leader)
                     .forEach(other -> cluster.pause(other, Duration.ofMillis(700)));
-                pass(cluster, 600);
+                runForMillis(cluster, 600);
                 require(
                     cluster.status(leader).orElseThrow().role() == Role.FOLLOWER,
                     "a peer with a stalled disk does not become a candidate");
-                pass(cluster, 900);
+                runForMillis(cluster, 900);
               }
               cluster.replicate(new Mark("after"), 2);
             });
@@ -75,6 +76,8 @@ final class LeadershipStories {
               cluster.replicate(new Mark("before"), 3);
               var leader = cluster.awaitLeader();
               var successor = others(cluster, leader).get(0);
+              // With the third peer isolated, a commit has to wait for the leader's stalled disk.
+              // The successor therefore has the whole log before the commands are committed.
               cluster.isolate(others(cluster, leader).get(1));
               cluster.disk(leader).stall(Duration.ofMillis(50));
               var requests = new ArrayList<Request<?>>();
@@ -82,7 +85,7 @@ final class LeadershipStories {
                 requests.add(cluster.propose(leader, new Mark("x" + i)));
               }
               cluster.admin().transfer(leader, Optional.of(successor));
-              pass(cluster, 600);
+              runForMillis(cluster, 600);
               require(
                   requests.stream().allMatch(r -> r.outcome() == Request.Outcome.DONE),
                   "a leader answers every command that it accepted before the transfer");

@@ -42,7 +42,7 @@ final class MembershipMutants {
             Story.REPLACED_PEERS,
             edit(
                 "internal/membership/Membership.java",
-                "return current().isJoint() && committed.isAtLeast(version().max(firstOwn))",
+                "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint()")),
         mutant(
             "a joint configuration is never left",
@@ -59,7 +59,7 @@ final class MembershipMutants {
             Story.CHANGE_AFTER_ELECTION,
             edit(
                 "internal/membership/Membership.java",
-                "if (!committed.isAtLeast(firstOwn)) {",
+                "if (!committed.isAtLeast(firstOwnIndex)) {",
                 "if (false) {")),
         mutant(
             "a joint configuration is left when only an earlier entry is committed",
@@ -67,8 +67,8 @@ final class MembershipMutants {
             Story.REPLACED_PEERS,
             edit(
                 "internal/membership/Membership.java",
-                "return current().isJoint() && committed.isAtLeast(version().max(firstOwn))",
-                "return current().isJoint() && committed.isAtLeast(firstOwn)")),
+                "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
+                "return current().isJoint() && committed.isAtLeast(firstOwnIndex)")),
         mutant(
             "in a joint configuration, a majority of the new voters is enough",
             "§6",

@@ -1,9 +1,9 @@
 package io.pekkoraft.mutants;
 
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
 import static io.pekkoraft.mutants.StoryDsl.require;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
@@ -48,7 +48,7 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 5);
-              pass(cluster, 200);
+              runForMillis(cluster, 200);
               var oldLeader = cluster.awaitLeader();
               var minorityFollower = others(cluster, oldLeader).get(0);
               var majority = others(cluster, oldLeader, minorityFollower);
@@ -63,7 +63,7 @@ final class MembershipStories {
                           .remove(majority.get(1))
                           .remove(majority.get(2)));
               propose(cluster, oldLeader, 3);
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
               cluster.replicate(new Mark("meanwhile"), 3);
               cluster.heal();
               cluster.replicate(new Mark("after"), 5);
@@ -85,7 +85,7 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              pass(cluster, 200);
+              runForMillis(cluster, 200);
               cluster.slowDisks(Duration.ofMillis(30));
               var oldLeader = cluster.awaitLeader();
               var members = members(cluster, oldLeader);
@@ -93,9 +93,11 @@ final class MembershipStories {
               var newLeader =
                   StoryDsl.watchForLeader(cluster, others(cluster, oldLeader), Term.of(1));
               var learner = others(cluster, newLeader).get(0);
+              // The change is requested every millisecond, so that some requests arrive while the
+              // new leader's no-op is waiting for the slow disks.
               for (var i = 0; i < 60; i++) {
                 cluster.admin().change(newLeader, members.change().addLearner(learner));
-                pass(cluster, 1);
+                runForMillis(cluster, 1);
               }
             });
   }
@@ -114,7 +116,7 @@ final class MembershipStories {
               var leader = cluster.awaitLeader();
               others(cluster, leader, NEW_PEER, PeerId.of("newer")).forEach(cluster::isolate);
               propose(cluster, leader, 2);
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
             });
   }
 
@@ -124,11 +126,11 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              pass(cluster, 200);
+              runForMillis(cluster, 200);
               var leader = cluster.awaitLeader();
               var change =
                   cluster.admin().change(leader, members(cluster, leader).change().remove(leader));
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
               require(
                   change.get().filter(reply -> reply.isSuccess()).isPresent(),
                   "a leader that removes itself completes the change and replies");
@@ -148,7 +150,7 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              pass(cluster, 200);
+              runForMillis(cluster, 200);
               var leader = cluster.awaitLeader();
               var lagging = others(cluster, leader).get(0);
               var third = others(cluster, leader, lagging).get(0);
@@ -174,7 +176,7 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              pass(cluster, 200);
+              runForMillis(cluster, 200);
               var leader = cluster.awaitLeader();
               var lagging = others(cluster, leader).get(0);
               var upToDate = others(cluster, leader, lagging).get(0);
@@ -184,7 +186,7 @@ final class MembershipStories {
               cluster.loseDisk(upToDate);
               cluster.start(upToDate);
               cluster.heal(lagging);
-              pass(cluster, 2_000);
+              runForMillis(cluster, 2_000);
               cluster.heal();
               cluster.replicate(new Mark("after"), 2);
             });
@@ -198,7 +200,7 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               for (var i = 0; i < 10; i++) {
                 cluster.peers().forEach(cluster::receiveFromOtherGroup);
-                pass(cluster, 20);
+                runForMillis(cluster, 20);
               }
               cluster.replicate(new Mark("after"), 3);
             });
@@ -212,7 +214,7 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 4);
               var removed = others(cluster, cluster.awaitLeader()).get(0);
               cluster.admin().removePeers(Set.of(removed));
-              pass(cluster, 500);
+              runForMillis(cluster, 500);
               require(
                   cluster.status(removed).map(MembershipStories::knowsOfRemoval).orElse(false),
                   "a removed peer is notified");
@@ -224,8 +226,8 @@ final class MembershipStories {
   }
 
   /**
-   * A learner that had caught up is to be promoted, but the learner and a voter have just lost
-   * their disks. The leader must not rely on the learner's old match index.
+   * The leader is asked to promote a learner that had caught up. The learner and a voter have just
+   * lost their disks. The leader must not rely on the learner's old match index.
    */
   static void learnerWithoutDisk(long seed) {
     simulation(3, seed)
@@ -234,13 +236,13 @@ final class MembershipStories {
               cluster.replicate(new Mark("before"), 3);
               cluster.join(NEW_PEER);
               cluster.admin().addLearners(Set.of(NEW_PEER));
-              pass(cluster, 500);
+              runForMillis(cluster, 500);
               var leader = cluster.awaitLeader();
               cluster.loseDisk(others(cluster, leader, NEW_PEER).get(0));
               cluster.loseDisk(NEW_PEER);
               cluster.admin().change(leader, members(cluster, leader).change().add(NEW_PEER));
-              // The leader gives up the change after 10 s, because the learner can't catch up.
-              pass(cluster, 11_000);
+              // The leader aborts the change after 10 s, because the learner can't catch up.
+              runForMillis(cluster, 11_000);
               cluster.replicate(new Mark("after"), 2);
             });
   }
@@ -251,11 +253,11 @@ final class MembershipStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 1);
-              pass(cluster, 100);
+              runForMillis(cluster, 100);
               var leader = cluster.awaitLeader();
               cluster.admin().change(leader, members(cluster, leader).change().add(NEW_PEER));
               cluster.propose(leader, new Mark("meanwhile"));
-              pass(cluster, 500);
+              runForMillis(cluster, 500);
               require(
                   cluster.appliedBy(new Mark("meanwhile")) == 1,
                   "an unreachable new voter blocks no command");

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
  * @param brokenRule a section of the paper or the thesis, or a guarantee of this library. The
  *     prefix {@code own:} marks such a guarantee
  * @param story the story that must fail with this mutant
- * @param firstSeed the first seed to run; for a mutant that few seeds catch, a seed that is known
- *     to catch it
+ * @param firstSeed the first seed to run; for a mutant that few seeds reveal, a seed that is known
+ *     to reveal it
  * @param edits the changes that make the mistake
  */
 record Mutant(String name, String brokenRule, Story story, long firstSeed, List<Edit> edits) {
@@ -31,8 +31,8 @@ record Mutant(String name, String brokenRule, Story story, long firstSeed, List<
     private static final Pattern TOKEN = Pattern.compile("\\w+|[^\\w\\s]");
 
     private String applyTo(String source) {
-      var words = TOKEN.matcher(text).results().map(token -> Pattern.quote(token.group()));
-      var found = Pattern.compile(words.collect(Collectors.joining("\\s*"))).matcher(source);
+      var tokens = TOKEN.matcher(text).results().map(token -> Pattern.quote(token.group()));
+      var found = Pattern.compile(tokens.collect(Collectors.joining("\\s*"))).matcher(source);
       var count = found.results().count();
       if (count != 1) {
         throw new IllegalStateException(

@@ -49,15 +49,14 @@ class MutantTest {
 
   private static StoryRunner unchanged;
 
-  /** Turns the log off, because mutants log many errors. */
   @BeforeAll
-  static void prepare() {
-    ROOT_LOGGER.setLevel(Level.OFF);
+  static void turnLogOffAndLoadUnchangedSource() {
+    ROOT_LOGGER.setLevel(Level.OFF); // Mutants log many errors.
     unchanged = new StoryRunner(Mutants.NONE);
   }
 
   @AfterAll
-  static void report() throws IOException {
+  static void restoreLogAndWriteReport() throws IOException {
     ROOT_LOGGER.setLevel(ORIGINAL_LOG_LEVEL);
     unchanged = null;
     var table = new ArrayList<String>();

@@ -20,14 +20,12 @@ import java.util.regex.Pattern;
 final class PackageDependencies {
   private static final Pattern CLASS_NAME = Pattern.compile("(io/pekkoraft(?:/[a-z]+)*)/[A-Z]");
 
-  /** For each package, the packages that use it. Names have slashes, as in class files. */
-  private final Map<String, Set<String>> users = new HashMap<>();
+  /** For each package, the packages that depend on it. Names have slashes, as in class files. */
+  private final Map<String, Set<String>> directDependents = new HashMap<>();
 
   private PackageDependencies() {}
 
-  /**
-   * @param roots directories with compiled classes
-   */
+  /** Reads the dependencies from all class files below the directories {@code roots}. */
   static PackageDependencies of(Path... roots) {
     var dependencies = new PackageDependencies();
     for (var root : List.of(roots)) {
@@ -47,8 +45,9 @@ final class PackageDependencies {
       var names =
           CLASS_NAME.matcher(constants).results().map(name -> name.group(1)).collect(toSet());
       var path = file.getParent().toString();
-      var user = path.substring(path.indexOf("io/pekkoraft"));
-      names.forEach(used -> users.computeIfAbsent(used, name -> new HashSet<>()).add(user));
+      var dependent = path.substring(path.indexOf("io/pekkoraft"));
+      names.forEach(
+          used -> directDependents.computeIfAbsent(used, name -> new HashSet<>()).add(dependent));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -62,7 +61,7 @@ final class PackageDependencies {
     while (!toVisit.isEmpty()) {
       var used = toVisit.remove();
       if (dependents.add(used)) {
-        toVisit.addAll(users.getOrDefault(used, Set.of()));
+        toVisit.addAll(directDependents.getOrDefault(used, Set.of()));
       }
     }
     return dependents.stream().map(name -> name.replace('/', '.')).collect(toSet());

@@ -3,8 +3,8 @@ package io.pekkoraft.mutants;
 import static io.pekkoraft.mutants.StoryDsl.LOW_LIMITS;
 import static io.pekkoraft.mutants.StoryDsl.elections;
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 import static io.pekkoraft.mutants.StoryDsl.term;
 import static io.pekkoraft.mutants.StoryDsl.watch;
@@ -38,11 +38,11 @@ final class PaperStories {
   }
 
   /**
-   * Isolates a leader with entries that no other peer has. The others commit other entries, and
-   * then their leader is isolated and the old leader is reconnected.
+   * Isolates a leader with entries that no other peer has. A new leader commits different entries.
+   * Then the new leader is isolated, and the old leader is reconnected.
    *
-   * @param stale the number of entries that only the isolated leader has
-   * @param committed the number of entries that the others commit
+   * @param stale the number of entries that only the old leader has
+   * @param committed the number of entries that the new leader commits
    */
   private static void diverge(Cluster cluster, int stale, int committed) {
     cluster.replicate(new Mark("before"), 3);
@@ -55,7 +55,7 @@ final class PaperStories {
     var newLeader = cluster.awaitLeader();
     cluster.isolate(newLeader);
     cluster.heal(oldLeader);
-    pass(cluster, 2_000);
+    runForMillis(cluster, 2_000);
   }
 
   /**
@@ -76,13 +76,13 @@ final class PaperStories {
               propose(cluster, leader, 1);
               cluster.network().varyLatency(Duration.ofMillis(1));
               cluster.network().delayReplies(Duration.ofMillis(10));
-              pass(cluster, 3_000);
+              runForMillis(cluster, 3_000);
             });
   }
 
   /**
    * A leader is paused. Afterwards it first handles the proposals that arrived meanwhile, and only
-   * then learns of its successor. It must store the entries that it appended, although it steps
+   * then learns of the new leader. It must store the entries that it appended, although it steps
    * down (thesis §10.2.1).
    */
   static void pausedLeader(long seed) {
@@ -92,9 +92,9 @@ final class PaperStories {
             cluster -> {
               var leader = cluster.awaitLeader();
               cluster.pause(leader, Duration.ofMillis(1_800));
-              pass(cluster, 100);
+              runForMillis(cluster, 100);
               propose(cluster, leader, 3);
-              pass(cluster, 2_500);
+              runForMillis(cluster, 2_500);
             });
   }
 
@@ -136,7 +136,7 @@ final class PaperStories {
     // The follower receives nothing from the leader, but the follower's messages still arrive.
     cluster.network().cut(leader, follower);
     propose(cluster, leader, 30);
-    pass(cluster, 2_000);
+    runForMillis(cluster, 2_000);
   }
 
   /**
@@ -161,7 +161,7 @@ final class PaperStories {
                   .network()
                   .partition(List.of(oldLeader, lagging), others(cluster, oldLeader, lagging));
               cluster.start(lagging);
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
             });
   }
 
@@ -180,11 +180,11 @@ final class PaperStories {
               cluster.isolate(isolated);
               cluster.disk(leader).stall(Duration.ofSeconds(1));
               propose(cluster, leader, 1);
-              pass(cluster, 20);
+              runForMillis(cluster, 20);
               cluster.isolate(follower);
               cluster.restart(leader);
               cluster.heal(isolated);
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
             });
   }
 
@@ -207,7 +207,7 @@ final class PaperStories {
     var rest = others(cluster, s1, s2);
     cluster.network().partition(List.of(s1, s2), rest);
     propose(cluster, s1, 1);
-    pass(cluster, 5);
+    runForMillis(cluster, 5);
     var oldEntryIndex = cluster.status(s1).orElseThrow().lastIndex();
     // (b) S5 is elected in a newer term, and is isolated with its own entry at once.
     var s5 = watchForLeader(cluster, rest, term(cluster, s1));
@@ -241,7 +241,7 @@ final class PaperStories {
               cluster.isolate(oldLeader);
               cluster.replicate(new Registers.Put("k", "after"), 2);
               cluster.read(oldLeader, new Registers.Get("k"));
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
             });
   }
 

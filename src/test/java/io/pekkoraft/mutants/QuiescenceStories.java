@@ -1,10 +1,10 @@
 package io.pekkoraft.mutants;
 
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
 import static io.pekkoraft.mutants.StoryDsl.require;
 import static io.pekkoraft.mutants.StoryDsl.requireSameLeader;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
@@ -65,15 +65,15 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     var before = cluster.network().messages();
-                    pass(cluster, 15_000);
+                    runForMillis(cluster, 15_000);
                     var sent = cluster.network().messages() - before;
                     require(sent == 0, "a quiescent group sent %d messages within 15 s", sent);
                     propose(cluster, leader, 1);
-                    pass(cluster, 5);
+                    runForMillis(cluster, 5);
                     require(
                         cluster.applied(leader).size() == 2,
                         "a quiescent leader must apply a new command within 6 ms");
-                    pass(cluster, 2_000);
+                    runForMillis(cluster, 2_000);
                   });
               awaitQuiescent(cluster);
             });
@@ -130,7 +130,7 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     cluster.restart(follower);
-                    pass(cluster, 2_000);
+                    runForMillis(cluster, 2_000);
                   });
               awaitQuiescent(cluster);
             });
@@ -148,7 +148,7 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     propose(cluster, others(cluster, leader).get(0), 1);
-                    pass(cluster, 2_000);
+                    runForMillis(cluster, 2_000);
                   });
               awaitQuiescent(cluster);
             });
@@ -169,9 +169,9 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     cluster.network().cut(leader, follower);
-                    pass(cluster, 2_000);
+                    runForMillis(cluster, 2_000);
                     cluster.heal();
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                   });
             });
   }
@@ -189,9 +189,9 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     cluster.network().partition(Set.of(leader), Set.of(follower));
-                    pass(cluster, 3_000);
+                    runForMillis(cluster, 3_000);
                     cluster.heal();
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                   });
               awaitQuiescent(cluster);
             });
@@ -217,14 +217,14 @@ final class QuiescenceStories {
                 cluster.pause(leader, Duration.ofSeconds(4));
               }
               awaitOtherLeader(cluster, leader);
-              var successor = cluster.lastLeader().orElseThrow();
-              cluster.propose(successor, put);
+              var newLeader = cluster.lastLeader().orElseThrow();
+              cluster.propose(newLeader, put);
               cluster.await("two peers apply the write", () -> cluster.appliedBy(put) > 1);
               cluster.read(leader, new Registers.Get("k"), ReadConsistency.lease());
               cluster.read(leader, new Registers.Get("k"));
               cluster.read(
                   leader, new Registers.Get("k"), ReadConsistency.stale(Duration.ofMillis(100)));
-              pass(cluster, 4_000);
+              runForMillis(cluster, 4_000);
               cluster.heal();
               awaitQuiescent(cluster);
             });
@@ -246,9 +246,9 @@ final class QuiescenceStories {
                   () -> {
                     cluster.network().cut(NEW_PEER, leader);
                     propose(cluster, NEW_PEER, 1);
-                    pass(cluster, 100);
+                    runForMillis(cluster, 100);
                     cluster.heal();
-                    pass(cluster, 500);
+                    runForMillis(cluster, 500);
                     cluster.await(
                         "a learner that received a command finds its leader within 2 s",
                         Duration.ofSeconds(2),
@@ -271,7 +271,7 @@ final class QuiescenceStories {
               var removed = others(cluster, leader).get(0);
               cluster.isolate(removed);
               cluster.admin().removePeers(Set.of(removed));
-              pass(cluster, 500);
+              runForMillis(cluster, 500);
               cluster.heal(removed);
               awaitQuiescent(cluster);
               requireSameLeader(
@@ -279,7 +279,7 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     for (var i = 0; i < 100; i++) {
-                      pass(cluster, 30);
+                      runForMillis(cluster, 30);
                       require(areQuiescent(cluster), "a removed peer must not wake the group");
                     }
                   });
@@ -293,7 +293,7 @@ final class QuiescenceStories {
         .run(
             cluster -> {
               var leader = awaitQuiescentLeader(cluster);
-              pass(cluster, 2_000);
+              runForMillis(cluster, 2_000);
               var status = cluster.status(leader).orElseThrow();
               var change =
                   cluster
@@ -301,7 +301,7 @@ final class QuiescenceStories {
                       .change(
                           leader,
                           status.configuration().change().remove(others(cluster, leader).get(0)));
-              pass(cluster, 1_000);
+              runForMillis(cluster, 1_000);
               require(
                   change.get().filter(reply -> reply.isSuccess()).isPresent(),
                   "a quiescent leader must accept a configuration change, although its followers"
@@ -328,7 +328,7 @@ final class QuiescenceStories {
                   leader,
                   () -> {
                     cluster.loseDisk(follower);
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                     cluster.start(follower);
                     cluster.await(
                         "a peer that has lost its disk reports an incarnation mismatch within 2 s",
@@ -354,7 +354,7 @@ final class QuiescenceStories {
               cluster.awaitLeader();
               cluster.start(preferred);
               cluster.await(
-                  "the preferred peer leads within 5 s",
+                  "the preferred leader leads within 5 s",
                   Duration.ofSeconds(5),
                   () -> cluster.leader().equals(Optional.of(preferred)));
               awaitQuiescent(cluster);
@@ -374,12 +374,12 @@ final class QuiescenceStories {
                   cluster,
                   leader,
                   () -> {
-                    pass(cluster, 2_000);
+                    runForMillis(cluster, 2_000);
                     others(cluster, leader)
                         .forEach(
                             other -> cluster.network().slow(leader, other, Duration.ofMillis(130)));
                     propose(cluster, leader, 1);
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                     cluster.heal();
                   });
             });
@@ -397,9 +397,10 @@ final class QuiescenceStories {
               for (var i = 1; i <= 10; i++) {
                 cluster.isolate(follower);
                 propose(cluster, leader, 1);
-                pass(cluster, 10 * i); // The follower misses the entry, and up to two heartbeats.
+                runForMillis(
+                    cluster, 10 * i); // The follower misses the entry, and up to two heartbeats.
                 cluster.heal(follower);
-                pass(cluster, 1_500);
+                runForMillis(cluster, 1_500);
                 var commands = i + 1;
                 require(
                     cluster.peers().stream().allMatch(id -> cluster.applied(id).size() == commands),

@@ -43,7 +43,7 @@ final class ReadMutants {
             Story.DUPLICATE_REPLIES,
             edit(
                 "internal/role/FollowerReads.java",
-                "if (!reads.isRoundInProgress() || reply.number() != reads.round()) {",
+                "if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {",
                 "if (!reads.isRoundInProgress()) {"),
             edit(
                 "internal/read/ReadIndex.java",

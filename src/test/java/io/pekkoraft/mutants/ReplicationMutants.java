@@ -52,8 +52,8 @@ final class ReplicationMutants {
             Story.CHAOS,
             edit(
                 "internal/role/Follower.java",
-                ".whenDurable(request.from(), acceptance(",
-                ".now(request.from(), acceptance(")),
+                ".sendWhenDurable(request.from(), acceptance(",
+                ".sendNow(request.from(), acceptance(")),
         mutant(
             "a follower acknowledges its whole log, beyond the last entry of the request",
             "§5.3",
@@ -107,9 +107,9 @@ final class ReplicationMutants {
                 Story.LATE_ACKNOWLEDGEMENT,
                 edit(
                     "internal/role/MessageTable.java",
-                    "only(Leader.class, Leader::onAppendAccepted)",
-                    "only(Leader.class, Leader::onAppendAccepted),"
-                        + " only(Leader.class, Leader::onAppendAccepted)"))
+                    "onlyInRole(Leader.class, Leader::onAppendAccepted)",
+                    "onlyInRole(Leader.class, Leader::onAppendAccepted),"
+                        + " onlyInRole(Leader.class, Leader::onAppendAccepted)"))
             .withFirstSeed(4),
         mutant(
             "the match index advances to the last sent entry, not the last acknowledged one",

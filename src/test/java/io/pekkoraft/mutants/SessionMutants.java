@@ -46,7 +46,7 @@ final class SessionMutants {
         mutant(
                 "a command of an expired session creates the session again",
                 AT_MOST_ONCE_RULE,
-                Story.SESSIONS,
+                Story.EXPIRING_SESSIONS,
                 edit(
                     "internal/session/SessionTable.java",
                     "if (session == null) { return SessionDecision.EXPIRED; }",
@@ -57,7 +57,7 @@ final class SessionMutants {
         mutant(
             "sessions expire by each peer's own clock",
             AT_MOST_ONCE_RULE,
-            Story.SESSIONS,
+            Story.EXPIRING_SESSIONS,
             edit(
                 "internal/role/Peer.java",
                 "new Applier<>(setup.machine(), setup.codec());",
@@ -80,7 +80,7 @@ final class SessionMutants {
         mutant(
                 "the sessions in a snapshot are not restored",
                 AT_MOST_ONCE_RULE,
-                Story.SESSIONS,
+                Story.EXPIRING_SESSIONS,
                 edit(
                     "internal/apply/Applier.java",
                     "sessions.restore(SessionTable.decode(snapshot.sessions()));",
@@ -93,7 +93,7 @@ final class SessionMutants {
         mutant(
                 "each attempt to send a command has its own serial number",
                 AT_MOST_ONCE_RULE,
-                Story.SESSIONS,
+                Story.EXPIRING_SESSIONS,
                 edit(
                     "internal/client/ClientCommands.java",
                     "commandSequence.serialNumber(sequence)",
@@ -102,13 +102,13 @@ final class SessionMutants {
         mutant(
                 "a command that may have taken effect is sent again in a new session",
                 AT_MOST_ONCE_RULE,
-                Story.SESSIONS,
+                Story.EXPIRING_SESSIONS,
                 edit("internal/client/ClientCommands.java", "if (hadNoEffect) {", "if (true) {"))
             .withFirstSeed(39),
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",
-                Story.SESSIONS,
+                Story.EXPIRING_SESSIONS,
                 edit(
                     "internal/client/ClientCommands.java",
                     "hadNoEffect ? requests.noEffectError(refusal) :"
@@ -126,7 +126,7 @@ final class SessionMutants {
         mutant(
                 "a client sends a command again after its timeout",
                 "§8",
-                Story.SESSIONS,
+                Story.EXPIRING_SESSIONS,
                 edit(
                     "internal/client/RequestRetrier.java",
                     "if (request.isPastDeadline(now)) { pending.remove(number);",
@@ -137,7 +137,7 @@ final class SessionMutants {
         mutant(
                 "a command without a session is sent again although it may have taken effect",
                 "§8",
-                Story.PROPOSALS,
+                Story.COMMANDS_WITHOUT_SESSION,
                 edit(
                     "internal/client/RequestRetrier.java",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",

@@ -74,8 +74,8 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/role/SnapshotInstaller.java",
-                    "peer.outbox().whenDurable(to, reply(ack.get()))",
-                    "peer.outbox().now(to, reply(ack.get()))"))
+                    "peer.outbox().sendWhenDurable(to, reply(ack.get()))",
+                    "peer.outbox().sendNow(to, reply(ack.get()))"))
             .withFirstSeed(3),
         mutant(
             "a follower keeps conflicting entries after it installs a snapshot",
@@ -136,11 +136,11 @@ final class SnapshotMutants {
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",
-            Story.LOST_FOLLOWER,
+            Story.CRASHED_FOLLOWER,
             edit("SnapshotPolicy.java", "(mustFreeMemory ? 1 : minEntries)", "minEntries"),
             edit("SnapshotPolicy.java", "return mustFreeMemory || applied", "return applied")),
         mutant(
-            "a leader's resend timeout runs while it still reads the chunks from its disk",
+            "a leader's resend timeout runs while the leader still reads the chunks from disk",
             "§7",
             Story.SLOW_DISKS,
             edit(

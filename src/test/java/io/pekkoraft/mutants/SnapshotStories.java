@@ -2,9 +2,9 @@ package io.pekkoraft.mutants;
 
 import static io.pekkoraft.mutants.StoryDsl.elections;
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
 import static io.pekkoraft.mutants.StoryDsl.require;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
@@ -58,14 +58,14 @@ final class SnapshotStories {
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
-              var old = cluster.awaitLeader();
-              cluster.isolate(old);
-              propose(cluster, old, 40);
+              var oldLeader = cluster.awaitLeader();
+              cluster.isolate(oldLeader);
+              propose(cluster, oldLeader, 40);
               for (var i = 0; i < 12; i++) {
                 cluster.replicate(new Mark("committed " + i), 2);
               }
-              cluster.heal(old);
-              pass(cluster, 1_000);
+              cluster.heal(oldLeader);
+              runForMillis(cluster, 1_000);
               cluster.replicate(new Mark("after"), 3);
             });
   }
@@ -101,7 +101,7 @@ final class SnapshotStories {
    * A follower stays down while the log reaches its size limit. The other peers must compact their
    * logs and continue to accept commands.
    */
-  static void lostFollower(long seed) {
+  static void crashedFollower(long seed) {
     simulation(3, seed)
         .settings("snapshots { min-entries = 50, max-entries = 50, keep-entries = 20 }")
         .settings("snapshots { max-size = 500, max-log-size = 500 }")
@@ -113,7 +113,7 @@ final class SnapshotStories {
               var requests = new ArrayList<Request<Integer>>();
               for (var i = 0; i < 100; i++) {
                 requests.add(cluster.propose(leader, new Mark("x" + i)));
-                pass(cluster, 30);
+                runForMillis(cluster, 30);
               }
               require(
                   requests.subList(90, 100).stream()
@@ -137,7 +137,7 @@ final class SnapshotStories {
               var follower = others(cluster, leader).get(0);
               cluster.isolate(follower);
               propose(cluster, leader, 30);
-              pass(cluster, 300);
+              runForMillis(cluster, 300);
               cluster.slowDisks(Duration.ofMillis(20));
               cluster.heal(follower);
               cluster.await(

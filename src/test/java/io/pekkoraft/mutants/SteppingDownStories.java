@@ -3,10 +3,10 @@ package io.pekkoraft.mutants;
 import static io.pekkoraft.mutants.PaperStories.registers;
 import static io.pekkoraft.mutants.StoryDsl.elections;
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
 import static io.pekkoraft.mutants.StoryDsl.require;
 import static io.pekkoraft.mutants.StoryDsl.requireSameLeader;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
@@ -35,38 +35,41 @@ final class SteppingDownStories {
             cluster -> {
               var leader = cluster.awaitLeader();
               others(cluster, leader).forEach(other -> cluster.network().cut(other, leader));
-              pass(cluster, 700);
+              runForMillis(cluster, 700);
               require(
                   cluster.status(leader).map(status -> !status.isLeader()).orElse(false),
                   "a leader without replies steps down within 700 ms");
             });
   }
 
-  /** The target of a transfer is isolated, so the leader keeps its leadership (thesis §3.10). */
+  /**
+   * The successor is isolated, so the transfer fails and the leader stays the same (thesis §3.10).
+   */
   static void failedTransfer(long seed) {
     simulation(3, seed)
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
               var leader = cluster.awaitLeader();
-              var target = others(cluster, leader).get(0);
-              cluster.isolate(target);
+              var successor = others(cluster, leader).get(0);
+              cluster.isolate(successor);
               propose(cluster, leader, 1);
               requireSameLeader(
                   cluster,
                   leader,
                   () -> {
-                    cluster.admin().transfer(leader, Optional.of(target));
-                    pass(cluster, 300);
-                    cluster.heal(target);
-                    pass(cluster, 300);
+                    cluster.admin().transfer(leader, Optional.of(successor));
+                    runForMillis(cluster, 300);
+                    cluster.heal(successor);
+                    runForMillis(cluster, 300);
                   });
               cluster.replicate(new Mark("after"), 3);
             });
   }
 
   /**
-   * The target of a transfer was isolated; it catches up and then becomes leader (thesis §3.10).
+   * In a transfer, a successor that lacks entries catches up and then becomes leader (thesis
+   * §3.10).
    */
   static void transfer(long seed) {
     simulation(3, seed)
@@ -79,10 +82,10 @@ final class SteppingDownStories {
               propose(cluster, leader, 5);
               cluster.heal(successor);
               cluster.admin().transfer(leader, Optional.of(successor));
-              pass(cluster, 400);
+              runForMillis(cluster, 400);
               require(
                   cluster.leader().equals(Optional.of(successor)),
-                  "the target of the transfer becomes leader at the first attempt");
+                  "the successor becomes leader at the first attempt");
             });
   }
 
@@ -95,20 +98,20 @@ final class SteppingDownStories {
         .settings(elections(Duration.ofMillis(20), 60, 600))
         .run(
             cluster -> {
-              var old = cluster.awaitLeader();
-              var next = others(cluster, old).get(0);
-              var late = others(cluster, old).get(1);
+              var oldLeader = cluster.awaitLeader();
+              var nextLeader = others(cluster, oldLeader).get(0);
+              var follower = others(cluster, oldLeader).get(1);
               cluster.network().varyLatency(Duration.ofMillis(1));
               cluster.network().delayReplies(Duration.ofMillis(800));
               for (var i = 0; i < 30; i++) {
-                cluster.propose(old, new Registers.Put("k", "sent " + i));
+                cluster.propose(oldLeader, new Registers.Put("k", "sent " + i));
               }
-              pass(cluster, 5);
+              runForMillis(cluster, 5);
               cluster.network().makeReliable();
-              cluster.network().cut(old, next);
-              cluster.network().cut(old, late);
-              cluster.network().cut(next, old);
-              readWhileAnotherLeads(cluster, old, ReadConsistency.linearizable());
+              cluster.network().cut(oldLeader, nextLeader);
+              cluster.network().cut(oldLeader, follower);
+              cluster.network().cut(nextLeader, oldLeader);
+              readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.linearizable());
             });
   }
 
@@ -146,9 +149,9 @@ final class SteppingDownStories {
         .run(
             cluster -> {
               cluster.replicate(new Registers.Put("k", "before"), 3);
-              var old = cluster.awaitLeader();
-              cluster.isolate(old);
-              readWhileAnotherLeads(cluster, old, ReadConsistency.lease());
+              var oldLeader = cluster.awaitLeader();
+              cluster.isolate(oldLeader);
+              readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
             });
   }
 
@@ -165,16 +168,16 @@ final class SteppingDownStories {
               cluster.replicate(new Registers.Put("k", "before"), 3);
               var random = cluster.random();
               for (var i = 0; i < 20; i++) {
-                var old = cluster.awaitLeader();
-                var follower = others(cluster, old).get(0);
-                var next = others(cluster, old).get(1);
-                cluster.network().cut(old, next);
-                cluster.network().cut(next, old);
-                cluster.network().cut(old, follower);
-                pass(cluster, 31 + random.nextInt(8));
-                cluster.disk(next).stall(Duration.ofMillis(5 + random.nextInt(15)));
-                cluster.network().heal(old, follower);
-                readWhileAnotherLeads(cluster, old, ReadConsistency.lease());
+                var oldLeader = cluster.awaitLeader();
+                var follower = others(cluster, oldLeader).get(0);
+                var nextLeader = others(cluster, oldLeader).get(1);
+                cluster.network().cut(oldLeader, nextLeader);
+                cluster.network().cut(nextLeader, oldLeader);
+                cluster.network().cut(oldLeader, follower);
+                runForMillis(cluster, 31 + random.nextInt(8));
+                cluster.disk(nextLeader).stall(Duration.ofMillis(5 + random.nextInt(15)));
+                cluster.network().heal(oldLeader, follower);
+                readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
                 cluster.heal();
               }
             });
@@ -182,7 +185,7 @@ final class SteppingDownStories {
 
   /**
    * A leader starts a leadership transfer and receives no messages, so it does not learn that the
-   * target was elected. It must no longer answer reads from its lease (thesis §6.4.1).
+   * successor was elected. It must no longer answer reads from its lease (thesis §6.4.1).
    */
   static void leaseDuringTransfer(long seed) {
     registers(seed)
@@ -190,26 +193,29 @@ final class SteppingDownStories {
         .run(
             cluster -> {
               cluster.replicate(new Registers.Put("k", "before"), 3);
-              var old = cluster.awaitLeader();
-              pass(cluster, 50);
-              others(cluster, old).forEach(other -> cluster.network().cut(other, old));
-              cluster.admin().transfer(old, Optional.of(others(cluster, old).get(0)));
-              readWhileAnotherLeads(cluster, old, ReadConsistency.lease());
+              var oldLeader = cluster.awaitLeader();
+              runForMillis(cluster, 50);
+              others(cluster, oldLeader).forEach(other -> cluster.network().cut(other, oldLeader));
+              cluster.admin().transfer(oldLeader, Optional.of(others(cluster, oldLeader).get(0)));
+              readWhileAnotherLeads(cluster, oldLeader, ReadConsistency.lease());
             });
   }
 
-  /** For at least 300 ms, reads from {@code old} and writes to any other peer that is a leader. */
+  /**
+   * For at least 300 ms, reads from {@code oldLeader} and writes to any other peer that is a
+   * leader.
+   */
   private static void readWhileAnotherLeads(
-      Cluster cluster, PeerId old, ReadConsistency consistency) {
+      Cluster cluster, PeerId oldLeader, ReadConsistency consistency) {
     for (var i = 0; i < 150; i++) {
-      for (var other : others(cluster, old)) {
+      for (var other : others(cluster, oldLeader)) {
         if (cluster.status(other).orElseThrow().isLeader()) {
           cluster.propose(other, new Registers.Put("k", "after " + cluster.time().toNanos()));
-          pass(cluster, 1);
+          runForMillis(cluster, 1);
         }
       }
-      cluster.read(old, GET, consistency);
-      pass(cluster, 2);
+      cluster.read(oldLeader, GET, consistency);
+      runForMillis(cluster, 2);
     }
   }
 }

@@ -3,10 +3,10 @@ package io.pekkoraft.mutants;
 import static io.pekkoraft.mutants.StoryDsl.LOW_LIMITS;
 import static io.pekkoraft.mutants.StoryDsl.elections;
 import static io.pekkoraft.mutants.StoryDsl.others;
-import static io.pekkoraft.mutants.StoryDsl.pass;
 import static io.pekkoraft.mutants.StoryDsl.propose;
 import static io.pekkoraft.mutants.StoryDsl.require;
 import static io.pekkoraft.mutants.StoryDsl.requireSameLeader;
+import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
@@ -29,17 +29,18 @@ final class Stories {
     var random = new SplittableRandom(seed);
     simulation(random.nextBoolean() ? 3 : 5, seed)
         .settings(random.nextBoolean() ? LOW_LIMITS : "")
-        .run(cluster -> chaos(cluster, 10));
+        .run(cluster -> runChaos(cluster, Duration.ofSeconds(10)));
   }
 
   /** Random faults with short election timeouts, so that leaders change often. */
   static void shortTimeouts(long seed) {
     var random = new SplittableRandom(seed);
-    var heartbeat = 2 + random.nextInt(8);
+    var heartbeatMillis = 2 + random.nextInt(8);
     simulation(random.nextBoolean() ? 3 : 5, seed)
         .settings(random.nextBoolean() ? LOW_LIMITS : "")
-        .settings(elections(Duration.ofMillis(heartbeat), 3 * heartbeat, 6 * heartbeat))
-        .run(cluster -> chaos(cluster, 3));
+        .settings(
+            elections(Duration.ofMillis(heartbeatMillis), 3 * heartbeatMillis, 6 * heartbeatMillis))
+        .run(cluster -> runChaos(cluster, Duration.ofSeconds(3)));
   }
 
   /** Elections overlap, and voters crash. No term may have two leaders (§5.2). */
@@ -53,14 +54,14 @@ final class Stories {
               cluster.network().varyLatency(Duration.ofMillis(10));
               cluster.network().delayReplies(Duration.ofMillis(40));
               for (var i = 0; i < 60; i++) {
-                pass(cluster, 10 + random.nextInt(60));
+                runForMillis(cluster, 10 + random.nextInt(60));
                 cluster.restart(PeerId.of("p" + (1 + random.nextInt(3))));
               }
             });
   }
 
-  private static void chaos(Cluster cluster, int seconds) {
-    Chaos.run(cluster, Duration.ofSeconds(seconds), n -> new Mark("c" + n));
+  private static void runChaos(Cluster cluster, Duration duration) {
+    Chaos.run(cluster, duration, n -> new Mark("c" + n));
   }
 
   /** Each read must be as consistent as requested, whatever faults occur. */
@@ -78,7 +79,8 @@ final class Stories {
     simulation(3, seed)
         .run(
             cluster ->
-                requireSameLeader(cluster, cluster.awaitLeader(), () -> pass(cluster, 10_000)));
+                requireSameLeader(
+                    cluster, cluster.awaitLeader(), () -> runForMillis(cluster, 10_000)));
   }
 
   /** A follower that no longer receives its leader's messages must not cause an election. */
@@ -92,9 +94,9 @@ final class Stories {
                   leader,
                   () -> {
                     cluster.network().cut(leader, others(cluster, leader).get(0));
-                    pass(cluster, 3_000);
+                    runForMillis(cluster, 3_000);
                     cluster.heal();
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                   });
             });
   }
@@ -114,9 +116,9 @@ final class Stories {
                   leader,
                   () -> {
                     cluster.isolate(follower);
-                    pass(cluster, 3_000);
+                    runForMillis(cluster, 3_000);
                     cluster.heal(follower);
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                   });
             });
   }
@@ -136,9 +138,9 @@ final class Stories {
                   () -> {
                     cluster.isolate(follower);
                     propose(cluster, leader, 10);
-                    pass(cluster, 50);
+                    runForMillis(cluster, 50);
                     cluster.heal(follower);
-                    pass(cluster, 1_000);
+                    runForMillis(cluster, 1_000);
                     var applied = cluster.applied(follower).size();
                     require(
                         applied == 11,
@@ -163,7 +165,7 @@ final class Stories {
               cluster.isolate(follower);
               propose(cluster, leader, 3);
               cluster.heal(follower);
-              pass(cluster, 200);
+              runForMillis(cluster, 200);
               require(
                   cluster.status(leader).orElseThrow().followers().get(follower).state()
                       == State.REPLICATE,
@@ -186,7 +188,7 @@ final class Stories {
               var before = cluster.network().messages();
               propose(cluster, leader, 200);
               for (var i = 0; i < 10; i++) {
-                pass(cluster, 100);
+                runForMillis(cluster, 100);
                 var sent = cluster.network().messages() - before;
                 require(sent < 4_000, "expected fewer than 4000 messages, but %d were sent", sent);
               }

@@ -75,12 +75,12 @@ final class StoryDsl {
   static void propose(Cluster cluster, PeerId peer, int count) {
     for (var i = 0; i < count; i++) {
       cluster.propose(peer, new Mark("x" + i + "@" + cluster.time().toMillis()));
-      pass(cluster, 1);
+      runForMillis(cluster, 1);
     }
   }
 
   /** Advances virtual time. */
-  static void pass(Cluster cluster, long millis) {
+  static void runForMillis(Cluster cluster, long millis) {
     cluster.runFor(Duration.ofMillis(millis));
   }
 

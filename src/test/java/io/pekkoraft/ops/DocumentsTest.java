@@ -75,7 +75,15 @@ class DocumentsTest {
     var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meterName).toList();
     assertThat(codeSpans(MONITORING).filter(name -> METER.matcher(name).matches()).distinct())
         .containsExactlyInAnyOrderElementsOf(meters);
-    var names = meters.stream().map(name -> name.replace('.', '_')).toList();
+  }
+
+  @Test
+  @DisplayName("every Prometheus name in monitoring.md belongs to a metric of the code")
+  void prometheusNames() throws IOException {
+    var names =
+        Arrays.stream(RaftMeter.values())
+            .map(meter -> meter.meterName().replace('.', '_'))
+            .toList();
     assertThat(matches(PROMETHEUS_METRIC, Files.readString(MONITORING)))
         .hasSizeGreaterThan(5)
         .allSatisfy(metric -> assertThat(names).anyMatch(metric::startsWith));

@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Test;
  * monitoring.md.
  */
 class FailuresTest {
-  private static final Pattern CODE = Pattern.compile("`([^`]+)`");
+  private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
   private static final Pattern HEADER = Pattern.compile("\\|[^|]*`/health/ready`");
   private static final Pattern ALERT = Pattern.compile("alert: (\\w+)");
   private static final String WILDCARD = "…";
   private static final Duration SECOND = Duration.ofSeconds(1);
-  private static final PeerId OTHER = PeerId.of("p2");
+  private static final PeerId OTHER_PEER = PeerId.of("p2");
   private static final LogPosition POSITION = new LogPosition(Term.of(2), LogIndex.of(9));
 
   /** One example of each kind of diagnostic. */
@@ -48,7 +48,7 @@ class FailuresTest {
           new Diagnostic.Unresponsive(SECOND),
           new Diagnostic.Recovering(SECOND),
           new Diagnostic.GroupProblem("belongs to no group and waits until a group adds it"),
-          new Diagnostic.OtherGroupDetected(OTHER, GroupId.of(7)),
+          new Diagnostic.OtherGroupDetected(OTHER_PEER, GroupId.of(7)),
           new Diagnostic.NotAMember(),
           new Diagnostic.IncarnationMismatch(),
           new Diagnostic.DiskStalled(SECOND),
@@ -60,15 +60,15 @@ class FailuresTest {
           new Diagnostic.NoLeader(SECOND),
           new Diagnostic.ElectionUndecided(PeerId.setOf("p2")),
           new Diagnostic.ReceivingSnapshot(POSITION),
-          new Diagnostic.NoQuorum(new TreeMap<>(Map.of(OTHER, SECOND))),
+          new Diagnostic.NoQuorum(new TreeMap<>(Map.of(OTHER_PEER, SECOND))),
           new Diagnostic.NothingCommitted(),
           new Diagnostic.TooManyPending(9),
-          new Diagnostic.StateDiverged(OTHER, LogIndex.ZERO, LogIndex.of(9)),
-          new Diagnostic.TransferringLeadership(OTHER),
+          new Diagnostic.StateDiverged(OTHER_PEER, LogIndex.ZERO, LogIndex.of(9)),
+          new Diagnostic.TransferringLeadership(OTHER_PEER),
           new Diagnostic.ChangingMembership(PeerId.setOf("p1"), PeerId.setOf("p2")),
-          new Diagnostic.FollowerSilent(OTHER, SECOND),
-          new Diagnostic.FollowerLagging(OTHER, 9, FollowerStatus.State.PROBE),
-          new Diagnostic.SendingSnapshot(OTHER, 9));
+          new Diagnostic.FollowerSilent(OTHER_PEER, SECOND),
+          new Diagnostic.FollowerLagging(OTHER_PEER, 9, FollowerStatus.State.PROBE),
+          new Diagnostic.SendingSnapshot(OTHER_PEER, 9));
 
   /** Obstacles that end by themselves, so that failures.md need not list them. */
   private static final Set<Class<?>> TRANSIENT =
@@ -81,13 +81,13 @@ class FailuresTest {
    * The messages and alerts that failures.md lists. They are in the first column of each table
    * whose first header cell names {@code /health/ready}.
    */
-  private static List<String> messages() throws IOException {
+  private static List<String> listedMessagesAndAlerts() throws IOException {
     var page = Files.readString(Path.of("docs/operations/failures.md"));
     return Stream.of(page.split("\n\n"))
         .filter(table -> HEADER.matcher(table).lookingAt())
         .flatMap(table -> table.lines().skip(2))
         .map(line -> line.split(" \\| ")[0])
-        .flatMap(cell -> CODE.matcher(cell).results().map(found -> found.group(1)))
+        .flatMap(cell -> CODE_SPAN.matcher(cell).results().map(found -> found.group(1)))
         .toList();
   }
 
@@ -121,7 +121,7 @@ class FailuresTest {
   @DisplayName("failures.md lists every alert of monitoring.md")
   void alertsAreListed() throws IOException {
     assertThat(alerts()).isNotEmpty();
-    assertThat(messages()).containsAll(alerts());
+    assertThat(listedMessagesAndAlerts()).containsAll(alerts());
   }
 
   @Test
@@ -129,7 +129,7 @@ class FailuresTest {
   void messagesExist() throws IOException {
     var alerts = alerts();
     var sources = sources();
-    assertThat(messages())
+    assertThat(listedMessagesAndAlerts())
         .filteredOn(message -> !alerts.contains(message))
         .hasSizeGreaterThan(30)
         .flatMap(message -> List.of(message.split("[" + WILDCARD + "\\[\\]]")))
@@ -137,11 +137,16 @@ class FailuresTest {
   }
 
   @Test
-  @DisplayName("failures.md lists every obstacle that does not end by itself")
-  void obstaclesAreListed() throws IOException {
+  @DisplayName("the examples in this test include every kind of diagnostic")
+  void examplesAreComplete() {
     assertThat(DIAGNOSTICS.stream().map(Object::getClass).collect(toSet()))
         .isEqualTo(Set.of(Diagnostic.class.getPermittedSubclasses()));
-    var patterns = messages().stream().map(FailuresTest::pattern).toList();
+  }
+
+  @Test
+  @DisplayName("failures.md lists every obstacle that does not end by itself")
+  void obstaclesAreListed() throws IOException {
+    var patterns = listedMessagesAndAlerts().stream().map(FailuresTest::pattern).toList();
     assertThat(DIAGNOSTICS)
         .filteredOn(each -> each.isObstacle() && !TRANSIENT.contains(each.getClass()))
         .allSatisfy(

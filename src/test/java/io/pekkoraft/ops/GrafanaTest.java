@@ -29,6 +29,9 @@ class GrafanaTest {
   private static final Pattern LABEL_NAME = Pattern.compile("([a-z]+)=~?\"");
   private static final Pattern BY_CLAUSE = Pattern.compile("\\bby \\(([a-z, ]+)\\)");
 
+  /** The number of columns of a Grafana dashboard. */
+  private static final int GRID_COLUMNS = 24;
+
   @TempDir Path directory;
 
   private static List<JsonNode> panels() throws Exception {
@@ -84,25 +87,46 @@ class GrafanaTest {
   }
 
   @Test
-  @DisplayName("panels have distinct ids and positions, and the brackets of queries are balanced")
-  void wellFormed() throws Exception {
+  @DisplayName("each panel has an id of its own")
+  void distinctIds() throws Exception {
     var ids = new HashSet<Integer>();
-    var positions = new HashSet<String>();
     for (var panel : panels()) {
       var title = panel.get("title").textValue();
       assertThat(ids.add(panel.get("id").intValue()))
           .describedAs("the panel %s has an id of its own", title)
           .isTrue();
+    }
+  }
+
+  @Test
+  @DisplayName("each panel has a position of its own within the grid")
+  void positions() throws Exception {
+    var positions = new HashSet<String>();
+    for (var panel : panels()) {
+      var title = panel.get("title").textValue();
       assertThat(positions.add(panel.at("/gridPos/x") + "," + panel.at("/gridPos/y")))
           .describedAs("the panel %s has a position of its own", title)
           .isTrue();
       assertThat(panel.at("/gridPos/x").intValue() + panel.at("/gridPos/w").intValue())
           .describedAs("the right edge of the panel %s", title)
-          .isLessThanOrEqualTo(24);
+          .isLessThanOrEqualTo(GRID_COLUMNS);
+    }
+  }
+
+  @Test
+  @DisplayName("each panel that is not a row has a query")
+  void panelsHaveQueries() throws Exception {
+    for (var panel : panels()) {
+      var title = panel.get("title").textValue();
       if (!panel.get("type").textValue().equals("row")) {
         assertThat(panel.get("targets")).describedAs("the queries of %s", title).isNotEmpty();
       }
     }
+  }
+
+  @Test
+  @DisplayName("the brackets of each query are balanced")
+  void balancedBrackets() throws Exception {
     for (var query : queries()) {
       for (var pair : new String[] {"()", "{}", "[]"}) {
         assertThat(query.chars().filter(c -> c == pair.charAt(0)).count())

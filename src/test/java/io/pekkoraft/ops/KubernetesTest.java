@@ -31,11 +31,15 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
 
 /** Checks the files in ops/kubernetes without a Kubernetes cluster. */
 class KubernetesTest {
+  private static final List<String> PROBES =
+      List.of("startupProbe", "readinessProbe", "livenessProbe");
+
+  /** The objects of pekko-raft.yaml, by "kind/name". */
   private Map<String, JsonNode> objects;
 
   @BeforeEach
   void read() throws IOException {
-    objects = objects("pekko-raft.yaml");
+    objects = readObjects("pekko-raft.yaml");
   }
 
   private JsonNode statefulSet() {
@@ -67,8 +71,9 @@ class KubernetesTest {
   }
 
   @Test
-  @DisplayName("the services and the disruption budget select the pods of the StatefulSet")
-  void selectors() {
+  @DisplayName(
+      "pekko-raft.yaml defines a ConfigMap, two services, a disruption budget and a StatefulSet")
+  void definedObjects() {
     assertThat(objects.keySet())
         .containsExactlyInAnyOrder(
             "ConfigMap/pekko-raft",
@@ -76,6 +81,11 @@ class KubernetesTest {
             "Service/pekko-raft-client",
             "PodDisruptionBudget/pekko-raft",
             "StatefulSet/pekko-raft");
+  }
+
+  @Test
+  @DisplayName("the services and the disruption budget select the pods of the StatefulSet")
+  void selectors() {
     var labels = statefulSet().at("/spec/template/metadata/labels");
     assertThat(statefulSet().at("/spec/selector/matchLabels")).isEqualTo(labels);
     assertThat(objects.get("PodDisruptionBudget/pekko-raft").at("/spec/selector/matchLabels"))
@@ -95,24 +105,42 @@ class KubernetesTest {
   }
 
   @Test
-  @DisplayName("each mount has a volume, and each probe and service uses ports of the container")
-  void references() {
+  @DisplayName("each mount has a volume, and each volume is mounted")
+  void mounts() {
     var volumes = names(pod().get("volumes"));
     volumes.addAll(
         StreamSupport.stream(statefulSet().at("/spec/volumeClaimTemplates").spliterator(), false)
             .map(claim -> claim.at("/metadata/name").textValue())
             .toList());
     assertThat(names(container().get("volumeMounts"))).isEqualTo(volumes);
+  }
+
+  @Test
+  @DisplayName("each probe queries a health check on a port of the container")
+  void probeTargets() {
     var ports = names(container().get("ports"));
-    for (var probe : List.of("startupProbe", "readinessProbe", "livenessProbe")) {
+    for (var probe : PROBES) {
       var get = container().get(probe).get("httpGet");
       assertThat(ports).contains(get.get("port").textValue());
       assertThat(get.get("path").textValue())
           .isIn("/health/alive", "/health/started", "/health/ready");
+    }
+  }
+
+  @Test
+  @DisplayName("each probe waits longer than the timeout of a health check")
+  void probeTimeouts() {
+    for (var probe : PROBES) {
       assertThat(container().get(probe).get("timeoutSeconds").intValue())
           .isGreaterThan(
               (int) ConfigFactory.load().getDuration("pekko-raft.health.timeout").toSeconds());
     }
+  }
+
+  @Test
+  @DisplayName("each service uses ports of the container")
+  void servicePorts() {
+    var ports = names(container().get("ports"));
     assertThat(names(objects.get("Service/pekko-raft").at("/spec/ports"))).isEqualTo(ports);
     assertThat(ports)
         .containsAll(names(objects.get("Service/pekko-raft-client").at("/spec/ports")));
@@ -122,7 +150,8 @@ class KubernetesTest {
   @DisplayName(
       "the probes let a node run for at least a day while one of its groups waits for an operator")
   void waitsForAnOperator() throws IOException {
-    var statefulSets = List.of(statefulSet(), objects("application.yaml").get("StatefulSet/shop"));
+    var statefulSets =
+        List.of(statefulSet(), readObjects("application.yaml").get("StatefulSet/shop"));
     for (var statefulSet : statefulSets) {
       var container = statefulSet.at("/spec/template/spec/containers/0");
       var startup = container.get("startupProbe");
@@ -166,17 +195,28 @@ class KubernetesTest {
   }
 
   @Test
-  @DisplayName("the settings of node.conf exist and are consistent")
+  @DisplayName("every setting of node.conf exists")
   void settings() {
     var reference = ConfigFactory.load();
     var conf = nodeConf();
     assertThat(conf.entrySet())
         .isNotEmpty()
         .allSatisfy(entry -> assertThat(reference.hasPath(entry.getKey())).isTrue());
+  }
+
+  @Test
+  @DisplayName("node.conf names the pod's certificate and the container's port for probes")
+  void settingsMatchPod() {
+    var conf = nodeConf();
     assertThat(conf.getString("pekko-raft.tls.certificate"))
         .isEqualTo("/secrets/tls/pekko-raft-1.crt");
     assertThat(conf.getInt("pekko-raft.http.probes-port")).isEqualTo(port("probes"));
-    var kit = ActorTestKit.create(conf.withFallback(ConfigFactory.load("in-memory.conf")));
+  }
+
+  @Test
+  @DisplayName("node.conf is valid, and sets an election timeout of at least 500 ms")
+  void validSettings() {
+    var kit = ActorTestKit.create(nodeConf().withFallback(ConfigFactory.load("in-memory.conf")));
     try {
       assertThat(RaftSettings.create(kit.system()).electionTimeout().min()).hasMillis(500);
     } finally {
@@ -193,7 +233,7 @@ class KubernetesTest {
     throw new AssertionError("The container in pekko-raft.yaml has no port " + name + ".");
   }
 
-  private static Map<String, JsonNode> objects(String file) throws IOException {
+  private static Map<String, JsonNode> readObjects(String file) throws IOException {
     var yaml = new Yaml(new SafeConstructor(new LoaderOptions()));
     return StreamSupport.stream(
             yaml.loadAll(Files.readString(Path.of("ops/kubernetes", file))).spliterator(), false)
@@ -205,17 +245,41 @@ class KubernetesTest {
   }
 
   @Test
-  @DisplayName("the objects in application.yaml refer to each other correctly")
-  void applicationReferences() throws IOException {
-    var all = objects("application.yaml");
+  @DisplayName("all pods of application.yaml start at once")
+  void applicationFirstStart() throws IOException {
+    var statefulSet = readObjects("application.yaml").get("StatefulSet/shop");
+    assertThat(statefulSet.at("/spec/podManagementPolicy").textValue()).isEqualTo("Parallel");
+  }
+
+  @Test
+  @DisplayName("the service of application.yaml has the ports of the container")
+  void applicationPorts() throws IOException {
+    var all = readObjects("application.yaml");
     var statefulSet = all.get("StatefulSet/shop");
     var container = statefulSet.at("/spec/template/spec/containers/0");
     assertThat(names(all.get("Service/shop").at("/spec/ports")))
         .isEqualTo(names(container.get("ports")));
-    assertThat(statefulSet.at("/spec/podManagementPolicy").textValue()).isEqualTo("Parallel");
+  }
+
+  @Test
+  @DisplayName("an application pod takes its configuration and its preStop hook from /config")
+  void applicationFiles() throws IOException {
+    var container =
+        readObjects("application.yaml")
+            .get("StatefulSet/shop")
+            .at("/spec/template/spec/containers/0");
     assertThat(container.get("command").toString()).contains("/config/application.conf");
     assertThat(container.at("/lifecycle/preStop/exec/command/1").textValue())
         .isEqualTo("/config/pre-stop.sh");
+  }
+
+  @Test
+  @DisplayName(
+      "application.yaml defines a service account and a role for access to the scale of the"
+          + " StatefulSet")
+  void applicationPermissions() throws IOException {
+    var all = readObjects("application.yaml");
+    var statefulSet = all.get("StatefulSet/shop");
     assertThat(all)
         .containsKey(
             "ServiceAccount/" + statefulSet.at("/spec/template/spec/serviceAccountName").asText());
@@ -231,7 +295,8 @@ class KubernetesTest {
           + " not by a restart")
   void scaling(@TempDir Path directory) throws Exception {
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/curl")), "This test needs /usr/bin/curl.");
-    try (var pods = new ShopPods(directory, objects("application.yaml").get("ConfigMap/shop"))) {
+    try (var pods =
+        new ShopPods(directory, readObjects("application.yaml").get("ConfigMap/shop"))) {
       pods.scale(3);
       pods.awaitReady();
 

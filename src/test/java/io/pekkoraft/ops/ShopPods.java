@@ -48,6 +48,8 @@ final class ShopPods implements AutoCloseable {
   private volatile int size;
 
   /**
+   * Starts the stub of the API server. No pod runs until {@link #scale} is called.
+   *
    * @param configMap the ConfigMap with the files of the pods
    */
   ShopPods(Path directory, JsonNode configMap) throws IOException {
@@ -152,29 +154,31 @@ final class ShopPods implements AutoCloseable {
     }
   }
 
-  void awaitReplicas(String pod) throws Exception {
+  void awaitReplicas(String podName) throws Exception {
     awaitUntil(
         () ->
             placement().stores().stream()
-                .anyMatch(store -> store.node().equals(pod) && store.replicas() > 0));
+                .anyMatch(store -> store.node().equals(podName) && store.replicas() > 0));
   }
 
-  void awaitRemovalFromPlacement(String pod) throws Exception {
-    awaitUntil(() -> placement().stores().stream().noneMatch(store -> store.node().equals(pod)));
+  void awaitRemovalFromPlacement(String podName) throws Exception {
+    awaitUntil(
+        () -> placement().stores().stream().noneMatch(store -> store.node().equals(podName)));
   }
 
   private PlacementStatus placement() throws Exception {
     return await(RaftSharding.get(pods.get(0)).placement().status());
   }
 
-  PlacementStatus.State stateOf(String pod) throws Exception {
+  PlacementStatus.State stateOf(String podName) throws Exception {
     return placement().stores().stream()
-        .filter(store -> store.node().equals(pod))
+        .filter(store -> store.node().equals(podName))
         .findFirst()
         .orElseThrow()
         .state();
   }
 
+  /** Runs the preStop hook of {@code shop-<pod>}, which must end within 2 min and print nothing. */
   void runPreStop(int pod) throws Exception {
     var script = directory.resolve("pre-stop.sh");
     Files.writeString(script, file("pre-stop.sh", pod));

@@ -23,29 +23,29 @@ final class AcknowledgedWrites {
   /**
    * Records that a client has received the acknowledgement of the write at {@code index}.
    *
-   * @param now in virtual nanoseconds
+   * @param nowNanos the current virtual time
    */
-  void add(long now, long index) {
-    highestIndexByTime.merge(now, Math.max(index, latestAt(now)), Math::max);
+  void add(long nowNanos, long index) {
+    highestIndexByTime.merge(nowNanos, Math.max(index, highestIndexAt(nowNanos)), Math::max);
   }
 
-  /** The highest index that was acknowledged at or before {@code time}. */
-  private long latestAt(long time) {
-    var last = highestIndexByTime.floorEntry(time);
+  /** The highest index that was acknowledged at or before {@code timeNanos}. */
+  private long highestIndexAt(long timeNanos) {
+    var last = highestIndexByTime.floorEntry(timeNanos);
     return last == null ? 0 : last.getValue();
   }
 
-  /** The index up to which a read that is sent at {@code now} must see all writes. */
-  long requiredIndex(ReadConsistency consistency, long now) {
+  /** The index up to which a read that is sent at {@code nowNanos} must see all writes. */
+  long requiredIndex(ReadConsistency consistency, long nowNanos) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return atLeast.index().value();
     }
     var maxStaleness = ((ReadConsistency.Stale) consistency).maxStaleness();
-    return latestAt(now - (long) (maxStaleness.toNanos() / MIN_CLOCK_RATE));
+    return highestIndexAt(nowNanos - (long) (maxStaleness.toNanos() / MIN_CLOCK_RATE));
   }
 
   /** The highest index that was acknowledged. */
-  long latest() {
+  long highestIndex() {
     return highestIndexByTime.isEmpty() ? 0 : highestIndexByTime.lastEntry().getValue();
   }
 

@@ -152,8 +152,9 @@ class ApplicationMistakesTest {
   }
 
   @Test
-  @DisplayName("a run fails, naming the cause, if a peer stops although its disk works")
-  void stopsByItself() {
+  @DisplayName(
+      "a run fails, naming the cause, if the state machine throws an error when a peer starts")
+  void errorAtStart() {
     for (var error : ERRORS) {
       assertThatThrownBy(
               () ->

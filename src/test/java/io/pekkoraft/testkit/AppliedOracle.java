@@ -118,7 +118,7 @@ final class AppliedOracle {
    * Records that a peer writes a snapshot of the state after {@code history}. All snapshots at one
    * index must include the same commands.
    */
-  void wrote(PeerId peer, CommandHistory history) {
+  void wroteSnapshot(PeerId peer, CommandHistory history) {
     var other = histories.putIfAbsent(history.lastIndex(), history);
     violations.require(
         other == null || other.commands().equals(history.commands()),

@@ -61,6 +61,7 @@ class BusyStoriesTest {
               var leader = cluster.awaitLeader();
               var term = cluster.status(leader).map(RaftStatus::term);
               var followers = cluster.others(leader);
+              // The leader observes a delay from each follower, and extends its timeout.
               for (var follower : followers) {
                 cluster.busy(follower, Duration.ofMillis(400));
                 cluster.runFor(Duration.ofMillis(600));
@@ -156,6 +157,8 @@ class BusyStoriesTest {
                     cluster.runFor(Duration.ofMillis(100));
                     return cluster.leader().equals(Optional.of(leader));
                   });
+              // The other peers elect a new leader and accept writes. The history check fails if
+              // the isolated leader still answers a read under its lease and misses such a write.
               cluster.isolate(leader);
               for (var i = 1; i <= 30; i++) {
                 var number = i;

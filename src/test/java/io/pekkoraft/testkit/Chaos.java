@@ -27,7 +27,7 @@ public final class Chaos {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** A client process crashes after this many requests on average. */
-  private static final int REQUESTS_PER_CLIENT = 100;
+  private static final int REQUESTS_PER_CLIENT_CRASH = 100;
 
   /**
    * The clients pause after this many requests on average, so that the group can become quiescent.
@@ -54,6 +54,8 @@ public final class Chaos {
   private final List<SimulatedClient> sessionClients = new ArrayList<>();
   private final List<GroupClient> groupClients = new ArrayList<>();
   private int nextCommandNumber;
+
+  /** The number of future leaders that crash or are isolated right after their election. */
   private int leadersToDisturb;
 
   private enum Fault {
@@ -115,8 +117,8 @@ public final class Chaos {
     this.faultInterval = logUniform(80, 4000);
     this.requestInterval = logUniform(3, 600);
     this.maxPending = RandomSettings.oneOf(random, 4, 16, 64);
-    drawNetwork();
-    drawDisks();
+    drawNetworkConditions();
+    drawDiskConditions();
     for (var i = 0; i < workload.sessionClients(); i++) {
       sessionClients.add(cluster.newClient());
     }
@@ -157,7 +159,7 @@ public final class Chaos {
     return RandomSettings.of(new SplittableRandom(seed));
   }
 
-  private void drawNetwork() {
+  private void drawNetworkConditions() {
     var unreliable = random.nextBoolean();
     var maxLatencyMillis =
         random.nextInt(3) == 0 ? 5 + random.nextLong(150) : 1 + random.nextLong(5);
@@ -174,7 +176,7 @@ public final class Chaos {
                 maxReplyDelay));
   }
 
-  private void drawDisks() {
+  private void drawDiskConditions() {
     var maxLatencyMillis = random.nextInt(3) == 0 ? 1 + random.nextLong(60) : 1;
     var failureProbability = random.nextInt(4) == 0 ? 0.002 : 0;
     for (var id : peers()) {
@@ -186,9 +188,9 @@ public final class Chaos {
     }
   }
 
-  static Set<String> faults() {
+  static Set<String> faultNames() {
     return Stream.concat(
-            Arrays.stream(Fault.values()).map(Enum::name), MembershipChurn.events().stream())
+            Arrays.stream(Fault.values()).map(Enum::name), MembershipChurn.eventNames().stream())
         .collect(Collectors.toSet());
   }
 
@@ -247,7 +249,7 @@ public final class Chaos {
     }
     var query = workload.query(random);
     if (query.isPresent()) {
-      cluster.read(peer, query.get(), consistency());
+      cluster.read(peer, query.get(), randomConsistency());
     } else {
       cluster.propose(peer, workload.command(nextCommandNumber++, random));
     }
@@ -264,7 +266,7 @@ public final class Chaos {
 
   private void sendFromSessionClient(int index) {
     var client = sessionClients.get(index);
-    if (random.nextInt(REQUESTS_PER_CLIENT) == 0) {
+    if (random.nextInt(REQUESTS_PER_CLIENT_CRASH) == 0) {
       client.crash();
       sessionClients.set(index, cluster.newClient());
     } else if (client.pending() < maxPending) {
@@ -279,7 +281,7 @@ public final class Chaos {
     }
   }
 
-  private ReadConsistency consistency() {
+  private ReadConsistency randomConsistency() {
     return switch (random.nextInt(5)) {
       case 0 -> ReadConsistency.linearizable();
       case 1 -> ReadConsistency.lease();

@@ -22,9 +22,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class ChaosTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 60);
+  /** With fewer seeds, some faults, role transitions or outcomes may not occur. */
+  private static final int SEEDS_FOR_FULL_COVERAGE = 60;
+
+  private static final int SEEDS = Integer.getInteger("sim.seeds", SEEDS_FOR_FULL_COVERAGE);
   private static final Duration DURATION = Duration.ofSeconds(30);
   private static final int RUNS_PER_REPORT = 100;
+
+  /**
+   * The seed selects the number of peers. Common sizes are repeated, so that they run more often.
+   */
   private static final int[] GROUP_SIZES = {5, 3, 5, 3, 4, 5, 3, 2, 5, 3, 7};
 
   /** The number of distinct role transitions that a peer can report. */
@@ -91,16 +98,16 @@ class ChaosTest {
     report();
     System.out.println(coverage);
     assertThat(virtualSeconds).isGreaterThan(runs * DURATION.toSeconds());
-    if (singleSeed == null && SEEDS >= 60) {
+    if (singleSeed == null && SEEDS >= SEEDS_FOR_FULL_COVERAGE) {
       assertThat(coverage.of(Kind.TRANSITION)).hasSize(LEGAL_TRANSITIONS);
-      assertThat(coverage.of(Kind.FAULT).keySet()).isEqualTo(Chaos.faults());
+      assertThat(coverage.of(Kind.FAULT).keySet()).isEqualTo(Chaos.faultNames());
       assertThat(coverage.of(Kind.REQUEST)).containsOnlyKeys("DONE", "REFUSED", "UNKNOWN");
       assertThat(coverage.of(Kind.SESSION))
           .containsKeys("sent", "sent again", "SessionExpired", "OutcomeUnknown", "Overloaded");
     }
   }
 
-  private static double minutes() {
+  private static double soakMinutes() {
     var minutes = System.getProperty("sim.minutes", "");
     assertThat(minutes)
         .as("Set the duration with -Dsim.minutes=30, or repeat one seed with -Dsim.seed=N")
@@ -116,7 +123,7 @@ class ChaosTest {
       runSeed(Long.getLong("sim.seed"));
       return;
     }
-    var seconds = minutes() * 60;
+    var seconds = soakMinutes() * 60;
     var first = Long.getLong("sim.from", System.currentTimeMillis() * 1000);
     System.out.println("chaos: seeds from " + first + " on");
     for (var seed = first; wallSeconds() < seconds; seed++) {

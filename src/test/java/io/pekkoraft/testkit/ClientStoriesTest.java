@@ -74,6 +74,7 @@ class ClientStoriesTest {
                 cluster.restart(cluster.peers().stream().skip(i % 3).findFirst().orElseThrow());
               }
               cluster.network().makeReliable();
+              // The oracles fail the run if a command that was sent again takes effect twice.
               requests.forEach(request -> awaitOutcome(cluster, request));
             });
   }
@@ -102,7 +103,8 @@ class ClientStoriesTest {
 
   @Test
   @DisplayName(
-      "the outcome of a command is unknown if its session expires before the client gets a reply")
+      "if a session expires before the client gets a reply, the command's outcome is unknown, and"
+          + " the client's next command succeeds")
   void expired() {
     simulation()
         .settings("sessions.expire-after = 200 ms")
@@ -117,6 +119,7 @@ class ClientStoriesTest {
               var lost = disconnected.propose(new Put("k", "x"));
               cluster.runFor(Duration.ofMillis(5));
               disconnected.isolate();
+              // Another client writes for 400 ms, twice as long as sessions.expire-after.
               for (var i = 0; i < 8; i++) {
                 awaitOutcome(cluster, other.propose(new Put("time", "passes " + i)));
                 cluster.runFor(Duration.ofMillis(50));

@@ -58,7 +58,7 @@ final class Clients {
 
   /** The highest index of a write that was acknowledged to one of these clients. */
   long latestAcknowledged() {
-    return acknowledged.latest();
+    return acknowledged.highestIndex();
   }
 
   private <R> Request<R> ask(
@@ -76,14 +76,14 @@ final class Clients {
       request.answered(StatusReply.error(new NotLeader(Optional.empty())));
       return request;
     }
-    shared.oracles().requested();
+    shared.oracles().countRequest();
     requirePendingWithinLimit(node);
     pending.merge(node, 1, Integer::sum);
     ActorRef<StatusReply<R>> replyTo =
-        StubActorRef.of(node, answer -> answered(node, request, answer, onSuccess));
+        StubActorRef.of(node, reply -> onReply(node, request, reply, onSuccess));
     shared
         .world()
-        .as(node, () -> shared.processes().reference(node).tell(createMessage.apply(replyTo)));
+        .runAs(node, () -> shared.processes().reference(node).tell(createMessage.apply(replyTo)));
     return request;
   }
 
@@ -110,13 +110,13 @@ final class Clients {
     return shared.processes().reachable(peer).map(node -> pending.getOrDefault(node, 0)).orElse(0);
   }
 
-  private <R> void answered(
-      Node node, Request<R> request, StatusReply<R> answer, Consumer<Request<R>> onSuccess) {
+  private <R> void onReply(
+      Node node, Request<R> request, StatusReply<R> reply, Consumer<Request<R>> onSuccess) {
     pending.merge(node, -1, Integer::sum);
     try {
-      request.answered(answer);
+      request.answered(reply);
       shared.trace().record(shared.world().now(), node, 0, request::toString);
-      if (answer.isSuccess()) {
+      if (reply.isSuccess()) {
         onSuccess.accept(request);
       }
     } catch (AssertionError e) {

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** A simulated group of peers. All times are virtual. Only the thread of the test may use it. */
+/** A simulated group of peers. All times are virtual. Only the test's thread may use this class. */
 public final class Cluster {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -90,7 +90,7 @@ public final class Cluster {
     oracles.applied().onFirstApplied(shared.monotonicReads()::applied);
     ids.forEach(processes::start);
     if (awaitsGroupFormation) {
-      await("the group is founded", () -> oracles.joined().containsAll(ids));
+      await("the group is founded", () -> oracles.joinedPeers().containsAll(ids));
     }
   }
 
@@ -127,13 +127,14 @@ public final class Cluster {
    * Starts a new peer, which is not a member of the group until it is added to the configuration.
    *
    * @param id an id that no peer of this cluster has
+   * @throws IllegalArgumentException if a peer already has this id
    */
   public void join(PeerId id) {
     if (!ids.add(id)) {
       throw new IllegalArgumentException(
           id + " is a peer of this cluster already: join needs a new id.");
     }
-    processes.add(id);
+    processes.addEmptyDisk(id);
     processes.start(id);
   }
 
@@ -143,7 +144,7 @@ public final class Cluster {
    */
   public void loseDisk(PeerId id) {
     processes.losePower(network.requirePeer(id));
-    processes.add(id);
+    processes.addEmptyDisk(id);
     oracles.diskLost(id);
     shared.record(id, "has lost its disk");
   }
@@ -158,7 +159,7 @@ public final class Cluster {
    * none is handled until that time has passed.
    */
   public void busy(PeerId id, Duration duration) {
-    processes.busy(network.requirePeer(id), duration);
+    processes.keepBusy(network.requirePeer(id), duration);
   }
 
   /**
@@ -178,7 +179,7 @@ public final class Cluster {
     if (!(rate > 0)) {
       throw new IllegalArgumentException("The rate of a clock must be positive, but it is " + rate);
     }
-    processes.drift(network.requirePeer(id), rate);
+    processes.setClockRate(network.requirePeer(id), rate);
   }
 
   /**
@@ -189,7 +190,7 @@ public final class Cluster {
    *     {@code pekko-raft}
    */
   public void settings(PeerId id, String settings) {
-    processes.settings(network.requirePeer(id), ConfigFactory.parseString(settings));
+    processes.changeSettings(network.requirePeer(id), ConfigFactory.parseString(settings));
     shared.record(id, "uses these settings from its next start on: " + settings);
   }
 
@@ -198,7 +199,7 @@ public final class Cluster {
    * called at each start of a process.
    */
   public void runInEachProcess(Consumer<PeerProcess> application) {
-    processes.alsoRun(node -> application.accept(new PeerProcess(node, shared)));
+    processes.runInEachProcess(node -> application.accept(new PeerProcess(node, shared)));
     ids.forEach(this::restart);
   }
 
@@ -220,7 +221,7 @@ public final class Cluster {
     if (node.isPresent()) {
       shared.record(id, "receives messages of another group");
       var messages = new OtherGroupMessages(random, network.others(id)).messages();
-      world.as(node.get(), () -> messages.forEach(processes.reference(node.get())::tell));
+      world.runAs(node.get(), () -> messages.forEach(processes.reference(node.get())::tell));
     }
   }
 
@@ -294,7 +295,7 @@ public final class Cluster {
   }
 
   /** Stops all clients. */
-  void endClients() {
+  void stopClients() {
     groupClients.forEach(GroupClient::crash);
     simulatedClients.forEach(SimulatedClient::crash);
   }
@@ -310,12 +311,12 @@ public final class Cluster {
    * @return the process of the peer; empty if it does not run
    */
   <A> Optional<Node> ask(
-      PeerId id, Function<ActorRef<A>, RaftMessage> message, Consumer<A> answered) {
+      PeerId id, Function<ActorRef<A>, RaftMessage> message, Consumer<A> onReply) {
     var node = processes.reachable(network.requirePeer(id));
     node.ifPresent(
         process -> {
-          var replyTo = StubActorRef.of(process, answered);
-          world.as(process, () -> processes.reference(process).tell(message.apply(replyTo)));
+          var replyTo = StubActorRef.of(process, onReply);
+          world.runAs(process, () -> processes.reference(process).tell(message.apply(replyTo)));
         });
     return node;
   }
@@ -370,12 +371,12 @@ public final class Cluster {
 
   /** The status of a peer; empty if the peer is stopped or does not reply at once. */
   public Optional<RaftStatus> status(PeerId id) {
-    var answer = new ArrayList<RaftStatus>();
-    if (this.<RaftStatus>ask(id, GetStatus::new, answer::add).isPresent()) {
-      world.runUntil(() -> !answer.isEmpty(), world.now());
+    var replies = new ArrayList<RaftStatus>();
+    if (this.<RaftStatus>ask(id, GetStatus::new, replies::add).isPresent()) {
+      world.runUntil(() -> !replies.isEmpty(), world.now());
     }
-    answer.forEach(oracles::reported);
-    return answer.stream().findFirst();
+    replies.forEach(oracles::reported);
+    return replies.stream().findFirst();
   }
 
   /** The status of the connected leader with the newest term. */
@@ -426,7 +427,8 @@ public final class Cluster {
   }
 
   /**
-   * The running members of the leader's configuration, without those that have lost their disks.
+   * The running members of the leader's configuration, without those that report an incarnation
+   * mismatch.
    */
   public List<PeerId> runningMembers() {
     var members = members();
@@ -438,7 +440,7 @@ public final class Cluster {
 
   /** The commands that led to the current state of a peer, oldest first. */
   public List<Command<?>> applied(PeerId id) {
-    return processes.applied(id);
+    return processes.appliedCommands(id);
   }
 
   /** The number of running peers that have applied the command. */
@@ -449,6 +451,8 @@ public final class Cluster {
   /**
    * Proposes the command to the current leader until {@code count} peers have applied it, for up to
    * ten virtual seconds. Because of these retries, the command may be applied more than once.
+   *
+   * @throws AssertionError if fewer peers have applied the command by then
    */
   public void replicate(Command<?> command, int count) {
     var deadline = world.now() + DEFAULT_TIMEOUT.toNanos();
@@ -597,7 +601,7 @@ public final class Cluster {
 
   /** Requires that running peers which have applied the same commands hold equal states. */
   void compareStates() {
-    running().forEach(processes::compareState);
+    running().forEach(processes::compareFinalState);
     runFor(Duration.ZERO); // Throws an AssertionError if a comparison has failed.
   }
 

@@ -37,10 +37,10 @@ final class ConfigurationOracle {
   private final Map<Term, TreeSet<LogIndex>> changeIndexesByTerm = new TreeMap<>();
 
   /** The configurations that peers have used, by the index of their entry. */
-  private final TreeMap<LogIndex, Set<Configuration>> used = new TreeMap<>();
+  private final TreeMap<LogIndex, Set<Configuration>> usedConfigurations = new TreeMap<>();
 
   private final List<LostDisk> lostDisks = new ArrayList<>();
-  private LogIndex committed = LogIndex.ZERO;
+  private LogIndex commitIndex = LogIndex.ZERO;
 
   /** A lost disk. Votes and acknowledgements that were sent before the loss may still count. */
   private record LostDisk(PeerId peer, PersistentState disk) {}
@@ -81,7 +81,7 @@ final class ConfigurationOracle {
    */
   boolean electedByQuorum(PeerId leader, Term term, Set<PeerId> voters) {
     var disk = disks.of(leader);
-    lastIndexAtElection.put(term, disk.last());
+    lastIndexAtElection.put(term, disk.lastIndex());
     var counting = countablePeers(disk.configuration(), voters.stream());
     addPeersWithLostDisks(
         counting, disk.configuration(), lostDisk -> lostDisk.holdsVote(term, leader));
@@ -90,7 +90,8 @@ final class ConfigurationOracle {
 
   /** Records that a peer uses this configuration, which may not be on any disk yet. */
   void used(VersionedConfiguration configuration) {
-    used.computeIfAbsent(configuration.version(), version -> new LinkedHashSet<>())
+    usedConfigurations
+        .computeIfAbsent(configuration.version(), version -> new LinkedHashSet<>())
         .add(configuration.configuration());
   }
 
@@ -114,7 +115,7 @@ final class ConfigurationOracle {
    * @param holders the peers that have the entry on disk
    */
   boolean committedByQuorum(LogPosition position, Set<PeerId> holders) {
-    committed = committed.max(position.index());
+    commitIndex = commitIndex.max(position.index());
     var onDisk =
         holders.stream().flatMap(holder -> disks.of(holder).configurationsFrom(position.index()));
     return Stream.concat(onDisk, usedAfter(position.index()))
@@ -162,13 +163,13 @@ final class ConfigurationOracle {
     var onDisk =
         peers.stream()
             .map(disks::of)
-            .flatMap(disk -> disk.configurationsFrom(committed.min(disk.last())));
-    return Stream.concat(onDisk, usedAfter(committed))
+            .flatMap(disk -> disk.configurationsFrom(commitIndex.min(disk.lastIndex())));
+    return Stream.concat(onDisk, usedAfter(commitIndex))
         .filter(configuration -> !configuration.equals(Configuration.NONE));
   }
 
   private Stream<Configuration> usedAfter(LogIndex index) {
-    return used.tailMap(index, false).values().stream().flatMap(Set::stream);
+    return usedConfigurations.tailMap(index, false).values().stream().flatMap(Set::stream);
   }
 
   /**
@@ -208,26 +209,26 @@ final class ConfigurationOracle {
    * configuration and an entry of the leader's own term must both be committed.
    */
   void sent(AppendEntries append) {
-    var own = changeIndexesByTerm.computeIfAbsent(append.term(), term -> new TreeSet<>());
+    var changeIndexes = changeIndexesByTerm.computeIfAbsent(append.term(), term -> new TreeSet<>());
     var index = append.previous().index();
     for (var entry : append.entries()) {
       index = index.next();
       if (entry.kind() == LogEntry.Kind.CONFIGURATION
           && entry.term().equals(append.term())
-          && !own.contains(index)) {
-        var before = own.lower(index);
-        own.add(index);
+          && !changeIndexes.contains(index)) {
+        var previousInTerm = changeIndexes.lower(index);
+        changeIndexes.add(index);
         var previousOnDisk = disks.of(append.from()).versionBefore(index);
-        var last = before == null ? previousOnDisk : before.max(previousOnDisk);
+        var previous = previousInTerm == null ? previousOnDisk : previousInTerm.max(previousOnDisk);
         violations.require(
-            append.commitIndex().isAtLeast(last),
+            append.commitIndex().isAtLeast(previous),
             "one change at a time (§6): the configuration at %s is not committed, but the leader"
                 + " sends %s",
-            last,
+            previous,
             append);
-        var elected = lastIndexAtElection.get(append.term());
+        var indexAtElection = lastIndexAtElection.get(append.term());
         violations.require(
-            elected == null || append.commitIndex().isAfter(elected),
+            indexAtElection == null || append.commitIndex().isAfter(indexAtElection),
             "no change before an entry of the leader's term is committed (thesis §4.1): %s",
             append);
       }

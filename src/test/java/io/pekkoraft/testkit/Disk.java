@@ -35,9 +35,9 @@ public final class Disk {
   private final Deque<Write> inProgress = new ArrayDeque<>();
   private final SimulatedSnapshots snapshots = new SimulatedSnapshots(this::isFull);
   private Conditions conditions = Conditions.FAST;
-  private long busyUntil;
-  private long stalledUntil;
-  private long fullUntil;
+  private long busyUntilNanos;
+  private long stalledUntilNanos;
+  private long fullUntilNanos;
   private Node nodeWithFailedWrite;
 
   /** One serialized event in the journal. */
@@ -135,17 +135,17 @@ public final class Disk {
    * progress.
    */
   public void stall(Duration duration) {
-    stalledUntil = Math.max(stalledUntil, world.now() + duration.toNanos());
-    busyUntil = Math.max(busyUntil, stalledUntil);
+    stalledUntilNanos = Math.max(stalledUntilNanos, world.now() + duration.toNanos());
+    busyUntilNanos = Math.max(busyUntilNanos, stalledUntilNanos);
   }
 
   /** Simulates a full disk for {@code duration}, so that all writes fail. */
   public void fill(Duration duration) {
-    fullUntil = Math.max(fullUntil, world.now() + duration.toNanos());
+    fullUntilNanos = Math.max(fullUntilNanos, world.now() + duration.toNanos());
   }
 
   private boolean isFull() {
-    return world.now() < fullUntil;
+    return world.now() < fullUntilNanos;
   }
 
   SimulatedSnapshots snapshots() {
@@ -155,12 +155,11 @@ public final class Disk {
   /** Ends all faults. If a stall has already begun, writes may still wait until its planned end. */
   void recover() {
     conditions = Conditions.FAST;
-    stalledUntil = 0;
-    fullUntil = 0;
+    stalledUntilNanos = 0;
+    fullUntilNanos = 0;
   }
 
-  /** Whether a write by {@code node} has failed. */
-  boolean hasFailed(Node node) {
+  boolean hasFailedWriteBy(Node node) {
     return nodeWithFailedWrite == node;
   }
 
@@ -214,11 +213,11 @@ public final class Disk {
     var write = new Write(records, callback);
     inProgress.addLast(write);
     var latencyNanos = random.nextLong(conditions.minNanos(), conditions.maxNanos());
-    busyUntil = Math.max(world.now(), busyUntil) + latencyNanos;
+    busyUntilNanos = Math.max(world.now(), busyUntilNanos) + latencyNanos;
     var failing =
         conditions.failureProbability() > 0
             && random.nextDouble() < conditions.failureProbability();
-    finishAt(busyUntil, node, write, failing);
+    finishAt(busyUntilNanos, node, write, failing);
   }
 
   private void finishAt(long when, Node node, Write write, boolean failing) {
@@ -228,8 +227,8 @@ public final class Disk {
           if (!node.isAlive()) {
             return;
           }
-          if (world.now() < stalledUntil) {
-            finishAt(stalledUntil, node, write, failing);
+          if (world.now() < stalledUntilNanos) {
+            finishAt(stalledUntilNanos, node, write, failing);
           } else {
             finish(node, write, failing);
           }
@@ -245,9 +244,9 @@ public final class Disk {
     if (isFull || failing) {
       nodeWithFailedWrite = node;
       var reason = isFull ? "no space left on the simulated disk" : "a simulated disk failure";
-      world.as(node, () -> write.callback().failed(new IOException(reason)));
+      world.runAs(node, () -> write.callback().failed(new IOException(reason)));
     } else {
-      world.as(node, write.callback()::done);
+      world.runAs(node, write.callback()::done);
     }
   }
 
@@ -263,13 +262,13 @@ public final class Disk {
    * Runs {@code then} after the latency of a read. Writes that a killed process left in the
    * operating system's cache are synced first, as the production journal does during recovery.
    */
-  void afterReading(Node node, Runnable then) {
+  void afterReadLatency(Node node, Runnable then) {
     world.after(
         random.nextLong(conditions.minNanos(), conditions.maxNanos()),
         () -> {
           if (node.isAlive()) {
             syncCached(cached.size());
-            world.as(node, then);
+            world.runAs(node, then);
           }
         });
   }
@@ -278,11 +277,11 @@ public final class Disk {
    * Runs blocking file operations after a delay that simulates their duration. In production they
    * block a separate thread, so the node's actors continue meanwhile.
    */
-  void afterBlocking(Node node, Runnable work) {
+  void runBlocking(Node node, Runnable work) {
     var latencyNanos =
         random.nextLong(
             conditions.minNanos(), FILE_OPERATION_LATENCY_FACTOR * conditions.maxNanos());
-    var begins = Math.max(world.now(), stalledUntil);
+    var begins = Math.max(world.now(), stalledUntilNanos);
     world.after(begins + latencyNanos - world.now(), () -> node.execute(work));
   }
 
@@ -337,7 +336,7 @@ public final class Disk {
   private int dropInProgress() {
     var lost = inProgress.size();
     inProgress.clear();
-    busyUntil = world.now();
+    busyUntilNanos = world.now();
     return lost;
   }
 }

@@ -120,7 +120,7 @@ public final class DiskJournal extends AsyncWriteJournal {
   private <T> Future<T> afterDiskLatency(Supplier<T> operation) {
     Promise<T> promise = Promise.apply();
     node.disk()
-        .afterReading(
+        .afterReadLatency(
             node,
             () -> {
               try {

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 final class Disks {
   private final Configuration founders;
   private final Map<PeerId, PersistentState> states = new TreeMap<>();
-  private final Set<PeerId> lost = new TreeSet<>();
+  private final Set<PeerId> peersWithLostDisk = new TreeSet<>();
 
   Disks(Configuration founders) {
     this.founders = founders;
@@ -30,12 +30,12 @@ final class Disks {
 
   /** Records that a peer has lost its disk, and gives the peer an empty one. */
   void lost(PeerId peer) {
-    lost.add(peer);
+    peersWithLostDisk.add(peer);
     states.put(peer, PersistentState.ofEmptyDisk());
   }
 
   boolean hasLost(PeerId peer) {
-    return lost.contains(peer);
+    return peersWithLostDisk.contains(peer);
   }
 
   /**

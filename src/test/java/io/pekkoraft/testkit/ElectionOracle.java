@@ -51,7 +51,7 @@ final class ElectionOracle {
   }
 
   /** The number of terms that have had a leader. */
-  int terms() {
+  int termsWithLeader() {
     return leaders.size();
   }
 
@@ -88,7 +88,7 @@ final class ElectionOracle {
     var other = votes.putIfAbsent(new VoterInTerm(disks.of(voter), term), candidate);
     violations.require(
         other == null || other.equals(candidate),
-        "one vote a term (§5.2): %s voted in term %s for %s and for %s",
+        "one vote per term (§5.2): %s voted in term %s for %s and for %s",
         voter,
         term,
         other,

@@ -48,14 +48,14 @@ import org.apache.pekko.serialization.SerializationExtension;
  */
 public final class Evolution<Input, State> {
   /**
-   * The context of every command. It is constant, because the state that a handler computes may
-   * depend on it.
+   * The context of every command. Recording and replay must use the same context, because a handler
+   * may compute the state from the log index or the term.
    */
   private static final CommandContext CONTEXT = new CommandContext(LogIndex.of(1), Term.of(1));
 
-  private static final String INPUT = ".input";
-  private static final String STATE = ".state";
-  private static final String MESSAGE = ".message";
+  private static final String INPUT_SUFFIX = ".input";
+  private static final String STATE_SUFFIX = ".state";
+  private static final String MESSAGE_SUFFIX = ".message";
 
   private final Config config;
   private final State empty;
@@ -73,7 +73,7 @@ public final class Evolution<Input, State> {
     this.format = format;
   }
 
-  /** Checks the commands, states and snapshots of a state machine. */
+  /** Creates a check of the commands, states and snapshots of a state machine. */
   public static <State> Evolution<Command<?>, State> of(StateMachine<State> machine) {
     var handler = machine.commandHandler();
     return new Evolution<>(
@@ -87,7 +87,7 @@ public final class Evolution<Input, State> {
     return effect.newState().orElse(state);
   }
 
-  /** Checks the events and states of an entity. */
+  /** Creates a check of the events and states of an entity. */
   public static <Event, State> Evolution<Event, State> of(RaftEntity<?, Event, State> entity) {
     return new Evolution<>(
         ConfigFactory.load(),
@@ -96,9 +96,11 @@ public final class Evolution<Input, State> {
         SnapshotFormat::serialized);
   }
 
-  /** Uses the serializers of this configuration instead of those of {@code application.conf}. */
-  public Evolution<Input, State> withConfig(Config other) {
-    return new Evolution<>(other, empty, handler, format);
+  /**
+   * Returns a copy that uses the serializers of {@code config} instead of {@code application.conf}.
+   */
+  public Evolution<Input, State> withConfig(Config config) {
+    return new Evolution<>(config, empty, handler, format);
   }
 
   /**
@@ -112,7 +114,7 @@ public final class Evolution<Input, State> {
    */
   @SafeVarargs
   public final void record(Path directory, Input... inputs) {
-    requireNoRecordings(directory, INPUT);
+    requireNoRecordings(directory, INPUT_SUFFIX);
     withSerialization(
         serialization -> {
           var codec = new PekkoCommandCodec(serialization);
@@ -120,9 +122,11 @@ public final class Evolution<Input, State> {
           var state = empty;
           for (var i = 0; i < inputs.length; i++) {
             state = handler.apply(state, inputs[i]);
-            var name = name(i, inputs[i]);
-            write(directory.resolve(name + INPUT), codec.encode(inputs[i]));
-            write(directory.resolve(name + STATE), Bytes.wrap(serialize(snapshotFormat, state)));
+            var name = baseFileName(i, inputs[i]);
+            write(directory.resolve(name + INPUT_SUFFIX), codec.encode(inputs[i]));
+            write(
+                directory.resolve(name + STATE_SUFFIX),
+                Bytes.wrap(serialize(snapshotFormat, state)));
           }
           return null;
         });
@@ -136,12 +140,14 @@ public final class Evolution<Input, State> {
    * @throws IllegalStateException if the directory has recorded messages already
    */
   public void recordMessages(Path directory, Object... messages) {
-    requireNoRecordings(directory, MESSAGE);
+    requireNoRecordings(directory, MESSAGE_SUFFIX);
     withSerialization(
         serialization -> {
           var codec = new PekkoCommandCodec(serialization);
           for (var i = 0; i < messages.length; i++) {
-            write(directory.resolve(name(i, messages[i]) + MESSAGE), codec.encode(messages[i]));
+            write(
+                directory.resolve(baseFileName(i, messages[i]) + MESSAGE_SUFFIX),
+                codec.encode(messages[i]));
           }
           return null;
         });
@@ -190,9 +196,9 @@ public final class Evolution<Input, State> {
     private void run(List<Path> files) {
       var before = empty;
       for (var file : files) {
-        if (file.toString().endsWith(MESSAGE)) {
+        if (file.toString().endsWith(MESSAGE_SUFFIX)) {
           read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
-        } else if (file.toString().endsWith(INPUT)) {
+        } else if (file.toString().endsWith(INPUT_SUFFIX)) {
           before = replayInput(file, before);
         }
       }
@@ -204,7 +210,8 @@ public final class Evolution<Input, State> {
      */
     @SuppressWarnings("unchecked") // The file was written from an Input.
     private State replayInput(Path file, State before) {
-      var stateFile = Path.of(file.toString().replaceFirst("\\" + INPUT + "$", STATE));
+      var stateFile =
+          Path.of(file.toString().replaceFirst("\\" + INPUT_SUFFIX + "$", STATE_SUFFIX));
       var input = (Input) read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
       var recorded =
           read(
@@ -250,8 +257,8 @@ public final class Evolution<Input, State> {
     T read() throws IOException;
   }
 
-  private static String name(int number, Object sample) {
-    return String.format(Locale.ROOT, "%03d-%s", number + 1, sample.getClass().getSimpleName());
+  private static String baseFileName(int index, Object sample) {
+    return String.format(Locale.ROOT, "%03d-%s", index + 1, sample.getClass().getSimpleName());
   }
 
   private static <State> byte[] serialize(SnapshotFormat<State> format, State state) {

@@ -99,7 +99,7 @@ class EvolutionTest {
     }
   }
 
-  private static Config migrating(Class<?> migration) {
+  private static Config configWithMigration(Class<?> migration) {
     var settings = "pekko.serialization.jackson.migrations { \"%s\" = \"%s\", \"%s\" = \"%2$s\" }";
     return ConfigFactory.parseString(
             String.format(
@@ -132,17 +132,20 @@ class EvolutionTest {
   }
 
   @Test
-  @DisplayName("with a JacksonMigration, a new version reads the states of the previous version")
+  @DisplayName(
+      "a new version can use the previous version's states only if the migration adds the new"
+          + " field")
   void migrates() {
     Evolution.of(new Orders()).record(recorded, new Added(1), new Added(41));
     Evolution.of(new Orders()).replay(recorded);
     var next = Evolution.of(new NewOrders());
-    assertThatThrownBy(() -> next.withConfig(migrating(RenameOnlyMigration.class)).replay(recorded))
+    assertThatThrownBy(
+            () -> next.withConfig(configWithMigration(RenameOnlyMigration.class)).replay(recorded))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(recorded.toString())
         .hasMessageContaining("002-Added.input can't be applied to the recorded state")
         .hasMessageContaining("NullPointerException");
-    next.withConfig(migrating(OrderMigration.class)).replay(recorded);
+    next.withConfig(configWithMigration(OrderMigration.class)).replay(recorded);
   }
 
   /** Reads orders of version 2 as those of version 1. */
@@ -167,7 +170,9 @@ class EvolutionTest {
   @DisplayName("an old version ignores a field that the next one has added")
   void addedField() {
     Evolution.of(new NewOrders()).record(recorded, new Added(1), new Added(41));
-    Evolution.of(new Orders()).withConfig(migrating(RollbackMigration.class)).replay(recorded);
+    Evolution.of(new Orders())
+        .withConfig(configWithMigration(RollbackMigration.class))
+        .replay(recorded);
   }
 
   record Raise(long amount) implements Command<Long>, CborSerializable {}
@@ -190,7 +195,7 @@ class EvolutionTest {
       return newCommandHandlerBuilder()
           .onCommand(
               Raise.class,
-              (sum, added) -> Effect().persist(sum + factor * added.amount()).thenReply(sum))
+              (sum, raise) -> Effect().persist(sum + factor * raise.amount()).thenReply(sum))
           .build();
     }
   }
@@ -206,18 +211,32 @@ class EvolutionTest {
   }
 
   @Test
-  @DisplayName("an error names the file that can't be read, and recordings are never overwritten")
-  void unreadable() throws Exception {
+  @DisplayName("replay fails if nothing was recorded")
+  void nothingRecorded() {
     var sum = Evolution.of(new Sum(1));
     assertThatThrownBy(() -> sum.replay(recorded)).hasMessageContaining("Nothing was recorded");
+  }
+
+  @Test
+  @DisplayName("recordings are never overwritten")
+  void neverOverwritten() {
+    var sum = Evolution.of(new Sum(1));
+    sum.record(recorded, new Raise(1));
+    assertThatThrownBy(() -> sum.record(recorded, new Raise(2)))
+        .isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  @DisplayName("if replay can't read a file, the error names that file")
+  void unreadable() throws Exception {
+    var sum = Evolution.of(new Sum(1));
     sum.recordMessages(recorded, new Raise(7));
     sum.record(recorded, new Raise(1));
     sum.replay(recorded);
-    assertThatThrownBy(() -> sum.record(recorded, new Raise(2)))
-        .isInstanceOf(IllegalStateException.class);
+    var garbage = new byte[] {1, 2, 3, 4, 0, 0};
     for (var file : List.of("001-Raise.message", "001-Raise.state")) {
       var bytes = Files.readAllBytes(recorded.resolve(file));
-      Files.write(recorded.resolve(file), new byte[] {1, 2, 3, 4, 0, 0});
+      Files.write(recorded.resolve(file), garbage);
       assertThatThrownBy(() -> sum.replay(recorded)).hasMessageContaining(file + " can't be read");
       Files.write(recorded.resolve(file), bytes);
     }

@@ -95,7 +95,8 @@ class FaultsTest {
   }
 
   @Test
-  @DisplayName("with a slow link to one follower the leader still commits with the other")
+  @DisplayName(
+      "a slow link delays one follower, but not the commit by the leader and the second follower")
   void slowLink() {
     simulation()
         .run(

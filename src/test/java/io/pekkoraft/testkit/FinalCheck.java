@@ -24,13 +24,13 @@ final class FinalCheck {
   void run() {
     if (cluster.isLost()) {
       cluster.requireNoLeader();
-      cluster.endClients();
+      cluster.stopClients();
       return;
     }
     cluster.recover();
     cluster.await(
-        "every request has ended", () -> completedRequests() == cluster.requests().size());
-    cluster.endClients();
+        "every request has ended", () -> completedRequestCount() == cluster.requests().size());
+    cluster.stopClients();
     cluster.await("all peers have committed and applied their whole log", this::isSettled);
     cluster.awaitAgreement();
     cluster.compareStates();
@@ -52,11 +52,11 @@ final class FinalCheck {
       throw new AssertionError(
           id + " has an incarnation mismatch, although it has never lost its disk");
     }
-    var all = cluster.applied(cluster.leader().orElseThrow());
-    var own = cluster.applied(id);
+    var leaderCommands = cluster.applied(cluster.leader().orElseThrow());
+    var peerCommands = cluster.applied(id);
     if (status.get().isLeader()
-        || own.size() > all.size()
-        || !all.subList(0, own.size()).equals(own)) {
+        || peerCommands.size() > leaderCommands.size()
+        || !leaderCommands.subList(0, peerCommands.size()).equals(peerCommands)) {
       throw new AssertionError(
           id
               + " has an incarnation mismatch, but leads or has applied other commands: "
@@ -64,7 +64,7 @@ final class FinalCheck {
     }
   }
 
-  private long completedRequests() {
+  private long completedRequestCount() {
     return cluster.requests().stream().filter(r -> r.outcome() != Outcome.PENDING).count();
   }
 
@@ -91,8 +91,8 @@ final class FinalCheck {
    */
   private void requireRepliesMatchState() {
     var proposals = cluster.requests().stream().filter(r -> !r.isRead()).toList();
-    var proposed = count(proposals.stream().map(Request::message).toList());
-    var applied = count(cluster.applied(cluster.leader().orElseThrow()));
+    var proposed = countOccurrences(proposals.stream().map(Request::message).toList());
+    var applied = countOccurrences(cluster.applied(cluster.leader().orElseThrow()));
     for (var proposal : proposals) {
       var times = applied.getOrDefault(proposal.message(), 0);
       var lost = proposal.outcome() == Outcome.DONE && times == 0;
@@ -104,7 +104,7 @@ final class FinalCheck {
     }
   }
 
-  private static Map<Object, Integer> count(List<?> commands) {
+  private static Map<Object, Integer> countOccurrences(List<?> commands) {
     var counts = new HashMap<Object, Integer>();
     commands.forEach(command -> counts.merge(command, 1, Integer::sum));
     return counts;

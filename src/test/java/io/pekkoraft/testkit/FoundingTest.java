@@ -95,8 +95,8 @@ class FoundingTest {
   @DisplayName(
       "after the loss of a quorum, the surviving peer can force a new group that keeps its data")
   void newGroupIsForced() {
-    for (var settings :
-        List.of("", "snapshots { min-entries = 4, max-entries = 8, keep-entries = 2 }")) {
+    var frequentSnapshots = "snapshots { min-entries = 4, max-entries = 8, keep-entries = 2 }";
+    for (var settings : List.of("", frequentSnapshots)) {
       simulation()
           .settings(settings)
           .run(
@@ -105,7 +105,7 @@ class FoundingTest {
                   cluster.replicate(new Put("k" + i, "v"), 3);
                 }
                 cluster.runFor(Duration.ofSeconds(1));
-                var former = status(cluster, P1).groupId();
+                var formerGroupId = status(cluster, P1).groupId();
                 cluster.crash(P1);
                 cluster.loseDisk(P2);
                 cluster.loseDisk(P3);
@@ -114,7 +114,7 @@ class FoundingTest {
                 cluster.await(
                     "p1 leads alone",
                     () -> cluster.status(P1).map(RaftStatus::isLeader).orElse(false));
-                assertThat(status(cluster, P1).groupId()).isNotEqualTo(former);
+                assertThat(status(cluster, P1).groupId()).isNotEqualTo(formerGroupId);
                 assertThat(status(cluster, P1).groupProblem()).isEmpty();
                 for (var id : List.of(P2, P3)) {
                   cluster.start(id);
@@ -130,7 +130,7 @@ class FoundingTest {
   @DisplayName(
       "a group is formed only after all founders have started, and the status names a missing"
           + " founder")
-  void oneIsMissing() {
+  void formationWaitsForAllFounders() {
     simulation()
         .beforeGroupFormation()
         .run(
@@ -149,7 +149,8 @@ class FoundingTest {
 
   @Test
   @DisplayName(
-      "a new group elects a leader before the 2 s election timeout; a group of one peer within 1 s")
+      "a new group elects a leader before its 2 s election timeout, and within 1 s if it has only"
+          + " one peer")
   void firstElection() {
     for (var peers : List.of(1, 3, 5)) {
       simulation()

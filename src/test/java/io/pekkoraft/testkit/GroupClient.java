@@ -47,7 +47,7 @@ public final class GroupClient {
     pending++;
     shared
         .world()
-        .as(
+        .runAs(
             node,
             () -> {
               shared.peers().forEach(peers::updateReference);

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class KeyValueLabTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 2);
   private static final int ROUNDS = 3;
+  private static final int RANDOM_KEY_COUNT = 15;
   private static final Duration ROUND_DURATION = Duration.ofSeconds(2);
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(20);
 
@@ -72,6 +73,11 @@ class KeyValueLabTest {
     }
   }
 
+  /**
+   * Returns 32 stories with five peers, one for each combination of five options: several clients,
+   * an unreliable network, partitions, crashes and compaction. Two more stories have seven peers,
+   * 15 clients, random keys and all faults.
+   */
   static Stream<Story> stories() {
     var stories = new ArrayList<Story>();
     for (var bits = 0; bits < 32; bits++) {
@@ -91,7 +97,7 @@ class KeyValueLabTest {
   }
 
   private long largestLogBytes;
-  private long replies;
+  private long successfulRequests;
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("stories")
@@ -107,7 +113,7 @@ class KeyValueLabTest {
         story.toString(),
         story.peers(),
         runs,
-        ", %d replies, log %d bytes at most".formatted(replies, largestLogBytes));
+        ", %d replies, log %d bytes at most".formatted(successfulRequests, largestLogBytes));
   }
 
   private void runStory(Story story, Cluster cluster) {
@@ -116,7 +122,7 @@ class KeyValueLabTest {
     }
     cluster.awaitLeader();
     var end = cluster.time().plus(ROUND_DURATION.multipliedBy(ROUNDS + 1));
-    watchLogs(story, cluster, end);
+    sampleLogSizesUntil(story, cluster, end);
     var clients = new ArrayList<LabClient>();
     for (var i = 0; i < story.clients(); i++) {
       var nextRequest = requests(story.randomKeys() ? -1 : i, cluster.random());
@@ -129,7 +135,7 @@ class KeyValueLabTest {
     cluster.runFor(Duration.ofSeconds(1));
     clients.forEach(LabClient::stop);
     assertThat(clients).allSatisfy(client -> assertThat(client.successes()).isPositive());
-    replies += clients.stream().mapToInt(LabClient::successes).sum();
+    successfulRequests += clients.stream().mapToInt(LabClient::successes).sum();
     cluster
         .peers()
         .forEach(
@@ -165,7 +171,7 @@ class KeyValueLabTest {
     cluster.network().partition(sides.get(0), sides.get(1));
   }
 
-  private void watchLogs(Story story, Cluster cluster, Duration end) {
+  private void sampleLogSizesUntil(Story story, Cluster cluster, Duration end) {
     for (var id : cluster.peers()) {
       var bytes = cluster.disk(id).journalBytes();
       largestLogBytes = Math.max(largestLogBytes, bytes);
@@ -174,7 +180,7 @@ class KeyValueLabTest {
       }
     }
     if (cluster.time().compareTo(end) < 0) {
-      cluster.later(SAMPLE_INTERVAL, () -> watchLogs(story, cluster, end));
+      cluster.later(SAMPLE_INTERVAL, () -> sampleLogSizesUntil(story, cluster, end));
     }
   }
 
@@ -185,16 +191,16 @@ class KeyValueLabTest {
    *     keys
    */
   private static Supplier<OnKey> requests(int client, SplittableRandom random) {
-    var last = new TreeMap<String, String>();
+    var lastValues = new TreeMap<String, String>();
     return () -> {
-      var key = "k" + (client < 0 ? random.nextInt(15) : client);
+      var key = "k" + (client < 0 ? random.nextInt(RANDOM_KEY_COUNT) : client);
       if (random.nextBoolean()) {
         return new Get(key);
       }
       var value = "v" + random.nextInt(1_000_000_000);
-      var before = last.put(key, value);
+      var previousValue = lastValues.put(key, value);
       return random.nextInt(10) == 0
-          ? new CompareAndSet(key, before == null ? "" : before, value)
+          ? new CompareAndSet(key, previousValue == null ? "" : previousValue, value)
           : new Put(key, value);
     };
   }
@@ -228,7 +234,7 @@ class KeyValueLabTest {
     cluster.runFor(Duration.ofSeconds(2));
     assertThat(inMinority).allSatisfy(client -> assertThat(client.successes()).isZero());
     cluster.heal();
-    inMinority.forEach(client -> client.reachable(List.copyOf(cluster.peers())));
+    inMinority.forEach(client -> client.setReachablePeers(List.copyOf(cluster.peers())));
     cluster.await(
         "both requests are answered",
         Duration.ofSeconds(3),
@@ -236,8 +242,8 @@ class KeyValueLabTest {
     inMinority.forEach(LabClient::stop);
   }
 
-  private static Supplier<OnKey> distinctPuts(String key, String value) {
-    var values = Stream.iterate(0, i -> i + 1).map(i -> value + i).iterator();
+  private static Supplier<OnKey> distinctPuts(String key, String valuePrefix) {
+    var values = Stream.iterate(0, i -> i + 1).map(i -> valuePrefix + i).iterator();
     return () -> new Put(key, values.next());
   }
 }

@@ -35,7 +35,7 @@ class KnownFailuresTest {
     return new Registers.Put("k", "v" + value);
   }
 
-  private static void cutBoth(Cluster cluster, PeerId one, PeerId other) {
+  private static void cutBothDirections(Cluster cluster, PeerId one, PeerId other) {
     cluster.network().cut(one, other);
     cluster.network().cut(other, one);
   }
@@ -55,7 +55,7 @@ class KnownFailuresTest {
         cluster -> {
           cluster.replicate(put(1), 3);
           var leader = cluster.awaitLeader();
-          cutBoth(cluster, leader, cluster.others(leader).get(0));
+          cutBothDirections(cluster, leader, cluster.others(leader).get(0));
           requireNewTermsAtMost(cluster, 1, () -> cluster.runFor(Duration.ofSeconds(10)));
           cluster.replicate(put(2), 2);
         });
@@ -75,7 +75,7 @@ class KnownFailuresTest {
             var neighbor = rest.get(rest.indexOf(partlyConnected) - 2);
             cluster.peers().stream()
                 .filter(id -> !id.equals(partlyConnected) && !id.equals(neighbor))
-                .forEach(id -> cutBoth(cluster, partlyConnected, id));
+                .forEach(id -> cutBothDirections(cluster, partlyConnected, id));
           }
           requireNewTermsAtMost(cluster, 1, () -> cluster.runFor(Duration.ofSeconds(10)));
           cluster.replicate(put(2), 3);
@@ -103,25 +103,25 @@ class KnownFailuresTest {
   @Test
   @DisplayName(
       "a peer that was isolated while it became a candidate rejoins with at most one new term")
-  void rejoins() {
+  void isolatedCandidateRejoins() {
     overSeeds(
         5,
         "",
         cluster -> {
           cluster.replicate(put(1), 5);
           var leader = cluster.awaitLeader();
-          var target = cluster.others(leader).get(0);
+          var successor = cluster.others(leader).get(0);
           // TimeoutNow makes the peer start a term without a pre-vote, and its requests are lost.
-          cluster.others(target).forEach(other -> cluster.network().cut(target, other));
-          cluster.admin().transfer(leader, Optional.of(target));
+          cluster.others(successor).forEach(other -> cluster.network().cut(successor, other));
+          cluster.admin().transfer(leader, Optional.of(successor));
           cluster.await(
-              "the target of the transfer has started a new term",
+              "the successor has started a new term",
               () ->
                   cluster
-                      .status(target)
+                      .status(successor)
                       .map(status -> status.term().isNewerThan(cluster.status(leader).get().term()))
                       .orElse(false));
-          cluster.isolate(target);
+          cluster.isolate(successor);
           cluster.runFor(Duration.ofSeconds(2));
           requireNewTermsAtMost(
               cluster,
@@ -196,7 +196,9 @@ class KnownFailuresTest {
           // The read waits in the mailbox during the pause.
           var read = cluster.read(old, new Registers.Get("k"), ReadConsistency.lease());
           cluster.replicate(put(2), 2);
-          cluster.await("the peer continues", () -> read.outcome() != Request.Outcome.PENDING);
+          cluster.await(
+              "the former leader answers the read",
+              () -> read.outcome() != Request.Outcome.PENDING);
           assertThat(read.outcome()).isNotEqualTo(Request.Outcome.DONE);
         });
   }
@@ -214,7 +216,9 @@ class KnownFailuresTest {
         cluster -> {
           cluster.replicate(put(1), 5);
           var leader = cluster.awaitLeader();
-          cluster.await("all peers are quiescent", () -> all(cluster, RaftStatus::quiescent));
+          cluster.await(
+              "all peers are quiescent",
+              () -> allRunningPeersMatch(cluster, RaftStatus::quiescent));
           cluster.runFor(Duration.ofSeconds(2)); // All leases must have expired.
           var term = cluster.newestTerm();
           var before = cluster.time();
@@ -226,7 +230,7 @@ class KnownFailuresTest {
         });
   }
 
-  private static boolean all(Cluster cluster, Predicate<RaftStatus> condition) {
+  private static boolean allRunningPeersMatch(Cluster cluster, Predicate<RaftStatus> condition) {
     return cluster.running().stream()
         .allMatch(id -> cluster.status(id).filter(condition).isPresent());
   }

@@ -43,7 +43,7 @@ final class LabClient {
     return successes;
   }
 
-  void reachable(List<PeerId> peers) {
+  void setReachablePeers(List<PeerId> peers) {
     reachable = peers;
   }
 

@@ -50,9 +50,9 @@ class LabPersistenceTest extends LabStories {
           var ids = List.copyOf(cluster.peers());
           for (var round = 0; round < 5; round++) {
             cluster.replicate(new Mark(round + "a"), 5);
-            var leader = ids.indexOf(cluster.awaitLeader());
-            var firstCrashed = ids.get((leader + 1) % 5);
-            var secondCrashed = ids.get((leader + 2) % 5);
+            var leaderIndex = ids.indexOf(cluster.awaitLeader());
+            var firstCrashed = ids.get((leaderIndex + 1) % 5);
+            var secondCrashed = ids.get((leaderIndex + 2) % 5);
             cluster.crash(firstCrashed);
             cluster.crash(secondCrashed);
             cluster.replicate(new Mark(round + "b"), 3);
@@ -60,7 +60,7 @@ class LabPersistenceTest extends LabStories {
             cluster.start(firstCrashed);
             cluster.start(secondCrashed);
             cluster.runFor(ms(1000));
-            cluster.start(ids.get((leader + 3) % 5));
+            cluster.start(ids.get((leaderIndex + 3) % 5));
             cluster.replicate(new Mark(round + "c"), 3);
             ids.forEach(cluster::start);
           }
@@ -95,7 +95,7 @@ class LabPersistenceTest extends LabStories {
   @Test
   @DisplayName("2C Figure 8: no committed entry is lost while leaders crash")
   void figure8() {
-    overSeeds(5, cluster -> figure8(cluster, false));
+    overSeeds(5, cluster -> disruptLeaders(cluster, false));
   }
 
   @Test
@@ -105,15 +105,18 @@ class LabPersistenceTest extends LabStories {
         5,
         cluster -> {
           cluster.network().conditions(Network.Conditions.UNRELIABLE);
-          figure8(cluster, true);
+          disruptLeaders(cluster, true);
         });
   }
 
   /**
    * Crashes or isolates leaders again and again, often before they have committed their entries
-   * (Figure 8 of the paper). With {@code unreliable}, leaders are isolated instead of crashed.
+   * (Figure 8 of the paper).
+   *
+   * @param unreliable whether leaders are isolated instead of crashed, and the network reorders
+   *     replies from round 200 on
    */
-  private static void figure8(Cluster cluster, boolean unreliable) {
+  private static void disruptLeaders(Cluster cluster, boolean unreliable) {
     var random = cluster.random();
     cluster.awaitLeader();
     var unavailable = new ArrayList<PeerId>();
@@ -162,7 +165,7 @@ class LabPersistenceTest extends LabStories {
             for (var i = 0; i < 4; i++) {
               cluster
                   .leader()
-                  .ifPresent(l -> cluster.propose(l, new Mark("x" + cluster.requests().size())));
+                  .ifPresent(id -> cluster.propose(id, new Mark("x" + cluster.requests().size())));
             }
             cluster.replicate(new Mark("y" + round), 1);
           }
@@ -183,6 +186,7 @@ class LabPersistenceTest extends LabStories {
     overSeeds(5, cluster -> churn(cluster, true));
   }
 
+  /** Isolates, crashes and restarts random peers while three clients propose to all peers. */
   private static void churn(Cluster cluster, boolean unreliable) {
     if (unreliable) {
       cluster.network().conditions(Network.Conditions.UNRELIABLE);

@@ -68,7 +68,7 @@ class LabSnapshotTest {
     CRASH
   }
 
-  private void rounds(Fault fault, boolean unreliable) {
+  private void runRounds(Fault fault, boolean unreliable) {
     overSeeds(
         cluster -> {
           if (unreliable) {
@@ -76,13 +76,17 @@ class LabSnapshotTest {
           }
           cluster.replicate(randomCommand(cluster), 3);
           for (var round = 0; round < 30; round++) {
-            round(cluster, fault, round);
+            runRound(cluster, fault, round);
           }
           assertThat(cluster.disk(cluster.peers().first()).snapshots().committed()).isNotEmpty();
         });
   }
 
-  private void round(Cluster cluster, Fault fault, int round) {
+  /**
+   * Injects the fault, proposes about as many commands as one snapshot needs, and repairs the
+   * fault. The fault affects the leader in every third round, and a follower otherwise.
+   */
+  private void runRound(Cluster cluster, Fault fault, int round) {
     var leader = cluster.awaitLeader();
     var victim = round % 3 == 1 ? leader : cluster.others(leader).get(0);
     inject(cluster, fault, victim);
@@ -127,13 +131,13 @@ class LabSnapshotTest {
   @Test
   @DisplayName("2D snapshots basic: the log stays short")
   void logStaysShort() {
-    rounds(Fault.NONE, false);
+    runRounds(Fault.NONE, false);
   }
 
   @Test
   @DisplayName("2D install snapshots (disconnect): an isolated peer catches up")
   void isolatedPeerCatchesUp() {
-    rounds(Fault.ISOLATE, false);
+    runRounds(Fault.ISOLATE, false);
   }
 
   @Test
@@ -141,13 +145,13 @@ class LabSnapshotTest {
       "2D install snapshots (disconnect, unreliable): an isolated peer catches up although messages"
           + " are lost")
   void isolatedPeerCatchesUpDespiteLoss() {
-    rounds(Fault.ISOLATE, true);
+    runRounds(Fault.ISOLATE, true);
   }
 
   @Test
   @DisplayName("2D install snapshots (crash): a restarted peer catches up")
   void restartedPeerCatchesUp() {
-    rounds(Fault.CRASH, false);
+    runRounds(Fault.CRASH, false);
   }
 
   @Test
@@ -155,7 +159,7 @@ class LabSnapshotTest {
       "2D install snapshots (crash, unreliable): a restarted peer catches up although messages are"
           + " lost")
   void restartedPeerCatchesUpDespiteLoss() {
-    rounds(Fault.CRASH, true);
+    runRounds(Fault.CRASH, true);
   }
 
   private static LogIndex highestAppliedIndex(Cluster cluster) {

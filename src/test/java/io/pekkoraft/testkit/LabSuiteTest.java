@@ -51,19 +51,19 @@ class LabSuiteTest extends LabStories {
     overSeeds(
         3,
         cluster -> {
-          var first = cluster.awaitLeader();
-          cluster.isolate(first);
-          var second = cluster.awaitLeader();
-          cluster.heal(first);
-          assertThat(cluster.awaitLeader()).isEqualTo(second);
-          var third = cluster.others(second).get(0);
-          cluster.isolate(second);
-          cluster.isolate(third);
+          var firstLeader = cluster.awaitLeader();
+          cluster.isolate(firstLeader);
+          var secondLeader = cluster.awaitLeader();
+          cluster.heal(firstLeader);
+          assertThat(cluster.awaitLeader()).isEqualTo(secondLeader);
+          var follower = cluster.others(secondLeader).get(0);
+          cluster.isolate(secondLeader);
+          cluster.isolate(follower);
           cluster.runFor(ms(2000));
           requireNoLeader(cluster);
-          cluster.heal(third);
+          cluster.heal(follower);
           cluster.awaitLeader();
-          cluster.heal(second);
+          cluster.heal(secondLeader);
           cluster.awaitLeader();
         });
   }
@@ -280,7 +280,9 @@ class LabSuiteTest extends LabStories {
   }
 
   @Test
-  @DisplayName("2B RPC counts aren't too high")
+  @DisplayName(
+      "2B RPC counts aren't too high: an election, 12 commands and an idle second each stay within"
+          + " a message limit")
   void rpcCount() {
     overSeeds(
         3,
@@ -296,9 +298,10 @@ class LabSuiteTest extends LabStories {
           assertThat(cluster.network().messages() - before)
               .as("messages for 12 commands")
               .isLessThanOrEqualTo(42);
-          var idle = cluster.network().messages();
+          var beforeIdleSecond = cluster.network().messages();
           cluster.runFor(ms(1000));
-          assertThat((cluster.network().messages() - idle) / 2)
+          var messagesPerRpc = 2; // A request and its reply.
+          assertThat((cluster.network().messages() - beforeIdleSecond) / messagesPerRpc)
               .as("RPCs in a second without commands")
               .isLessThanOrEqualTo(60);
         });

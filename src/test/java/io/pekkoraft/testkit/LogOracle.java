@@ -36,6 +36,8 @@ final class LogOracle {
   private final Map<SnapshotTransfer, LogPosition> transfers = new HashMap<>();
 
   /**
+   * The terms of a committed entry and of its commit.
+   *
    * @param term the term of the entry
    * @param committedInTerm the newest term that had a leader when this oracle first saw that the
    *     entry is committed
@@ -65,7 +67,7 @@ final class LogOracle {
 
   void sent(PeerMessage message) {
     if (message instanceof AppendEntries append) {
-      requireLeaderCompleteness(append);
+      checkAndRecordPositions(append);
       requireMonotonicCommitIndex(append);
     } else if (message instanceof AppendAccepted accepted) {
       requireDurableEntries(accepted);
@@ -83,12 +85,12 @@ final class LogOracle {
    * Also records the positions that the leader sends, and records the entry at its commit index as
    * committed.
    */
-  private void requireLeaderCompleteness(AppendEntries append) {
-    requireCommittedEntry(append, append.previous());
+  private void checkAndRecordPositions(AppendEntries append) {
+    checkAndRecordPosition(append, append.previous());
     var index = append.previous().index();
     for (var entry : append.entries()) {
       index = index.next();
-      requireCommittedEntry(append, new LogPosition(entry.term(), index));
+      checkAndRecordPosition(append, new LogPosition(entry.term(), index));
     }
     var position = logOf(append.term()).get(append.commitIndex());
     if (position != null) {
@@ -96,7 +98,7 @@ final class LogOracle {
     }
   }
 
-  private void requireCommittedEntry(AppendEntries append, LogPosition position) {
+  private void checkAndRecordPosition(AppendEntries append, LogPosition position) {
     var known = committed.get(position.index());
     violations.require(
         known == null
@@ -110,7 +112,7 @@ final class LogOracle {
     logOf(append.term()).put(position.index(), position);
   }
 
-  /** The entries that the leader of a term has sent. */
+  /** The positions that the leader of a term has sent, by index. */
   private Map<LogIndex, LogPosition> logOf(Term term) {
     return leaderLogs.computeIfAbsent(term, t -> new HashMap<>());
   }
@@ -146,7 +148,7 @@ final class LogOracle {
         rule,
         peer,
         position,
-        disk.last());
+        disk.lastIndex());
   }
 
   // Disks.
@@ -157,9 +159,9 @@ final class LogOracle {
     if (event instanceof StoreEvent.LogTruncated truncated) {
       requireNotCommitted(peer, disk, truncated.first());
     } else if (event instanceof StoreEvent.EntriesAppended appended) {
-      if (!appended.first().equals(disk.last().next())) {
+      if (!appended.first().equals(disk.lastIndex().next())) {
         violations.require(
-            false, "a log has no gaps: %s appends %s after %s", peer, event, disk.last());
+            false, "a log has no gaps: %s appends %s after %s", peer, event, disk.lastIndex());
         return;
       }
       requireLogMatching(peer, disk, appended);
@@ -180,7 +182,7 @@ final class LogOracle {
    * entry.
    */
   private void requireNotCommitted(PeerId peer, PersistentState disk, LogIndex first) {
-    for (var index = first; disk.last().isAtLeast(index); index = index.next()) {
+    for (var index = first; disk.lastIndex().isAtLeast(index); index = index.next()) {
       var known = committed.get(index);
       violations.require(
           known == null
@@ -200,27 +202,27 @@ final class LogOracle {
   private void requireLogMatching(
       PeerId peer, PersistentState disk, StoreEvent.EntriesAppended appended) {
     var index = appended.first();
-    var before = disk.termAt(index.previous());
+    var previousTerm = disk.termAt(index.previous());
     for (var entry : appended.entries()) {
       var position = new LogPosition(entry.term(), index);
-      var mine = new Written(entry, before);
-      var other = written.putIfAbsent(position, mine);
+      var onThisDisk = new Written(entry, previousTerm);
+      var firstWritten = written.putIfAbsent(position, onThisDisk);
       violations.require(
-          other == null || other.equals(mine),
+          firstWritten == null || firstWritten.equals(onThisDisk),
           "Log Matching (§5.3): the entry of %s at %s is %s, but another peer has %s",
           peer,
           position,
-          mine,
-          other);
-      before = entry.term();
+          onThisDisk,
+          firstWritten);
+      previousTerm = entry.term();
       index = index.next();
     }
   }
 
   /** Records a committed entry, and checks that it is on the disks of a quorum (§5.3). */
   void recordCommitted(LogPosition position) {
-    var now = new Committed(position.term(), elections.newestTerm());
-    if (committed.putIfAbsent(position.index(), now) == null) {
+    var commit = new Committed(position.term(), elections.newestTerm());
+    if (committed.putIfAbsent(position.index(), commit) == null) {
       var holders =
           disks.peers().stream().filter(peer -> disks.of(peer).holds(position)).collect(toSet());
       violations.require(

@@ -37,7 +37,7 @@ final class MembershipChurn {
   private boolean hasLostQuorum;
 
   /** The membership changes in flight. No disk loss is injected while a change is in flight. */
-  private final List<Supplier<Optional<StatusReply<VersionedConfiguration>>>> pending =
+  private final List<Supplier<Optional<StatusReply<VersionedConfiguration>>>> changesInFlight =
       new ArrayList<>();
 
   private enum Event {
@@ -47,7 +47,9 @@ final class MembershipChurn {
     NEW_PEER,
     /** Restarts a peer with an empty disk. */
     LOST_DISK,
-    /** Restarts all peers but one with empty disks, so that the group loses its quorum for good. */
+    /**
+     * Restarts all peers but one with empty disks, so that the group loses its quorum permanently.
+     */
     LOST_QUORUM,
     /** Delivers messages of another group, whose peers have the same names. */
     OTHER_GROUP
@@ -63,7 +65,7 @@ final class MembershipChurn {
     probabilities.put(Event.LOST_QUORUM, random.nextInt(8) == 0 ? 0.02 : 0);
   }
 
-  static Set<String> events() {
+  static Set<String> eventNames() {
     return Arrays.stream(Event.values()).map(Enum::name).collect(Collectors.toSet());
   }
 
@@ -80,7 +82,7 @@ final class MembershipChurn {
 
   private void inject(Event event) {
     switch (event) {
-      case CHANGE -> change();
+      case CHANGE -> requestChange();
       case NEW_PEER -> {
         if (newPeers < MAX_NEW_PEERS) {
           count(event);
@@ -89,18 +91,18 @@ final class MembershipChurn {
       }
       case LOST_DISK -> {
         var victim = oneOf(cluster.peers());
-        pending.removeIf(change -> change.get().isPresent());
-        if (pending.isEmpty() && cluster.oracles().configurations().canLoseDisk(victim)) {
+        changesInFlight.removeIf(change -> change.get().isPresent());
+        if (changesInFlight.isEmpty() && cluster.oracles().configurations().canLoseDisk(victim)) {
           count(event);
           replaceDisk(victim);
         }
       }
       case LOST_QUORUM -> {
-        pending.removeIf(change -> change.get().isPresent());
+        changesInFlight.removeIf(change -> change.get().isPresent());
         var survivor = oneOf(cluster.peers());
-        if (pending.isEmpty() && cluster.oracles().disks().isFounderWithData(survivor)) {
+        if (changesInFlight.isEmpty() && cluster.oracles().disks().isFounderWithData(survivor)) {
           count(event);
-          loseAllBut(survivor);
+          replaceAllDisksExcept(survivor);
         }
       }
       case OTHER_GROUP -> {
@@ -110,7 +112,7 @@ final class MembershipChurn {
     }
   }
 
-  private void loseAllBut(PeerId survivor) {
+  private void replaceAllDisksExcept(PeerId survivor) {
     hasLostQuorum = true;
     for (var victim : cluster.peers()) {
       if (!victim.equals(survivor)) {
@@ -129,7 +131,8 @@ final class MembershipChurn {
     cluster.coverage().count(Coverage.Kind.FAULT, event.name());
   }
 
-  private void change() {
+  /** Sends a random change to the last leader or, one time in ten, to a random peer. */
+  private void requestChange() {
     var receiver =
         random.nextInt(10) == 0
             ? oneOf(cluster.peers())
@@ -137,10 +140,10 @@ final class MembershipChurn {
     cluster
         .status(receiver)
         .filter(status -> !status.configuration().configuration().voters().isEmpty())
-        .ifPresent(this::change);
+        .ifPresent(this::requestRandomChange);
   }
 
-  private void change(RaftStatus status) {
+  private void requestRandomChange(RaftStatus status) {
     count(Event.CHANGE);
     var configuration = status.configuration().configuration();
     var add = new TreeSet<PeerId>();
@@ -149,6 +152,7 @@ final class MembershipChurn {
     var unchosen = new ArrayList<>(cluster.peers());
     for (var i = 1 + random.nextInt(3); i > 0 && !unchosen.isEmpty(); i--) {
       var peer = unchosen.remove(random.nextInt(unchosen.size()));
+      // An addition is twice as likely as each other kind of change.
       oneOf(List.of(add, add, remove, learners)).add(peer);
     }
     remove.retainAll(configuration.peers());
@@ -157,7 +161,7 @@ final class MembershipChurn {
     keepAtLeastTwoVoters(configuration, add, remove, learners);
     var change = new MembershipChange(add, remove, learners, status.configuration().version());
     if (isSafeToRequest(configuration, change)) {
-      pending.add(cluster.admin().change(status.id(), change));
+      changesInFlight.add(cluster.admin().change(status.id(), change));
     }
   }
 

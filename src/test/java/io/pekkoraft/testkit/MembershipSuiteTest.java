@@ -22,6 +22,10 @@ import org.junit.jupiter.api.Test;
 @Tag("simulated")
 class MembershipSuiteTest {
   private static final int SEEDS = Integer.getInteger("sim.seeds", 15);
+
+  /** The default of {@code membership.catch-up-timeout}. */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
+
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P4 = PeerId.of("p4");
   private static final PeerId P5 = PeerId.of("p5");
@@ -162,7 +166,7 @@ class MembershipSuiteTest {
   @DisplayName(
       "thesis §4.2.1 a learner receives the log, and does not count towards a quorum until it is"
           + " promoted")
-  void learner() {
+  void learnerCountsOnlyAfterPromotion() {
     overSeeds(
         3,
         cluster -> {
@@ -192,13 +196,13 @@ class MembershipSuiteTest {
         cluster -> {
           cluster.replicate(new Mark("before"), 4);
           var leader = cluster.awaitLeader();
-          var away = cluster.others(leader).get(0);
-          cluster.isolate(away);
-          cluster.admin().removePeers(Set.of(away));
+          var removed = cluster.others(leader).get(0);
+          cluster.isolate(removed);
+          cluster.admin().removePeers(Set.of(removed));
           runMillis(cluster, 3_000);
           var currentLeader = cluster.awaitLeader();
           var term = status(cluster, currentLeader).term();
-          cluster.heal(away);
+          cluster.heal(removed);
           runMillis(cluster, 3_000);
           assertThat(cluster.leader()).contains(currentLeader);
           assertThat(status(cluster, currentLeader).term()).isEqualTo(term);
@@ -232,7 +236,8 @@ class MembershipSuiteTest {
 
   @Test
   @DisplayName(
-      "thesis §4.2.1 an unreachable new voter is refused, and blocks no commands meanwhile")
+      "thesis §4.2.1 a change with an unreachable new voter is refused, and blocks no commands"
+          + " meanwhile")
   void unreachableVoter() {
     overSeeds(
         1,
@@ -243,7 +248,8 @@ class MembershipSuiteTest {
           var change = cluster.admin().change(leader, members.change().add("p9"));
           cluster.replicate(new Mark("meanwhile"), 1);
           assertThat(change.get()).isEmpty();
-          cluster.await("a refusal", Duration.ofSeconds(15), () -> change.get().isPresent());
+          cluster.await(
+              "a refusal", CATCH_UP_TIMEOUT.plusSeconds(5), () -> change.get().isPresent());
           assertThat(change.get().orElseThrow().getError())
               .isInstanceOfSatisfying(
                   ChangeRefused.class,
@@ -327,9 +333,11 @@ class MembershipSuiteTest {
             cluster -> {
               addLearnerAndCrashIt(cluster);
               proposeInBackground(cluster, 2_000);
-              var change = promote(cluster);
+              var change = requestPromotionOfP4(cluster);
               cluster.await(
-                  "the change is refused", Duration.ofSeconds(11), () -> isRefused(change));
+                  "the change is refused",
+                  CATCH_UP_TIMEOUT.plusSeconds(1),
+                  () -> isRefused(change));
             });
   }
 
@@ -342,7 +350,7 @@ class MembershipSuiteTest {
         3,
         cluster -> {
           addLearnerAndCrashIt(cluster);
-          var change = promote(cluster);
+          var change = requestPromotionOfP4(cluster);
           cluster.loseDisk(P4);
           cluster.start(P4);
           cluster.await("the change is refused", Duration.ofSeconds(1), () -> isRefused(change));
@@ -350,7 +358,7 @@ class MembershipSuiteTest {
         });
   }
 
-  /** Adds a learner, and crashes it when it has caught up. */
+  /** Adds p4 as a learner, and crashes it when it has caught up. */
   private static void addLearnerAndCrashIt(Cluster cluster) {
     cluster.replicate(new Mark("before"), 3);
     cluster.join(P4);
@@ -359,7 +367,8 @@ class MembershipSuiteTest {
     cluster.crash(P4);
   }
 
-  private static Supplier<Optional<StatusReply<VersionedConfiguration>>> promote(Cluster cluster) {
+  private static Supplier<Optional<StatusReply<VersionedConfiguration>>> requestPromotionOfP4(
+      Cluster cluster) {
     var leader = cluster.awaitLeader();
     return cluster.admin().change(leader, status(cluster, leader).configuration().change().add(P4));
   }

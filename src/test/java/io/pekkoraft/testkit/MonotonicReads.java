@@ -25,21 +25,21 @@ final class MonotonicReads {
   private static final class States<S> {
     private final CommandHandler<S> handler;
     private final QueryHandler<S> queryHandler;
-    private final TreeMap<Long, S> states = new TreeMap<>();
+    private final TreeMap<Long, S> byIndex = new TreeMap<>();
 
     private States(StateMachine<S> machine) {
       this.handler = machine.commandHandler();
       this.queryHandler = machine.queryHandler();
-      states.put(0L, machine.emptyState());
+      byIndex.put(0L, machine.emptyState());
     }
 
     private void apply(LogIndex index, Term term, Command<?> command) {
-      var before = states.lastEntry().getValue();
+      var before = byIndex.lastEntry().getValue();
       try {
         var effect = handler.handle(new CommandContext(index, term), before, command);
-        states.put(index.value(), effect.newState().orElse(before));
+        byIndex.put(index.value(), effect.newState().orElse(before));
       } catch (Exception | AssertionError e) {
-        states.put(index.value(), before);
+        byIndex.put(index.value(), before);
       } catch (StackOverflowError e) {
         // The handlers of some tests throw this error at random. A peer has already applied the
         // command, so a retry can succeed.
@@ -48,13 +48,13 @@ final class MonotonicReads {
     }
 
     /** The lowest index, at or after {@code seen}, at whose state the query has this result. */
-    private long find(long seen, Query<?> query, Object result) {
-      var index = states.floorKey(seen);
+    private long firstIndexWithResult(long seen, Query<?> query, Object result) {
+      var index = byIndex.floorKey(seen);
       while (index != null) {
-        if (queryHandler.answer(states.get(index), query).equals(result)) {
+        if (queryHandler.answer(byIndex.get(index), query).equals(result)) {
           return Math.max(seen, index);
         }
-        index = states.higherKey(index);
+        index = byIndex.higherKey(index);
       }
       throw new AssertionError(
           "a read returns an older state than its client had seen: "
@@ -90,6 +90,6 @@ final class MonotonicReads {
    * @throws AssertionError if no state at or after {@code seen} gives the read's result
    */
   long check(long seen, Request<?> read) {
-    return states.find(seen, (Query<?>) read.message(), read.result());
+    return states.firstIndexWithResult(seen, (Query<?>) read.message(), read.result());
   }
 }

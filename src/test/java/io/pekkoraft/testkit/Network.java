@@ -76,7 +76,7 @@ public final class Network {
     static final Conditions RELIABLE =
         new Conditions(NANOS_PER_MILLI / 20, NANOS_PER_MILLI / 4, 0, 0, 0, 1);
 
-    /** The unreliable network of the MIT lab: up to 27 ms latency, one message in ten is lost. */
+    /** The unreliable network of the MIT lab: up to 27 ms latency and 10% message loss. */
     static final Conditions UNRELIABLE = new Conditions(0, 27 * NANOS_PER_MILLI, 0.1, 0, 0, 1);
 
     /** Like {@link #UNRELIABLE}, and two thirds of the replies are delayed by up to 2.2 s. */
@@ -155,8 +155,8 @@ public final class Network {
   }
 
   /**
-   * Ends the random loss and duplication of messages, and the delays of replies. Cut and slow links
-   * stay as they are.
+   * Ends the random loss and duplication of messages and the delays of replies, and restores the
+   * default latency. Cut and slow links stay as they are.
    */
   public void makeReliable() {
     conditions(Conditions.RELIABLE);
@@ -270,6 +270,7 @@ public final class Network {
     };
   }
 
+  /** The actor of the peer on {@code node}, or null if no peer is registered on that node. */
   ActorRef<RaftMessage> reference(Node node) {
     var endpoint = endpoints.get(node.peer());
     return endpoint != null && endpoint.node() == node ? endpoint.ref() : null;
@@ -292,7 +293,7 @@ public final class Network {
       return;
     }
     trace.record(world.now(), from, eventHash(to, serialized), () -> "---> " + to + " " + message);
-    var copies = copies();
+    var copies = randomCopyCount();
     for (var i = 0; i < copies; i++) {
       var delay = node.taskNanos() + latency(link);
       if (isDelayableReply(message) && random.nextDouble() < conditions.replyDelayProbability()) {
@@ -308,14 +309,14 @@ public final class Network {
     return cutLinks.contains(link) || random.nextDouble() < conditions.lossProbability();
   }
 
-  private int copies() {
+  private int randomCopyCount() {
     return random.nextDouble() < conditions.duplicationProbability() ? 2 : 1;
   }
 
   /** Delivers a ping of a failure detector. It can be lost, delayed or duplicated. */
   void carryPing(PeerId from, PeerId to, Runnable delivery) {
     var link = new Link(from, to);
-    var copies = isLost(link) ? 0 : copies();
+    var copies = isLost(link) ? 0 : randomCopyCount();
     for (var i = 0; i < copies; i++) {
       deliverAfter(link, latency(link), delivery);
     }
@@ -379,7 +380,7 @@ public final class Network {
     if (endpoint == null || !endpoint.node().isAlive() || cutLinks.contains(new Link(from, to))) {
       return;
     }
-    world.as(
+    world.runAs(
         endpoint.node(),
         () -> {
           var serialization = SerializationExtension.get(endpoint.node().system());

@@ -21,8 +21,8 @@ final class Node {
   private final Deque<Runnable> parked = new ArrayDeque<>();
   private ActorSystem<?> system;
   private double clockRate = 1;
-  private long clockBase;
-  private long clockSince;
+  private long clockAtRateChange;
+  private long virtualTimeAtRateChange;
   private boolean alive = true;
   private boolean paused;
   private long pausedUntil;
@@ -87,9 +87,9 @@ final class Node {
   }
 
   /** Pauses the process, like SIGSTOP: time advances, and none of its code runs. */
-  void pauseUntil(long until) {
+  void pauseUntil(long untilNanos) {
     paused = true;
-    pausedUntil = Math.max(pausedUntil, until);
+    pausedUntil = Math.max(pausedUntil, untilNanos);
     world.parkAll(this);
   }
 
@@ -109,20 +109,20 @@ final class Node {
 
   void resume() {
     paused = false;
-    runParked();
+    resubmitParkedTasks();
   }
 
-  private void runParked() {
+  private void resubmitParkedTasks() {
     var waiting = List.copyOf(parked);
     parked.clear();
     waiting.forEach(task -> world.execute(this, task));
   }
 
   /** Keeps the actors busy: timers continue and messages arrive, but none is handled. */
-  void keepBusyUntil(long until) {
-    busyUntil = Math.max(busyUntil, until);
+  void keepBusyUntil(long untilNanos) {
+    busyUntil = Math.max(busyUntil, untilNanos);
     world.parkAll(this);
-    world.after(busyUntil - world.now(), this::runParked);
+    world.after(busyUntil - world.now(), this::resubmitParkedTasks);
   }
 
   /**
@@ -148,8 +148,8 @@ final class Node {
   }
 
   /**
-   * Holds back any task while the node is paused, and a run of a mailbox while the node is busy.
-   * Returns whether the task was held back.
+   * Parks the task if it cannot run yet, and returns whether it was parked. A paused node parks
+   * every task; a busy node parks only the tasks that process a mailbox.
    */
   boolean park(Runnable task) {
     var waits = paused || world.now() < busyUntil && task instanceof Mailbox;
@@ -163,14 +163,15 @@ final class Node {
    * @param rate the speed of the clock from now on; 1.01 is one per cent fast
    */
   void clockRate(double rate) {
-    clockBase = nanoTime();
-    clockSince = world.now();
+    clockAtRateChange = nanoTime();
+    virtualTimeAtRateChange = world.now();
     clockRate = rate;
   }
 
   /** The node's own monotonic clock, in nanoseconds. */
   long nanoTime() {
-    return clockBase + (long) ((world.now() + taskNanos - clockSince) * clockRate);
+    return clockAtRateChange
+        + (long) ((world.now() + taskNanos - virtualTimeAtRateChange) * clockRate);
   }
 
   Cancellable schedule(long nanos, long periodNanos, Runnable task, ExecutionContext executor) {

@@ -44,7 +44,7 @@ public final class NodeExecutor extends ExecutorServiceConfigurator {
     @Override
     public void execute(Runnable command) {
       if (isBlocking) {
-        node.disk().afterBlocking(node, command);
+        node.disk().runBlocking(node, command);
       } else {
         node.execute(command);
       }

@@ -36,7 +36,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   private final Oracles oracles;
   private final Runnable beforeCommand;
   private ObservedState<S> current;
-  private ObservedState<S> lastRead;
+  private ObservedState<S> lastReadFromSnapshot;
   private SnapshotFormat<S> format;
   private CommandCodec codec;
 
@@ -52,7 +52,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   /** The commands that led to the current state. */
-  List<Command<?>> applied() {
+  List<Command<?>> appliedCommands() {
     return current == null ? List.of() : current.commandHistory().commands();
   }
 
@@ -68,7 +68,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
    * becomes the current state.
    */
   void restored() {
-    current = lastRead;
+    current = lastReadFromSnapshot;
   }
 
   @Override
@@ -88,7 +88,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
                 () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
       } catch (ApplicationFailure failure) {
         if (failure.isDeterministic()) { // Otherwise the peer may apply the command later.
-          applied(context, command, observed);
+          reportApplied(context, command, observed);
         }
         throw failure;
       }
@@ -96,13 +96,13 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
           new ObservedState<>(
               effect.newState().orElse(observed.state()),
               observed.commandHistory().append(context.index(), command));
-      applied(context, command, current);
+      reportApplied(context, command, current);
       requireSerializable(command, effect.result());
       return new Effect<>(Optional.of(current), effect.result());
     };
   }
 
-  private void applied(CommandContext context, Command<?> command, ObservedState<S> after) {
+  private void reportApplied(CommandContext context, Command<?> command, ObservedState<S> after) {
     oracles.applied(peer, context.index(), context.term(), command);
     oracles.states().applied(peer, context.index(), command, after, format);
   }
@@ -135,7 +135,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     return new SnapshotFormat<>() {
       @Override
       public void write(ObservedState<S> observed, OutputStream out) throws IOException {
-        oracles.applied().wrote(peer, observed.commandHistory());
+        oracles.applied().wroteSnapshot(peer, observed.commandHistory());
         oracles.states().snapshotWritten(observed.commandHistory().lastIndex(), observed.state());
         new DataOutputStream(out).writeLong(observed.commandHistory().lastIndex().value());
         format.write(observed.state(), out);
@@ -150,9 +150,11 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       public ObservedState<S> read(InputStream in) throws IOException {
         var commandHistory =
             oracles.applied().historyThrough(LogIndex.of(new DataInputStream(in).readLong()));
-        lastRead = new ObservedState<>(format.read(in), commandHistory);
-        oracles.states().snapshotRead(peer, commandHistory.lastIndex(), lastRead.state(), format);
-        return lastRead;
+        lastReadFromSnapshot = new ObservedState<>(format.read(in), commandHistory);
+        oracles
+            .states()
+            .snapshotRead(peer, commandHistory.lastIndex(), lastReadFromSnapshot.state(), format);
+        return lastReadFromSnapshot;
       }
 
       /**

@@ -77,7 +77,7 @@ final class OracleTrials {
               oracles.sent(P3, P2, heartbeat(P3, 2, LogPosition.ORIGIN));
             }));
     trials.put(
-        "one vote a term",
+        "one vote per term",
         trial(
             oracles -> {
               oracles.synced(P1, new VoteCast(Term.of(1), P2));
@@ -194,13 +194,15 @@ final class OracleTrials {
             oracles -> {
               var commandHistory = CommandHistory.none().append(LogIndex.of(1), new Mark("x"));
               var format = SnapshotFormat.<Object>serialized(null);
+              var stateOfP1 = 978L;
+              var differentStateOfP2 = 315L;
               oracles
                   .states()
                   .applied(
                       P1,
                       LogIndex.of(1),
                       new Mark("x"),
-                      new ObservedStateMachine.ObservedState<>(978L, commandHistory),
+                      new ObservedStateMachine.ObservedState<>(stateOfP1, commandHistory),
                       format);
               oracles
                   .states()
@@ -208,7 +210,7 @@ final class OracleTrials {
                       P2,
                       LogIndex.of(1),
                       new Mark("x"),
-                      new ObservedStateMachine.ObservedState<>(315L, commandHistory),
+                      new ObservedStateMachine.ObservedState<>(differentStateOfP2, commandHistory),
                       format);
             }));
     trials.put(
@@ -269,8 +271,12 @@ final class OracleTrials {
         trial(
             oracles -> {
               var first = LogIndex.of(1);
-              oracles.applied().wrote(P1, CommandHistory.none().append(first, new Mark("x")));
-              oracles.applied().wrote(P2, CommandHistory.none().append(first, new Mark("y")));
+              oracles
+                  .applied()
+                  .wroteSnapshot(P1, CommandHistory.none().append(first, new Mark("x")));
+              oracles
+                  .applied()
+                  .wroteSnapshot(P2, CommandHistory.none().append(first, new Mark("y")));
             }));
     trials.put(
         "a state is never replaced by an older one",
@@ -339,12 +345,13 @@ final class OracleTrials {
         "of a quorum: 1@1 is only on the disks of [p1, p3]",
         trial(
             oracles -> {
-              var known =
+              // The disk of p3 does not count, because its incarnation is not the recorded one.
+              var recorded =
                   Configuration.of(List.of(P1, P2, P3))
                       .withIncarnations(Map.of(P3, Incarnation.of(3)));
               oracles.synced(P3, new PeerCreated(Incarnation.of(33)));
-              oracles.synced(P1, appended(1, configurationEntry(1, known)));
-              oracles.synced(P3, appended(1, configurationEntry(1, known)));
+              oracles.synced(P1, appended(1, configurationEntry(1, recorded)));
+              oracles.synced(P3, appended(1, configurationEntry(1, recorded)));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));
             }));
     return trials;
@@ -386,7 +393,7 @@ final class OracleTrials {
     return trial(
         oracles -> {
           for (var i = 0; i < 3; i++) {
-            oracles.requested();
+            oracles.countRequest();
           }
           for (var peer : List.of(P1, P2, P3)) {
             oracles.synced(peer, appended(1, LogEntry.noOp(Term.of(1))));

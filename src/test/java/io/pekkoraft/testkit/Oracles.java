@@ -33,7 +33,7 @@ final class Oracles {
   private final LogOracle logs;
   private final AppliedOracle applied;
   private final StateOracle states;
-  private final Map<PeerId, RaftStatus> reported = new TreeMap<>();
+  private final Map<PeerId, RaftStatus> lastStatuses = new TreeMap<>();
   private final Map<PeerId, RaftStatus.Role> roles = new TreeMap<>();
   private final Map<PeerId, String> applyFailures = new TreeMap<>();
   private final Set<PeerId> joined = new TreeSet<>();
@@ -105,26 +105,34 @@ final class Oracles {
   }
 
   /** Counts a client's command or query, which may add one entry to the log. */
-  void requested() {
+  void countRequest() {
     requests++;
   }
 
-  void changeRequested() {
+  /**
+   * Counts a configuration change, which may add two entries: a joint configuration and the new
+   * one.
+   */
+  void countConfigurationChange() {
     changes++;
   }
 
   private void requireBoundedLog(PeerId peer) {
-    var last = disks.of(peer).last();
+    var last = disks.of(peer).lastIndex();
     violations.require(
         last.value()
-            <= requests + elections.terms() + allowedNoOps.getAsLong() + 2 * changes + incarnations,
+            <= requests
+                + elections.termsWithLeader()
+                + allowedNoOps.getAsLong()
+                + 2 * changes
+                + incarnations,
         "a log has only requested entries, one no-op for each leader, and one entry for each"
             + " incarnation: the log of %s ends at %s after %s requests, %s leaders, at most"
             + " %s no-ops to compare states, %s configuration changes and %s incarnations",
         peer,
         last,
         requests,
-        elections.terms(),
+        elections.termsWithLeader(),
         allowedNoOps.getAsLong(),
         changes,
         incarnations);
@@ -132,13 +140,13 @@ final class Oracles {
 
   void booted(PeerId peer) {
     applied.booted(peer);
-    reported.remove(peer);
+    lastStatuses.remove(peer);
     roles.remove(peer);
     applyFailures.remove(peer);
   }
 
   void reported(RaftStatus status) {
-    var before = reported.put(status.id(), status);
+    var before = lastStatuses.put(status.id(), status);
     if (status.quiescent()) {
       coverage.count(Coverage.Kind.QUIESCENCE, "quiescent as " + status.role());
     }
@@ -193,7 +201,7 @@ final class Oracles {
   }
 
   /** The peers that have ever belonged to a group. */
-  Set<PeerId> joined() {
+  Set<PeerId> joinedPeers() {
     return joined;
   }
 

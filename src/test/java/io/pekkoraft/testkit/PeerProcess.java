@@ -27,7 +27,7 @@ public final class PeerProcess {
     if (node.isAlive()) {
       shared
           .world()
-          .as(
+          .runAs(
               node,
               () -> {
                 peers.updateReference(peer()); // The peer may have joined the cluster later.
@@ -61,7 +61,7 @@ public final class PeerProcess {
   /** Runs {@code body} in this process, if it is alive. */
   public void run(Runnable body) {
     if (node.isAlive()) {
-      shared.world().as(node, body);
+      shared.world().runAs(node, body);
     }
   }
 

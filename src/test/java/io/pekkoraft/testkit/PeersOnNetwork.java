@@ -59,13 +59,13 @@ final class PeersOnNetwork {
     if (peer == null) {
       return;
     }
-    shared.oracles().requested();
+    shared.oracles().countRequest();
     var sent = withReplyOverNetwork(to, message);
     shared
         .trace()
         .record(
             shared.world().now(), to, node.peer() + " sends " + sent.getClass().getSimpleName());
-    shared.world().as(peer, () -> shared.processes().reference(peer).tell(sent));
+    shared.world().runAs(peer, () -> shared.processes().reference(peer).tell(sent));
   }
 
   private RaftMessage withReplyOverNetwork(PeerId to, RaftMessage message) {
@@ -94,7 +94,7 @@ final class PeersOnNetwork {
                 node.peer(),
                 () -> {
                   if (node.isAlive()) {
-                    shared.world().as(node, () -> replyTo.tell(reply));
+                    shared.world().runAs(node, () -> replyTo.tell(reply));
                   }
                 }));
   }

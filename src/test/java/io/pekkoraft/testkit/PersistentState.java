@@ -80,7 +80,7 @@ final class PersistentState {
     } else if (event instanceof StoreEvent.EntriesAppended appended) {
       append(appended.entries());
     } else if (event instanceof StoreEvent.LogTruncated truncated) {
-      for (var index = truncated.first(); last().isAtLeast(index); index = index.next()) {
+      for (var index = truncated.first(); lastIndex().isAtLeast(index); index = index.next()) {
         removed.add(new LogPosition(termAt(index), index));
       }
       entries.subList(offsetOf(truncated.first()), entries.size()).clear();
@@ -88,9 +88,9 @@ final class PersistentState {
     } else if (event instanceof StoreEvent.Compacted compacted) {
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
-      var position = compacted.snapshot().position().index();
+      var snapshotIndex = compacted.snapshot().position().index();
       // An installed snapshot may replace conflicting entries, so remove their configurations.
-      configurations.headMap(position, true).tailMap(included.version(), false).clear();
+      configurations.headMap(snapshotIndex, true).tailMap(included.version(), false).clear();
       configurations.put(included.version(), included.configuration());
     }
   }
@@ -99,7 +99,7 @@ final class PersistentState {
     for (var entry : batch) {
       entries.add(entry);
       if (entry.kind() == LogEntry.Kind.CONFIGURATION) {
-        configurations.put(last(), ConfigurationFormat.decode(entry.payload()));
+        configurations.put(lastIndex(), ConfigurationFormat.decode(entry.payload()));
       }
     }
   }
@@ -123,7 +123,10 @@ final class PersistentState {
     return configurations.tailMap(inUse == null ? index : inUse, true).values().stream();
   }
 
-  /** The index of the last configuration before {@code index}. */
+  /**
+   * The version (the log index) of the last configuration before {@code index}, or 0 if there is
+   * none.
+   */
   LogIndex versionBefore(LogIndex index) {
     var before = configurations.lowerKey(index);
     return before == null ? LogIndex.ZERO : before;
@@ -171,7 +174,7 @@ final class PersistentState {
     return holds(position) || removed.contains(position);
   }
 
-  LogIndex last() {
+  LogIndex lastIndex() {
     return base.index().plus(entries.size());
   }
 
@@ -181,7 +184,8 @@ final class PersistentState {
    */
   boolean holds(LogPosition position) {
     return base.index().isAfter(position.index())
-        || (last().isAtLeast(position.index()) && termAt(position.index()).equals(position.term()));
+        || (lastIndex().isAtLeast(position.index())
+            && termAt(position.index()).equals(position.term()));
   }
 
   Term termAt(LogIndex index) {

@@ -51,7 +51,7 @@ final class Processes {
   private final Network network;
   private final SplittableRandom random;
   private final Configuration founders;
-  private final Supplier<? extends StateMachine<?>> machine;
+  private final Supplier<? extends StateMachine<?>> machineFactory;
   private final Config settings;
   private final Map<PeerId, Config> changedSettings = new TreeMap<>();
   private final Map<PeerId, Long> handlerNanos = new TreeMap<>();
@@ -68,7 +68,7 @@ final class Processes {
       Oracles oracles,
       Network network,
       Configuration founders,
-      Supplier<? extends StateMachine<?>> machine,
+      Supplier<? extends StateMachine<?>> machineFactory,
       Config settings) {
     this.world = world;
     this.trace = trace;
@@ -76,14 +76,14 @@ final class Processes {
     this.network = network;
     this.random = world.random();
     this.founders = founders;
-    this.machine = machine;
+    this.machineFactory = machineFactory;
     this.settings = settings;
     this.simulatedFailureDetector = new SimulatedFailureDetector(world, network);
-    founders.peers().forEach(this::add);
+    founders.peers().forEach(this::addEmptyDisk);
   }
 
-  /** Gives a peer an empty disk. */
-  void add(PeerId id) {
+  /** Gives a peer an empty disk, which replaces any disk that the peer had. */
+  void addEmptyDisk(PeerId id) {
     disks.put(id, new Disk(world, id, oracles));
   }
 
@@ -97,18 +97,21 @@ final class Processes {
     record(node, "boots");
     var observedStateMachine =
         new ObservedStateMachine<>(
-            id, machine.get(), oracles, () -> node.addTaskTime(handlerNanos.getOrDefault(id, 0L)));
+            id,
+            machineFactory.get(),
+            oracles,
+            () -> node.addTaskTime(handlerNanos.getOrDefault(id, 0L)));
     machines.put(id, observedStateMachine);
     var peerRandom = random.split();
     boot(node, guardian(node, observedStateMachine, peerRandom));
-    application.ifPresent(start -> world.as(node, () -> start.accept(node)));
+    application.ifPresent(start -> world.runAs(node, () -> start.accept(node)));
   }
 
   /**
    * Sets an application that each process starts next to its peer, from the process's next start
    * on.
    */
-  void alsoRun(Consumer<Node> startApplication) {
+  void runInEachProcess(Consumer<Node> startApplication) {
     application = Optional.of(startApplication);
   }
 
@@ -129,7 +132,7 @@ final class Processes {
   }
 
   /** Changes the settings of a peer from its next start on. */
-  void settings(PeerId id, Config changes) {
+  void changeSettings(PeerId id, Config changes) {
     settingsWith(changes); // Throws if the settings are invalid.
     changedSettings.put(id, changes);
   }
@@ -203,7 +206,7 @@ final class Processes {
    */
   private void stopped(Node node, Terminated end) {
     record(node, "stops by itself");
-    if (!disks.get(node.peer()).hasFailed(node)) {
+    if (!disks.get(node.peer()).hasFailedWriteBy(node)) {
       var cause = end instanceof ChildFailed failed ? failed.cause() : null;
       var reason = cause == null ? "" : ": " + cause.getMessage();
       world.fail(
@@ -268,14 +271,14 @@ final class Processes {
         });
   }
 
-  void busy(PeerId id, Duration duration) {
+  void keepBusy(PeerId id, Duration duration) {
     if (isRunning(id)) {
       record(nodes.get(id), "is busy for " + duration.toMillis() + " ms");
       nodes.get(id).keepBusyUntil(world.now() + duration.toNanos());
     }
   }
 
-  void drift(PeerId id, double rate) {
+  void setClockRate(PeerId id, double rate) {
     if (isRunning(id)) {
       nodes.get(id).clockRate(rate);
       record(nodes.get(id), "has a clock that runs " + rate + " times as fast as virtual time");
@@ -300,12 +303,12 @@ final class Processes {
     return disks.get(id);
   }
 
-  void compareState(PeerId id) {
+  void compareFinalState(PeerId id) {
     machines.get(id).compareFinalState();
   }
 
-  List<Command<?>> applied(PeerId id) {
-    return machines.get(id).applied();
+  List<Command<?>> appliedCommands(PeerId id) {
+    return machines.get(id).appliedCommands();
   }
 
   private void record(Node node, String what) {

@@ -21,8 +21,8 @@ final class RandomSettings {
   }
 
   /**
-   * Random timeouts, lease and quiescence settings for one peer. They may differ from the other
-   * peers' {@code settings}, as they do during a rolling restart with new settings.
+   * Random timeouts, lease and quiescence settings for one peer. The result may differ from the
+   * other peers' {@code settings}, to simulate a rolling restart with new settings.
    */
   static String differentFrom(RaftSettings settings, RandomGenerator random) {
     var heartbeatNanos = settings.heartbeatInterval().toNanos();

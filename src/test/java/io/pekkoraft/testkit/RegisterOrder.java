@@ -88,7 +88,7 @@ final class RegisterOrder {
     }
 
     /**
-     * Whether every operation of this span was called before the first operation of {@code later}
+     * Whether every operation of this span was called before any operation of {@code later}
      * returned.
      */
     private boolean mayPrecede(Span later) {
@@ -101,10 +101,10 @@ final class RegisterOrder {
     operations.forEach(this::add);
     var successors = successors();
     var chains = new ArrayList<Span>();
-    var first = chain(versions.get(INITIAL_VALUE), successors);
+    var first = checkChain(versions.get(INITIAL_VALUE), successors);
     for (var version : certainVersions()) {
       if (version.previousValue == null && !version.value.equals(INITIAL_VALUE)) {
-        var chain = chain(version, successors);
+        var chain = checkChain(version, successors);
         requireOrder(first, chain);
         chains.add(chain);
       }
@@ -191,7 +191,7 @@ final class RegisterOrder {
    * the previous one. Checks that the operations on these values can be in that order, and removes
    * the values from {@code successors}. Returns the span of all their operations.
    */
-  private Span chain(Version head, Map<String, Version> successors) {
+  private Span checkChain(Version head, Map<String, Version> successors) {
     var all = Span.NONE;
     for (var version = head; version != null; version = successors.remove(version.value)) {
       if (version.write != null) {

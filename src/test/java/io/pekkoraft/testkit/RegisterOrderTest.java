@@ -51,6 +51,7 @@ class RegisterOrderTest {
     history.called("c", new Put("k", "a")).unknown();
     completed(new Get("k"), "a");
     completed(new Put("k", "b"), "a");
+    // This write finds "a" again, so the first write must have taken effect a second time.
     completed(new Put("k", "c"), "a");
     assertThatThrownBy(this::requireLinearizable)
         .hasMessageContaining("overwritten the same value");
@@ -76,7 +77,7 @@ class RegisterOrderTest {
   }
 
   @Test
-  @DisplayName("a history in which a value is written twice is refused")
+  @DisplayName("a history in which a value is written twice is rejected as invalid input")
   void valueWrittenTwice() {
     completed(new Put("k", "a"), "");
     completed(new Put("k", "a"), "a");
@@ -129,6 +130,7 @@ class RegisterOrderTest {
       pastValues.add("");
     }
 
+    /** A call that has not returned. Its result is null until the call has been executed. */
     private record PendingCall(History.Call call, OnKey command, String result) {}
 
     private History history() {

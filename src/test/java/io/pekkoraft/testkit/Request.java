@@ -39,11 +39,11 @@ public final class Request<R> {
     UNKNOWN
   }
 
-  void answered(StatusReply<R> answer) {
+  void answered(StatusReply<R> received) {
     if (reply != null) {
-      throw new AssertionError("Two replies to " + message + ": " + reply + " and " + answer);
+      throw new AssertionError("Two replies to " + message + ": " + reply + " and " + received);
     }
-    reply = answer;
+    reply = received;
     requireSerializable();
     switch (outcome()) {
       case DONE -> call.returned(result());

@@ -85,7 +85,7 @@ public final class SimulatedAdmin {
               recordReply(peer, reply);
             });
     if (node.isPresent()) {
-      shared.oracles().changeRequested();
+      shared.oracles().countConfigurationChange();
       shared.record(peer, "is asked for " + change);
     }
     return () ->
@@ -134,7 +134,7 @@ public final class SimulatedAdmin {
     var wanted =
         build.apply(
             new MembershipChange(PeerId.setOf(), PeerId.setOf(), PeerId.setOf(), LogIndex.ZERO));
-    var requestsByTerm =
+    var lastReplyByTerm =
         new TreeMap<Term, Supplier<Optional<StatusReply<VersionedConfiguration>>>>();
     cluster.await(
         "the change is committed (add %s, remove %s, learners %s)"
@@ -142,23 +142,23 @@ public final class SimulatedAdmin {
         Duration.ofMinutes(1),
         () -> {
           var leader = cluster.leaderStatus();
-          var isDone = leader.filter(status -> isChanged(status, wanted)).isPresent();
+          var isDone = leader.filter(status -> isCommitted(status, wanted)).isPresent();
           if (leader.isPresent() && !isDone) {
             var status = leader.get();
-            var last = requestsByTerm.get(status.term());
-            if (last == null || last.get().isPresent()) {
+            var lastReply = lastReplyByTerm.get(status.term());
+            if (lastReply == null || lastReply.get().isPresent()) {
               var version = status.configuration().version();
               var change =
                   new MembershipChange(
                       wanted.addedVoters(), wanted.removed(), wanted.addedLearners(), version);
-              requestsByTerm.put(status.term(), change(status.id(), change));
+              lastReplyByTerm.put(status.term(), change(status.id(), change));
             }
           }
           return isDone;
         });
   }
 
-  private static boolean isChanged(RaftStatus leader, MembershipChange change) {
+  private static boolean isCommitted(RaftStatus leader, MembershipChange change) {
     var configuration = leader.configuration().configuration();
     return leader.commitIndex().isAtLeast(leader.configuration().version())
         && !configuration.isJoint()

@@ -109,9 +109,9 @@ public final class SimulatedClient {
       var isNew = sent.add(new SerialNumber(number.session(), number.sequence(), 1));
       count(isNew ? "sent" : "sent again");
     }
-    shared.oracles().requested();
+    shared.oracles().countRequest();
     shared.record(to, node.peer() + " asks for " + describe(message));
-    shared.world().as(peer, () -> shared.processes().reference(peer).tell(message));
+    shared.world().runAs(peer, () -> shared.processes().reference(peer).tell(message));
   }
 
   private <A> void carryReply(PeerId peer, Consumer<StatusReply<A>> onReply, StatusReply<A> reply) {
@@ -125,7 +125,7 @@ public final class SimulatedClient {
             node.peer(),
             () -> {
               if (node.isAlive() && !dropsReplies) {
-                shared.world().as(node, () -> onReply.accept(reply));
+                shared.world().runAs(node, () -> onReply.accept(reply));
               }
             });
   }
@@ -169,11 +169,13 @@ public final class SimulatedClient {
    */
   public <R> Request<R> readInSession(Query<R> query) {
     var request = new Request<R>(query, node, sessionReads.called(node.peer(), query));
-    var before = seenIndex;
+    var seenBeforeRead = seenIndex;
     return ask(
         request,
         replyTo -> new RaftClientRequest.Read<>(query, ReadConsistency.session(), replyTo),
-        () -> seenIndex = Math.max(seenIndex, shared.monotonicReads().check(before, request)));
+        () ->
+            seenIndex =
+                Math.max(seenIndex, shared.monotonicReads().check(seenBeforeRead, request)));
   }
 
   private <R> Request<R> ask(
@@ -184,14 +186,14 @@ public final class SimulatedClient {
     requests.add(request);
     shared.requests().add(request);
     ActorRef<StatusReply<R>> replyTo =
-        StubActorRef.of(node, answer -> answered(request, answer, whenDone));
-    shared.world().as(node, () -> client.tell(message.apply(replyTo)));
+        StubActorRef.of(node, reply -> answered(request, reply, whenDone));
+    shared.world().runAs(node, () -> client.tell(message.apply(replyTo)));
     return request;
   }
 
-  private <R> void answered(Request<R> request, StatusReply<R> answer, Runnable whenDone) {
+  private <R> void answered(Request<R> request, StatusReply<R> reply, Runnable whenDone) {
     try {
-      request.answered(answer);
+      request.answered(reply);
       shared.trace().record(shared.world().now(), node, 0, request::toString);
       if (request.outcome() == Request.Outcome.DONE) {
         whenDone.run();

@@ -52,7 +52,7 @@ final class SimulatedFailureDetector {
   private final class NodeDetector implements PeerFailureDetector {
     private final Node node;
     private final Map<PeerId, Ping> lastPings = new TreeMap<>();
-    private final Map<PeerId, Long> watched = new TreeMap<>();
+    private final Map<PeerId, Long> watchedUids = new TreeMap<>();
     private final Map<PeerId, PeerDown> reported = new TreeMap<>();
     private ActorRef<? super PeerDown> watcher;
 
@@ -69,15 +69,15 @@ final class SimulatedFailureDetector {
     }
 
     private void notifyWatcher() {
-      for (var peer : List.copyOf(watched.keySet())) {
-        var uid = watched.get(peer);
+      for (var peer : List.copyOf(watchedUids.keySet())) {
+        var uid = watchedUids.get(peer);
         var down = new PeerDown(peer, uid, hasEnded(peer, uid));
         if (down.hasEnded()) {
           lastPings.computeIfPresent(peer, (key, last) -> last.uid() == uid ? null : last);
         }
         var isDown = down.hasEnded() || !uid(peer).equals(OptionalLong.of(uid));
         if (isDown && !down.equals(reported.put(peer, down))) {
-          world.as(node, () -> watcher.tell(down));
+          world.runAs(node, () -> watcher.tell(down));
         }
       }
     }
@@ -104,7 +104,7 @@ final class SimulatedFailureDetector {
 
     @Override
     public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
-      watched.put(peer, uid);
+      watchedUids.put(peer, uid);
       reported.remove(peer);
       watcher = self;
       notifyWatcher();
@@ -112,7 +112,7 @@ final class SimulatedFailureDetector {
 
     @Override
     public void unwatchAll() {
-      watched.clear();
+      watchedUids.clear();
       reported.clear();
     }
   }

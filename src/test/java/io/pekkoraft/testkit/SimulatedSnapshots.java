@@ -97,16 +97,16 @@ final class SimulatedSnapshots implements SnapshotStore {
     var received = partial.get().content();
     return new Receiving() {
       @Override
-      public long next() {
+      public long nextOffset() {
         return received.size();
       }
 
       @Override
       public void append(long offset, Bytes content) {
-        if (offset != next() || offset + content.size() > meta.length()) {
+        if (offset != nextOffset() || offset + content.size() > meta.length()) {
           throw new IllegalArgumentException(
               "The next chunk of %s must begin at byte %d and fit the snapshot, but it begins at byte %d and has %d bytes"
-                  .formatted(meta, next(), offset, content.size()));
+                  .formatted(meta, nextOffset(), offset, content.size()));
         }
         requireSpace();
         received.write(content.array(), content.offset(), content.size());

@@ -200,7 +200,7 @@ public final class Simulation {
             .formatted(
                 seed,
                 cause.getMessage() == null ? cause : cause.getMessage(),
-                trace.lastStepTime(),
+                trace.lastStepTimeLine(),
                 String.join("\n", trace.lines())),
         cause);
   }

@@ -139,8 +139,7 @@ class SimulationTest {
   }
 
   @Test
-  @DisplayName(
-      "a read sees the writes that were acknowledged before it, and is not counted as a command")
+  @DisplayName("a read sees the writes that were acknowledged before it")
   void readSeesWrites() {
     Simulation.of(CountingStateMachine::new)
         .run(
@@ -150,6 +149,19 @@ class SimulationTest {
               var read = cluster.read(leader, new Count());
               cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
               assertThat(read.result()).isEqualTo(1);
+            });
+  }
+
+  @Test
+  @DisplayName("a read is not listed among the applied commands")
+  void readIsNotApplied() {
+    Simulation.of(CountingStateMachine::new)
+        .run(
+            cluster -> {
+              cluster.replicate(new Mark("x"), 3);
+              var leader = cluster.awaitLeader();
+              var read = cluster.read(leader, new Count());
+              cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
               assertThat(cluster.applied(leader)).containsExactly(new Mark("x"));
             });
   }
@@ -180,14 +192,19 @@ class SimulationTest {
   }
 
   @Test
-  @DisplayName("each oracle reports a violation of its rule, and accepts a legal truncation")
+  @DisplayName("each oracle reports a violation of its rule")
   void oraclesReportViolations() {
     OracleTrials.all().forEach((rule, trial) -> assertThat(trial.get()).as(rule).contains(rule));
+  }
+
+  @Test
+  @DisplayName("no oracle reports a legal truncation of a log")
+  void oraclesAcceptLegalTruncation() {
     assertThat(OracleTrials.legalTruncation().get()).isEmpty();
   }
 
   @Test
-  @DisplayName("a simulated node uses only the serialization settings of the application")
+  @DisplayName("of the application's settings, a simulated node uses only those for serialization")
   void applicationSettings() {
     var application =
         ConfigFactory.parseString(

@@ -86,6 +86,11 @@ class SkipEntryTest {
     cluster.later(SKIP_INTERVAL, () -> keepSkippingFailedEntries(cluster));
   }
 
+  /** Selects one command in 20, but none of the first few commands of a run. */
+  private static boolean overflows(int commandNumber) {
+    return commandNumber % 20 == 7;
+  }
+
   @Test
   @DisplayName("a group stops at a command that no peer can apply, until the entry is skipped")
   void stopsUntilSkipped() {
@@ -113,7 +118,7 @@ class SkipEntryTest {
 
   @Test
   @DisplayName(
-      "under random faults, no peer applies an entry that another one skips, and no other entry"
+      "under random faults, no peer applies an entry that another peer skips, and no other entry"
           + " is lost")
   void underChaos() {
     Simulation.of(OverflowOnCommand::new)
@@ -126,12 +131,13 @@ class SkipEntryTest {
               Chaos.run(
                   cluster,
                   Duration.ofSeconds(10),
-                  number -> new Mark((number % 20 == 7 ? "overflow" : "c") + number));
+                  number -> new Mark((overflows(number) ? "overflow" : "c") + number));
             });
   }
 
   @Test
-  @DisplayName("handlers that sometimes fail on individual peers cause no wrong reply")
+  @DisplayName(
+      "the history stays linearizable although handlers fail at random on individual peers")
   void unreliableHandlers() {
     for (var each = 1; each <= SEEDS; each++) {
       long seed = each;

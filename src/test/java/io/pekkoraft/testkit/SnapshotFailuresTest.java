@@ -43,6 +43,9 @@ class SnapshotFailuresTest {
     return cluster.others(cluster.awaitLeader()).get(0);
   }
 
+  /**
+   * Replicates {@code count} commands, one after the other, each to at least {@code peers} peers.
+   */
   private static void commit(Cluster cluster, String prefix, int count, int peers) {
     for (var i = 0; i < count; i++) {
       cluster.replicate(new Mark(prefix + i), peers);
@@ -91,8 +94,8 @@ class SnapshotFailuresTest {
           cluster.replicate(new Mark("before"), 4);
           var leader = cluster.awaitLeader();
           var removed = follower(cluster);
-          var members = cluster.status(leader).orElseThrow().configuration();
-          cluster.admin().change(leader, members.change().remove(removed));
+          var configuration = cluster.status(leader).orElseThrow().configuration();
+          cluster.admin().change(leader, configuration.change().remove(removed));
           var rest = cluster.others(removed);
           cluster.await(
               "the peer is removed", () -> rest.stream().allMatch(id -> hasVoters(cluster, id, 3)));
@@ -117,6 +120,7 @@ class SnapshotFailuresTest {
                     && !status.configuration().configuration().isJoint());
   }
 
+  /** Crashes the peer at a random moment within the next 30 ms. */
   private static void crashSoon(Cluster cluster, PeerId victim) {
     cluster.later(
         Duration.ofNanos(1 + cluster.random().nextLong(30_000_000)), () -> cluster.crash(victim));
@@ -153,15 +157,15 @@ class SnapshotFailuresTest {
         "store.max-write-size = 1",
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
-          var old = cluster.awaitLeader();
-          cluster.isolate(old);
+          var oldLeader = cluster.awaitLeader();
+          cluster.isolate(oldLeader);
           for (var i = 0; i < 40; i++) {
-            cluster.propose(old, new Mark("lost" + i));
+            cluster.propose(oldLeader, new Mark("lost" + i));
           }
           commit(cluster, "kept", 2 * ENTRIES_PER_SNAPSHOT, 2);
-          cluster.heal(old);
+          cluster.heal(oldLeader);
           cluster.replicate(new Mark("after"), 3);
-          assertThat(cluster.applied(old))
+          assertThat(cluster.applied(oldLeader))
               .noneMatch(command -> command.toString().startsWith("lost"));
         });
   }
@@ -227,7 +231,7 @@ class SnapshotFailuresTest {
 
   @Test
   @DisplayName("sending a large snapshot over a slow link causes no election")
-  void heartbeatsDuringATransfer() {
+  void noElectionDuringSnapshotTransfer() {
     overSeeds(
         3,
         "snapshots { chunk-size = 16, window-size = 64, resend-after-heartbeats = 10 }",
@@ -253,7 +257,7 @@ class SnapshotFailuresTest {
 
   @Test
   @DisplayName("the leader compacts its log although a crashed follower never restarts")
-  void lostFollower() {
+  void compactsDespiteCrashedFollower() {
     overSeeds(
         3,
         "snapshots { max-size = 500, max-log-size = 500 }",

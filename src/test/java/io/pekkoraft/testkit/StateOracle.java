@@ -26,9 +26,9 @@ final class StateOracle {
   /**
    * The state of the first peer that reached an index.
    *
-   * @param size the number of commands that led to the state
+   * @param commandCount the number of commands that led to the state
    */
-  private record FirstState(PeerId peer, Object state, int size) {}
+  private record FirstState(PeerId peer, Object state, int commandCount) {}
 
   /**
    * @param afterEachCommand whether to compare after each command, so that the error can name the
@@ -79,17 +79,18 @@ final class StateOracle {
       ObservedState<S> observed,
       SnapshotFormat<S> format,
       String when) {
-    var size = observed.commandHistory().size();
-    var other = firstStates.putIfAbsent(index, new FirstState(peer, observed.state(), size));
+    var commandCount = observed.commandHistory().size();
+    var other =
+        firstStates.putIfAbsent(index, new FirstState(peer, observed.state(), commandCount));
     if (other == null || areEqual(other.state(), observed.state(), format)) {
       return;
     }
     var commands =
-        other.size() != size
+        other.commandCount() != commandCount
             ? "the same commands, for some of which the handler threw in only one of the two"
                 + " executions,"
-            : size == 1 ? "the same command" : "the same " + size + " commands";
-    var shown = difference(other.state(), observed.state());
+            : commandCount == 1 ? "the same command" : "the same " + commandCount + " commands";
+    var shown = textsAroundDifference(other.state(), observed.state());
     var what =
         other.peer().equals(peer)
             ? "%s applied %s before and after a restart, and reached the states %s and %s"
@@ -135,7 +136,7 @@ final class StateOracle {
   <S> void snapshotRead(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
     var before = snapshotStates.get(last);
     if (before != null && !areEqual(before, state, format)) {
-      var shown = difference(before, state);
+      var shown = textsAroundDifference(before, state);
       onViolation.accept(
           new StateDivergence(
               "The snapshot at index %s was written from the state %s, but %s read it as %s: %s"
@@ -175,7 +176,7 @@ final class StateOracle {
   }
 
   /** Both states as text; if they are long, the part around the first difference. */
-  private static String[] difference(Object one, Object other) {
+  private static String[] textsAroundDifference(Object one, Object other) {
     var a = String.valueOf(one);
     var b = String.valueOf(other);
     var firstDifference = Arrays.mismatch(a.toCharArray(), b.toCharArray());

@@ -26,8 +26,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class StateOracleTest {
-  private static final Duration SECOND = Duration.ofSeconds(1);
-
   /**
    * Creates state machines that apply {@code next} to the state for each command. They always reply
    * 0, so only their states can differ.
@@ -54,7 +52,7 @@ class StateOracleTest {
         Simulation.of(machine::create)
             .run(
                 cluster ->
-                    Chaos.run(cluster, SECOND.multipliedBy(10), n -> new Mark("command " + n)));
+                    Chaos.run(cluster, Duration.ofSeconds(10), n -> new Mark("command " + n)));
   }
 
   private static <S> ThrowingCallable runThreeCommands(S empty, Function<S, S> next) {
@@ -78,6 +76,11 @@ class StateOracleTest {
         .hasMessageContaining("applied the same command and hold")
         .hasMessageContaining("the handler is not deterministic")
         .hasMessageContaining("The states first differ after one at index");
+  }
+
+  @Test
+  @DisplayName("a handler that draws random numbers is reported under random faults, too")
+  void randomNumbersUnderChaos() {
     assertThatThrownBy(runWithChaos(0L, sum -> sum + (long) (Math.random() * 1e9)))
         .hasMessageContaining("the handler is not deterministic");
   }
@@ -161,7 +164,7 @@ class StateOracleTest {
                             cluster.replicate(new Mark("command " + i), 3);
                           }
                           cluster.restart(cluster.awaitLeader());
-                          cluster.runFor(SECOND);
+                          cluster.runFor(Duration.ofSeconds(1));
                         }))
         .hasMessageContaining("reading a snapshot must return the state that was written");
   }

@@ -9,7 +9,7 @@ import org.apache.pekko.dispatch.Mailbox;
 
 /**
  * Hashes all events of a simulated run, so that two runs can be compared. Optionally keeps the last
- * events as text, for a failure message.
+ * events as text, for a failure message. Each {@code now} is in nanoseconds of virtual time.
  */
 final class Trace {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -43,7 +43,7 @@ final class Trace {
   }
 
   /** The virtual time of the last step, as a line of an error message. */
-  String lastStepTime() {
+  String lastStepTimeLine() {
     return String.format(
         Locale.ROOT, "%nat %.6f s of virtual time", lastStepNanos / NANOS_PER_SECOND);
   }

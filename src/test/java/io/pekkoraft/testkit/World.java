@@ -79,7 +79,12 @@ final class World {
     return schedule(null, nanos, 0, action, null);
   }
 
-  /** Schedules a timer of a node; its action runs on {@code executor}. */
+  /**
+   * Schedules a timer of a node; its action runs on {@code executor}.
+   *
+   * @param nanos the delay until the first run
+   * @param periodNanos the delay between later runs; 0 for a timer that runs once
+   */
   Cancellable schedule(
       Node node, long nanos, long periodNanos, Runnable action, ExecutionContext executor) {
     requireOwnThread("a timer");
@@ -115,6 +120,7 @@ final class World {
     runnable.removeIf(task -> task.node() == node && node.park(task.body()));
   }
 
+  /** A timer of a node, or an event of the simulation itself if {@code node} is null. */
   private final class Event implements Cancellable {
     private final Node node;
     private final long at;
@@ -124,6 +130,8 @@ final class World {
     private final ExecutionContext executor;
     private boolean done;
     private boolean cancelled;
+
+    /** The next repetition of a periodic timer; null until this timer has run. */
     private Cancellable next;
 
     private Event(
@@ -161,7 +169,7 @@ final class World {
         action.run();
         return;
       }
-      as(node, () -> executor.execute(periodNanos > 0 ? this::repeat : action));
+      runAs(node, () -> executor.execute(periodNanos > 0 ? this::repeat : action));
     }
 
     /**
@@ -199,7 +207,7 @@ final class World {
    * whether the condition holds.
    */
   boolean runUntil(BooleanSupplier condition, long deadline) {
-    return runOthersDuring(
+    return runWithoutBlocking(
         () -> {
           while (true) {
             drain();
@@ -258,7 +266,7 @@ final class World {
     requireBoundedMailbox(task);
     runningTasks++;
     try {
-      as(task.node(), task.body());
+      runAs(task.node(), task.body());
       task.node().taskEnded();
     } catch (RuntimeException | AssertionError e) {
       fail(e);
@@ -285,7 +293,7 @@ final class World {
   }
 
   /** Runs {@code body} with {@code node} as the {@link #currentNode}. */
-  void as(Node node, Runnable body) {
+  void runAs(Node node, Runnable body) {
     var before = CURRENT.get();
     CURRENT.set(node);
     try {
@@ -298,9 +306,9 @@ final class World {
   /** Runs {@code body}, which boots the node. While it blocks, other tasks run. */
   void boot(Node node, Runnable body) {
     try {
-      runOthersDuring(
+      runWithoutBlocking(
           () -> {
-            as(node, body);
+            runAs(node, body);
             return null;
           });
     } catch (RuntimeException | Error e) {
@@ -313,8 +321,8 @@ final class World {
    * Runs {@code body}. Whenever it waits for a future, runs the queued tasks first, because the
    * simulation has no other thread that could complete the future.
    */
-  private <T> T runOthersDuring(Supplier<T> body) {
-    var runningOthers =
+  private <T> T runWithoutBlocking(Supplier<T> body) {
+    var drainBeforeWaiting =
         new BlockContext() {
           @Override
           public <R> R blockOn(Function0<R> awaited, CanAwait permission) {
@@ -334,6 +342,6 @@ final class World {
           }
         };
     Function0<T> thunk = body::get;
-    return BlockContext.withBlockContext(runningOthers, thunk);
+    return BlockContext.withBlockContext(drainBeforeWaiting, thunk);
   }
 }

@@ -89,7 +89,7 @@ class ArteryTlsTest {
    * Checks that no message of the other node arrives, while later messages of a cluster member do
    * arrive.
    */
-  private void requireNoAccess(ActorTestKit other) {
+  private void assertNoAccess(ActorTestKit other) {
     var outsider = probeAsSeenFrom(other);
     var member = probeAsSeenFrom(startNode(certificates.settings("n2")));
     for (var i = 0; i < 20; i++) {
@@ -110,7 +110,7 @@ class ArteryTlsTest {
   @Test
   @DisplayName("a node without TLS has no access")
   void withoutTls() {
-    requireNoAccess(startNode(""));
+    assertNoAccess(startNode(""));
   }
 
   @Test
@@ -118,20 +118,20 @@ class ArteryTlsTest {
       "a node with a certificate of another authority has no access, even with a member's name")
   void otherAuthority() {
     var others = Certificates.in(directory.resolve("theirs"), "--node", "n2=127.0.0.1");
-    requireNoAccess(startNode(others.settings("n2")));
+    assertNoAccess(startNode(others.settings("n2")));
   }
 
   @Test
   @DisplayName("a client certificate of the same authority gives no access to a node's port")
   void clientCertificate() {
-    requireNoAccess(startNode(certificates.settings("alice")));
+    assertNoAccess(startNode(certificates.settings("alice")));
   }
 
   @Test
   @DisplayName("a node of another cluster with the same authority has no access")
   void otherCluster() {
     Certificates.in(directory.resolve("ours"), "--cluster", "other", "--node", "x1=127.0.0.1");
-    requireNoAccess(startNode(certificates.settings("x1")));
+    assertNoAccess(startNode(certificates.settings("x1")));
   }
 
   @Test
@@ -153,8 +153,8 @@ class ArteryTlsTest {
   }
 
   /**
-   * Whether the node keeps a new connection open. This takes a read, because in TLS 1.3 a client
-   * completes its handshake before it learns that its certificate was refused.
+   * Whether the node keeps a new connection open. The check needs a read, because in TLS 1.3 a
+   * client completes its handshake before it learns that its certificate was refused.
    */
   private boolean staysOpen(SSLContext context, Duration readTimeout) throws IOException {
     var port = node.system().address().getPort().orElseThrow();

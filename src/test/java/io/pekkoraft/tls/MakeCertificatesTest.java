@@ -26,21 +26,24 @@ class MakeCertificatesTest {
   }
 
   @Test
-  @DisplayName(
-      "a node's certificate names the node and the cluster, and a client's certificate names the"
-          + " client")
-  void subjects() throws Exception {
+  @DisplayName("a node's certificate names the node and the cluster, and the authority signs it")
+  void nodeCertificate() throws Exception {
     Certificates.in(directory, "--node", "n1=10.0.0.1,n1.example.com", "--client", "alice");
     var node = certificate(directory.resolve("n1.crt"));
     assertThat(node.getSubjectAlternativeNames())
         .extracting(name -> name.get(1))
         .isEqualTo(List.of("pekko-raft", "n1", "10.0.0.1", "n1.example.com"));
+    node.verify(certificate(directory.resolve("ca.crt")).getPublicKey());
+  }
+
+  @Test
+  @DisplayName("a client's certificate names only the client, and the authority signs it")
+  void clientCertificate() throws Exception {
+    Certificates.in(directory, "--node", "n1=10.0.0.1,n1.example.com", "--client", "alice");
     var client = certificate(directory.resolve("alice.crt"));
     assertThat(client.getSubjectAlternativeNames()).isNull();
     assertThat(client.getSubjectX500Principal().getName()).isEqualTo("CN=client-alice");
-    var authority = certificate(directory.resolve("ca.crt"));
-    node.verify(authority.getPublicKey());
-    client.verify(authority.getPublicKey());
+    client.verify(certificate(directory.resolve("ca.crt")).getPublicKey());
   }
 
   @Test
@@ -77,7 +80,7 @@ class MakeCertificatesTest {
   }
 
   @ParameterizedTest
-  @DisplayName("invalid arguments are refused before a file is created")
+  @DisplayName("invalid arguments are rejected before a file is created")
   @ValueSource(
       strings = {
         "",
@@ -93,7 +96,7 @@ class MakeCertificatesTest {
         "--client x --client x",
         "--node n1=1.2.3.4;x"
       })
-  void refuses(String options) {
+  void rejectsInvalidArguments(String options) {
     var outputDirectory = directory.resolve("made");
     var run =
         Certificates.run(outputDirectory, options.isEmpty() ? new String[0] : options.split(" "));

@@ -31,12 +31,17 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("incomplete settings, missing files and a reload-after below 1 s are refused")
-  void invalidSettings() {
+  @DisplayName("settings that name only some of the files are rejected")
+  void incompleteSettings() {
     assertThatThrownBy(() -> TlsSettings.of(configWith("pekko-raft.tls.certificate = a.crt")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("private-key")
         .hasMessageContaining("authority");
+  }
+
+  @Test
+  @DisplayName("settings that name a file that does not exist are rejected")
+  void missingFile() {
     assertThatThrownBy(
             () ->
                 TlsSettings.of(
@@ -44,6 +49,11 @@ class TlsSettingsTest {
                         "pekko-raft.tls { certificate = a, private-key = b, authority = c }")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft.tls.certificate");
+  }
+
+  @Test
+  @DisplayName("a reload-after below 1 s is rejected")
+  void shortReloadAfter() {
     var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
     assertThatThrownBy(
             () ->
@@ -70,6 +80,7 @@ class TlsSettingsTest {
       "certificates are read again after reload-after; the previous ones stay in use if they can't"
           + " be read")
   void reloads() throws Exception {
+    var reloadAfterNanos = 100L;
     var now = new AtomicLong();
     var reads = new AtomicInteger();
     var first = SSLContext.getInstance("TLS");
@@ -82,15 +93,17 @@ class TlsSettingsTest {
                   case 2 -> throw new IllegalArgumentException("half written");
                   default -> second;
                 },
-            100,
+            reloadAfterNanos,
             now::get,
             Runnable::run);
-    now.set(99);
+    now.set(reloadAfterNanos - 1);
     assertThat(contexts.current()).isSameAs(first);
-    now.set(100);
+
+    now.set(reloadAfterNanos);
     assertThat(contexts.current()).isSameAs(first);
     assertThat(reads.get()).isEqualTo(2);
-    now.set(200);
+
+    now.set(2 * reloadAfterNanos);
     assertThat(contexts.current()).isSameAs(second);
   }
 
@@ -112,7 +125,7 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("a private key that belongs to another certificate is refused")
+  @DisplayName("a private key that belongs to another certificate is rejected")
   void wrongKey() {
     var certificates =
         Certificates.in(directory, "--node", "n1=127.0.0.1", "--node", "n2=127.0.0.1");
@@ -124,7 +137,7 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("a PKCS#1 key is refused, and the error has the command that converts it")
+  @DisplayName("a PKCS#1 key is rejected, and the error has the command that converts it")
   void pkcs1() throws Exception {
     var n1 = Certificates.in(directory, "--node", "n1=127.0.0.1").of("n1");
     var key =

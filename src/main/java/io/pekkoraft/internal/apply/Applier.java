@@ -33,7 +33,7 @@ public final class Applier<State> {
   private final SessionApplier sessions;
   private State state;
   private LogIndex lastApplied = LogIndex.ZERO;
-  private Term lastTerm = Term.ZERO;
+  private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
 
   public Applier(StateMachine<State> machine, CommandCodec codec) {
@@ -97,7 +97,7 @@ public final class Applier<State> {
    */
   public CapturedState captureState(UnaryOperator<Object> freeze) {
     return new CapturedState(
-        new LogPosition(lastTerm, lastApplied), freeze.apply(state), sessions().encode());
+        new LogPosition(lastAppliedTerm, lastApplied), freeze.apply(state), sessions().encode());
   }
 
   /** Returns a copy or view of the state machine's state that later commands do not change. */
@@ -115,7 +115,7 @@ public final class Applier<State> {
                 "SnapshotFormat.read() returned null instead of the state of a snapshot.");
     sessions.restore(SessionTable.decode(snapshot.sessions()));
     lastApplied = snapshot.position().index();
-    lastTerm = snapshot.position().term();
+    lastAppliedTerm = snapshot.position().term();
     failedEntry = Optional.empty();
   }
 
@@ -161,7 +161,7 @@ public final class Applier<State> {
         return false;
       }
       lastApplied = index;
-      lastTerm = entry.term();
+      lastAppliedTerm = entry.term();
       listener.applied(index, entry, outcome);
     }
     return log.committed().isAfter(lastApplied);
@@ -170,14 +170,17 @@ public final class Applier<State> {
   private Outcome apply(LogIndex index, LogEntry entry, boolean skipped) {
     return switch (entry.kind()) {
       case NO_OP, CONFIGURATION, SKIP -> Outcome.NOTHING;
-      case COMMAND -> skipped ? skipped(index) : apply(index, entry.term(), entry.payload());
+      case COMMAND ->
+          skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), entry.payload());
       case OPEN_SESSION, SESSION_COMMAND, KEEP_ALIVE, CLOSE_SESSION ->
           sessions.apply(
-              entry, command -> skipped ? skipped(index) : apply(index, entry.term(), command));
+              entry,
+              command ->
+                  skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), command));
     };
   }
 
-  private static Outcome skipped(LogIndex index) {
+  private static Outcome skippedOutcome(LogIndex index) {
     return new Outcome(
         null,
         new CommandFailed(
@@ -185,7 +188,7 @@ public final class Applier<State> {
             null));
   }
 
-  private Outcome apply(LogIndex index, Term term, Bytes payload) {
+  private Outcome applyCommand(LogIndex index, Term term, Bytes payload) {
     var command = decode(payload);
     Effect<?, State> effect;
     try {
@@ -199,13 +202,13 @@ public final class Applier<State> {
       if (!e.isDeterministic()) {
         throw new CannotApplyException("The command handler failed: " + e.getMessage(), e);
       }
-      return new Outcome(null, failed("command", e));
+      return new Outcome(null, handlerFailed("command", e));
     }
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null);
   }
 
-  private static CommandFailed failed(String handlerKind, ApplicationFailure failure) {
+  private static CommandFailed handlerFailed(String handlerKind, ApplicationFailure failure) {
     return new CommandFailed(
         "The " + handlerKind + " handler failed: " + failure.getMessage(), failure.getCause());
   }
@@ -236,7 +239,7 @@ public final class Applier<State> {
     } catch (ApplicationFailure e) {
       // A query changes nothing and runs on this peer only, so any failure can be returned to the
       // client.
-      throw failed("query", e);
+      throw handlerFailed("query", e);
     }
   }
 

@@ -91,7 +91,7 @@ final class SessionApplier {
             : CachedReply.outcome(reply, codec);
       }
       case ALREADY_APPLIED -> CachedReply.outcome(decision.reply(), codec);
-      case STALE ->
+      case REPLY_DISCARDED ->
           failed(
               new OutcomeUnknown(
                   "Command "

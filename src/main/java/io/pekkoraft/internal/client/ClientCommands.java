@@ -43,7 +43,7 @@ final class ClientCommands {
   }
 
   /** The number of commands that wait to be sent. */
-  int waiting() {
+  int waitingCount() {
     return waiting.size();
   }
 

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.client;
 import io.pekkoraft.PeerId;
 import org.apache.pekko.pattern.StatusReply;
 
-/** An internal message of {@link RaftClientActor}: a reply of a peer, or a timer. */
+/** An internal message of {@link RaftClientActor}: a reply of a peer, or a timer message. */
 public sealed interface ClientEvent {
   /**
    * A reply of a peer.

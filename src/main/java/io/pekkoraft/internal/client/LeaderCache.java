@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers which peer leads. While the leader is unknown, one request at a time is sent as a probe
- * to find it, and the others wait. If thousands of requests searched individually, they would delay
- * the election that they wait for. Each {@code now} is a reading of the same monotonic clock, in
- * nanoseconds.
+ * to find it, and the others wait. If thousands of requests searched individually, their messages
+ * would delay the election of a leader. Each {@code now} is a reading of the same monotonic clock,
+ * in nanoseconds.
  */
 public final class LeaderCache {
   private final Supplier<List<PeerId>> peers;
@@ -97,10 +97,10 @@ public final class LeaderCache {
     if (!peer.equals(likelyLeader)) {
       return;
     }
-    var other = hint.filter(peers.get()::contains).filter(id -> !id.equals(peer));
-    if (other.isPresent() && hintsFollowed < peers.get().size()) {
+    var usableHint = hint.filter(peers.get()::contains).filter(id -> !id.equals(peer));
+    if (usableHint.isPresent() && hintsFollowed < peers.get().size()) {
       hintsFollowed++;
-      scheduleProbe(other.get(), now);
+      scheduleProbe(usableHint.get(), now);
     } else {
       hintsFollowed = 0;
       scheduleProbe(nextPeer(), now + backoffNanos);

@@ -190,7 +190,7 @@ public final class PendingRequest<A> {
     scheduleRetry(attempt, retryAt);
   }
 
-  /** Schedules the next attempt, unless a later one has already been made. */
+  /** Schedules a retry of {@code attempt}, unless a later attempt has already been sent. */
   private void scheduleRetry(int attempt, long retryAt) {
     if (attempt == attempts) {
       schedule(retryAt);

@@ -96,10 +96,10 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   /** Returns whether the client accepts a request; otherwise replies with the reason. */
   private <R> boolean admit(ActorRef<StatusReply<R>> replyTo) {
     if (!closeWaiters.isEmpty()) {
-      replyTo.tell(StatusReply.error(closedClient(setup.group())));
+      replyTo.tell(StatusReply.error(clientClosedError(setup.group())));
       return false;
     }
-    if (requests.size() + commands.waiting() >= settings.maxPending()) {
+    if (pendingCount() >= settings.maxPending()) {
       replyTo.tell(
           StatusReply.error(
               new Overloaded(
@@ -114,7 +114,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     return true;
   }
 
-  public static IllegalStateException closedClient(String group) {
+  public static IllegalStateException clientClosedError(String group) {
     return new IllegalStateException(
         "The client of group " + group + " is closed. Create a new client.");
   }
@@ -129,7 +129,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
    * could not be closed.
    */
   private Behavior<Object> closeWhenIdle() {
-    if (closeWaiters.isEmpty() || requests.size() + commands.waiting() > 0) {
+    if (closeWaiters.isEmpty() || pendingCount() > 0) {
       return this;
     }
     if (!isSessionClosing) {
@@ -152,7 +152,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     // opened, and requests.tick() may discard that reason.
     commands.tick();
     requests.tick();
-    if (requests.size() + commands.waiting() == 0) {
+    if (pendingCount() == 0) {
       timers.cancel(TimerKey.TICK);
     }
     return closeWhenIdle();
@@ -175,6 +175,11 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     commands.stop();
     requests.stop();
     return this;
+  }
+
+  /** The number of requests that have not ended, including commands that wait to be sent. */
+  private int pendingCount() {
+    return requests.size() + commands.waitingCount();
   }
 
   private long deadline() {

@@ -68,7 +68,10 @@ public final class RequestRetrier {
     advance(lastRequestNumber);
   }
 
-  /** Adds a request that was sent to {@code asked} and has failed there. */
+  /**
+   * Adds a request whose first attempt the caller has already sent to {@code asked}, and which has
+   * failed with {@code reply}.
+   */
   public void addFailed(PendingRequest<?> request, PeerId asked, StatusReply<?> reply) {
     pending.put(++lastRequestNumber, request);
     var attempt = request.nextAttempt();
@@ -253,7 +256,7 @@ public final class RequestRetrier {
     var now = now();
     leaderCache.doesNotLead(peerReply.from(), notLeader.leader(), now);
     notLeader.leader().ifPresent(named -> request.redirectToLeader());
-    request.refused(peerReply.attempt(), notLeader, now + waitAfterNotLeader(request));
+    request.refused(peerReply.attempt(), notLeader, now + delayAfterNotLeader(request));
     advance(peerReply.request());
   }
 
@@ -290,7 +293,7 @@ public final class RequestRetrier {
    * sent only to a known leader backs off after repeated refusals, because that leader may be
    * transferring leadership.
    */
-  private long waitAfterNotLeader(PendingRequest<?> request) {
+  private long delayAfterNotLeader(PendingRequest<?> request) {
     if (!request.isForLeader()) {
       return backoff(request);
     }

@@ -15,11 +15,11 @@ import org.apache.pekko.serialization.jackson.JacksonSerializer;
  * {@code HashMap} depends on its history, and that of {@code Set.of} on a random salt in each JVM.
  */
 public final class StateDigest {
-  /** Types whose values Jackson writes without a configuration. */
-  private static final Set<Class<?>> PLAIN_TYPES =
+  /** Types that an unconfigured {@link ObjectMapper} can write. */
+  private static final Set<Class<?>> SIMPLE_TYPES =
       Set.of(String.class, Boolean.class, Long.class, Integer.class);
 
-  private static final ObjectMapper PLAIN_VALUES = new ObjectMapper();
+  private static final ObjectMapper DEFAULT_MAPPER = new ObjectMapper();
 
   private StateDigest() {}
 
@@ -38,8 +38,8 @@ public final class StateDigest {
     try {
       if (state instanceof byte[] bytes) {
         generator.writeBinary(bytes);
-      } else if (PLAIN_TYPES.contains(state.getClass())) {
-        PLAIN_VALUES.writeValue(generator, state);
+      } else if (SIMPLE_TYPES.contains(state.getClass())) {
+        DEFAULT_MAPPER.writeValue(generator, state);
       } else if (serialization.findSerializerFor(state) instanceof JacksonSerializer jackson) {
         jackson.objectMapper().writeValue((JsonGenerator) generator, state);
       } else {
@@ -75,8 +75,10 @@ public final class StateDigest {
 
   /** Computes the FNV-1a hash of the written bytes. */
   private static final class DigestStream extends OutputStream {
+    private static final long FNV_OFFSET_BASIS = 0xCBF29CE484222325L;
+
     private long remainingBytes;
-    private long hash = 0xCBF29CE484222325L;
+    private long hash = FNV_OFFSET_BASIS;
 
     private DigestStream(long maxSize) {
       remainingBytes = maxSize;

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  */
 public final class MailboxClock {
   private final LongSupplier nanoTime;
-  private final long grace;
+  private final long graceNanos;
   private final LongConsumer onLateTimer;
   private long stoppedNanos;
   private long stopsAt;
@@ -37,7 +37,7 @@ public final class MailboxClock {
   public MailboxClock(LongSupplier nanoTime, Duration grace, LongConsumer onLateTimer) {
     this.onLateTimer = onLateTimer;
     this.nanoTime = nanoTime;
-    this.grace = grace.toNanos();
+    this.graceNanos = grace.toNanos();
   }
 
   /** The current time in nanoseconds. Only differences between two readings are meaningful. */
@@ -50,9 +50,9 @@ public final class MailboxClock {
    * Records that a timer was set to fire after {@code wait}. The new timer replaces the previous
    * one.
    */
-  public void expect(Duration wait) {
+  public void timerSet(Duration wait) {
     timerFired();
-    stopsAt = now() + wait.toNanos() + grace;
+    stopsAt = now() + wait.toNanos() + graceNanos;
     isTimerSet = true;
   }
 

@@ -1,7 +1,7 @@
 /**
  * The rules of leader election (§5.2): the term and vote of a peer, the counting of votes, and the
- * order of candidates. Also the classes that keep a busy process from timing out too early: {@code
- * MailboxClock} and {@code RecentDelays}.
+ * order of candidates. {@code MailboxClock} and {@code RecentDelays} keep a busy process from
+ * timing out too early.
  *
  * <p>May depend on the value types in {@code io.pekkoraft}. No I/O and no threads.
  */

@@ -17,20 +17,21 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * An exclusive lock on a directory, for one owner in one process. The operating system releases it
- * when the process ends, also after a crash.
+ * An exclusive lock on a directory, for one owner in one process. The operating system releases the
+ * lock when the process ends, even after a crash.
  *
- * <p>A POSIX lock belongs to the process: closing any descriptor of the file releases it, even a
- * descriptor that never had the lock. Other code in the process must therefore not open the lock
- * file.
+ * <p>A POSIX lock belongs to the process: closing any descriptor of the file releases the lock,
+ * even a descriptor that never had the lock. Other code in the process must therefore not open the
+ * lock file.
  */
 public final class DirectoryLock implements AutoCloseable {
   /** The name of the lock file in the directory. */
   public static final String FILE = "in-use.lock";
 
   /**
-   * The {@linkplain #key keys} of the files that this class has locked. A second attempt is refused
-   * without opening the file, because closing it again would release the lock.
+   * The {@linkplain #key keys} of the files that this class has locked. An attempt to lock such a
+   * file again is refused without opening the file, because closing the file would release the
+   * lock.
    */
   private static final Set<Object> HELD = new HashSet<>();
 

@@ -45,13 +45,13 @@ final class BatchFormat {
   /**
    * Encodes the header of a batch.
    *
-   * @param segment the header of the segment that the batch is written to
+   * @param segmentHeader the header of the segment that the batch is written to
    * @param position the byte position of the batch in the journal's log
    * @param recordBytes the total size of {@code records}, in bytes
    */
   static ByteBuffer header(
-      Segment.Header segment, long position, int recordBytes, List<LogRecord> records) {
-    var crc = checksum(segment, position, recordBytes);
+      Segment.Header segmentHeader, long position, int recordBytes, List<LogRecord> records) {
+    var crc = checksum(segmentHeader, position, recordBytes);
     records.forEach(record -> crc.update(record.bytes().slice()));
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(position)
@@ -100,11 +100,11 @@ final class BatchFormat {
     void visit(LogRecord record, long position);
   }
 
-  private static CRC32C checksum(Segment.Header segment, long position, int recordBytes) {
+  private static CRC32C checksum(Segment.Header segmentHeader, long position, int recordBytes) {
     var crc = new CRC32C();
     crc.update(
         ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES)
-            .putLong(segment.journalId())
+            .putLong(segmentHeader.journalId())
             .putLong(position)
             .putInt(recordBytes)
             .flip());

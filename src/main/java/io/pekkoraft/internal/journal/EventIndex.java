@@ -22,7 +22,7 @@ final class EventIndex {
   /** The events of one persistence id. */
   private static final class Events {
     /** The sequence number of the last event accepted for writing, which may not be on disk yet. */
-    private long accepted;
+    private long lastAccepted;
 
     /** The sequence number of the last deleted event; 0 if there is none. */
     private long deletedThrough;
@@ -51,33 +51,33 @@ final class EventIndex {
         // newer events in the log.
         prependEmptySlots(Math.toIntExact(first - sequenceNr));
       }
-      int at = Math.toIntExact(sequenceNr - first);
-      if (at >= positions.length) {
-        int length = Math.max(at + 1, 2 * positions.length);
+      int slot = Math.toIntExact(sequenceNr - first);
+      if (slot >= positions.length) {
+        int length = Math.max(slot + 1, 2 * positions.length);
         positions = Arrays.copyOf(positions, length);
         sizes = Arrays.copyOf(sizes, length);
       }
-      positions[at] = position;
-      sizes[at] = size;
-      count = Math.max(count, at + 1);
+      positions[slot] = position;
+      sizes[slot] = size;
+      count = Math.max(count, slot + 1);
     }
 
-    private void prependEmptySlots(int events) {
+    private void prependEmptySlots(int slots) {
       long[] laterPositions = positions;
       int[] laterSizes = sizes;
-      positions = new long[events + count];
-      sizes = new int[events + count];
-      System.arraycopy(laterPositions, 0, positions, events, count);
-      System.arraycopy(laterSizes, 0, sizes, events, count);
-      count += events;
-      first -= events;
+      positions = new long[slots + count];
+      sizes = new int[slots + count];
+      System.arraycopy(laterPositions, 0, positions, slots, count);
+      System.arraycopy(laterSizes, 0, sizes, slots, count);
+      count += slots;
+      first -= slots;
     }
 
-    private void removeFirst(int events) {
-      positions = Arrays.copyOfRange(positions, events, count);
-      sizes = Arrays.copyOfRange(sizes, events, count);
-      count -= events;
-      first += events;
+    private void removeFirst(int slots) {
+      positions = Arrays.copyOfRange(positions, slots, count);
+      sizes = Arrays.copyOfRange(sizes, slots, count);
+      count -= slots;
+      first += slots;
     }
   }
 
@@ -96,15 +96,15 @@ final class EventIndex {
   synchronized boolean accept(List<LogRecord> events) {
     String id = events.get(0).persistenceId();
     Events indexedEvents = eventsOf(id);
-    boolean isNew = indexedEvents.accepted == 0;
-    long last = indexedEvents.accepted;
+    boolean isNew = indexedEvents.lastAccepted == 0;
+    long last = indexedEvents.lastAccepted;
     for (LogRecord event : events) {
       if (last > 0 && event.sequenceNr() != last + 1) {
         throw new JournalException.OutOfSequence(id, last, event.sequenceNr());
       }
       last = event.sequenceNr();
     }
-    indexedEvents.accepted = last;
+    indexedEvents.lastAccepted = last;
     return isNew;
   }
 
@@ -115,7 +115,7 @@ final class EventIndex {
    */
   synchronized long lastToDelete(String persistenceId, long to) {
     Events events = eventsOf(persistenceId);
-    long last = Math.min(to, events.accepted);
+    long last = Math.min(to, events.lastAccepted);
     return last <= events.deletedThrough ? 0 : last;
   }
 
@@ -126,7 +126,7 @@ final class EventIndex {
   synchronized void put(LogRecord record, long position) {
     Events events = eventsOf(record.persistenceId());
     long sequenceNr = record.sequenceNr();
-    events.accepted = Math.max(events.accepted, sequenceNr);
+    events.lastAccepted = Math.max(events.lastAccepted, sequenceNr);
     if (record.kind() == LogRecord.Kind.DELETION) {
       delete(record, events, position);
     } else if (sequenceNr > events.deletedThrough) {
@@ -156,9 +156,9 @@ final class EventIndex {
   }
 
   private void markUnneeded(Events events, long sequenceNr) {
-    long at = sequenceNr - events.first;
-    if (at >= 0 && at < events.count && events.positions[(int) at] != MISSING) {
-      segments.at(events.positions[(int) at]).addNeededBytes(-events.sizes[(int) at]);
+    long slot = sequenceNr - events.first;
+    if (slot >= 0 && slot < events.count && events.positions[(int) slot] != MISSING) {
+      segments.at(events.positions[(int) slot]).addNeededBytes(-events.sizes[(int) slot]);
     }
   }
 
@@ -169,14 +169,14 @@ final class EventIndex {
   /** Whether the journal still needs the record at {@code position}. */
   synchronized boolean isNeeded(LogRecord record, long position) {
     Events events = eventsOf(record.persistenceId());
-    long at = record.sequenceNr() - events.first;
+    long slot = record.sequenceNr() - events.first;
     return record.kind() == LogRecord.Kind.DELETION
         ? events.deletionPosition == position
-        : at >= 0 && at < events.count && events.positions[(int) at] == position;
+        : slot >= 0 && slot < events.count && events.positions[(int) slot] == position;
   }
 
   /** The highest sequence number on disk, even if its event is deleted; 0 if there is none. */
-  synchronized long last(String persistenceId) {
+  synchronized long highestSequenceNr(String persistenceId) {
     Events events = byId.get(persistenceId);
     return events == null ? 0 : events.last();
   }

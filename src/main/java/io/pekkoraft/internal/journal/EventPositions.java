@@ -15,14 +15,14 @@ record EventPositions(long first, long last, long start, long[] positions) {
   static final long MISSING = 0;
 
   /** The position of an event; {@link #MISSING} if the log does not have it. */
-  long of(long sequenceNr) {
+  long positionOf(long sequenceNr) {
     return sequenceNr < start ? MISSING : positions[(int) (sequenceNr - start)];
   }
 
   /** The last sequence number of the run of missing events that begins at {@code from}. */
   long endOfGap(long from) {
     long end = Math.max(from, start - 1);
-    while (end < last && of(end + 1) == MISSING) {
+    while (end < last && positionOf(end + 1) == MISSING) {
       end++;
     }
     return end;

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 
 /**
  * Stores the events of one actor system in one directory. The sequence numbers of a persistence id
- * have no gaps and no duplicates: a write that would cause one is refused, and a replay that finds
- * one fails.
+ * have no gaps and no duplicates: a write that would cause a gap or a duplicate is refused, and a
+ * replay that finds one fails.
  *
  * <p>The future of a write completes on the thread that syncs the journal, so its callbacks must be
  * short or run on another executor.
@@ -166,8 +166,8 @@ final class EventStore implements AutoCloseable {
   }
 
   /**
-   * Prepends a deletion record for all sequence numbers before the first event. Without it, a
-   * replay would report them as lost.
+   * Prepends a deletion record for all sequence numbers before the first event. Without this
+   * record, a replay would report the events with those numbers as lost.
    */
   private static List<LogRecord> withLeadingDeletion(List<LogRecord> events) {
     LogRecord first = events.get(0);
@@ -183,14 +183,14 @@ final class EventStore implements AutoCloseable {
    * the restart.
    */
   CompletableFuture<Long> highestSequenceNr(String persistenceId) {
-    return commits.barrier().thenApply(ready -> log.index().last(persistenceId));
+    return commits.barrier().thenApply(ready -> log.index().highestSequenceNr(persistenceId));
   }
 
   /**
    * Whether events of the persistence id were ever written. Does not wait for writes in progress.
    */
   boolean hasEverStored(String persistenceId) {
-    return log.index().last(persistenceId) > 0;
+    return log.index().highestSequenceNr(persistenceId) > 0;
   }
 
   /**
@@ -239,7 +239,7 @@ final class EventStore implements AutoCloseable {
     try (var reader = new RecordReader(log.segments())) {
       for (long next = positions.first(); next <= positions.last() && left > 0; next++) {
         checkOpen();
-        long position = positions.of(next);
+        long position = positions.positionOf(next);
         if (position == EventPositions.MISSING) {
           throw new JournalException.Missing(persistenceId, next, positions.endOfGap(next));
         }

@@ -42,6 +42,9 @@ final class GroupCommit implements AutoCloseable {
    */
   private static final long SLOW_SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
+  /** The moving average of the sync time covers roughly this many syncs. */
+  private static final int AVERAGE_WINDOW_SYNCS = 16;
+
   /** A write without records. Its future completes after all earlier writes. */
   private static final AtomicWrite BARRIER = List::of;
 
@@ -66,17 +69,17 @@ final class GroupCommit implements AutoCloseable {
   // The monitor of this object is held during a commit. It guards the next three fields.
   private JournalMetrics metrics;
 
-  /** The exponential moving average of the time that a batch takes. */
-  private long averageNanos;
+  /** The exponential moving average of the time to write and sync a batch. */
+  private long averageSyncNanos;
 
   private List<PendingWrite> currentBatch = List.of();
 
   private final ReentrantLock lock = new ReentrantLock();
-  // The lock guards the following fields. `writes` and `bytes` include each write from its arrival
-  // until its sync is done.
+  // The lock guards the following fields. `queuedWrites` and `queuedBytes` include each write from
+  // its arrival until its sync is done.
   private Deque<PendingWrite> queue = new ArrayDeque<>();
-  private int writes;
-  private long bytes;
+  private int queuedWrites;
+  private long queuedBytes;
   private boolean isScheduled;
   private boolean closed;
   private JournalException.Failed failure;
@@ -96,9 +99,9 @@ final class GroupCommit implements AutoCloseable {
   }
 
   /**
-   * Queues a write. The future completes when it is on disk.
+   * Queues a write. The future completes when the write is on disk.
    *
-   * @param bytes the approximate size of its records
+   * @param bytes the approximate size of the write's records
    */
   CompletableFuture<Void> commit(AtomicWrite write, long bytes) {
     return enqueue(new PendingWrite(write, bytes, new CompletableFuture<>()));
@@ -116,7 +119,7 @@ final class GroupCommit implements AutoCloseable {
   Queued queued() {
     lock.lock();
     try {
-      return failure == null ? new Queued(writes, bytes) : Queued.NOTHING;
+      return failure == null ? new Queued(queuedWrites, queuedBytes) : Queued.NOTHING;
     } finally {
       lock.unlock();
     }
@@ -151,8 +154,8 @@ final class GroupCommit implements AutoCloseable {
       }
       queue.add(pendingWrite);
       if (!pendingWrite.isBarrier()) {
-        writes++;
-        bytes += pendingWrite.bytes();
+        queuedWrites++;
+        queuedBytes += pendingWrite.bytes();
       }
       if (isScheduled) {
         return pendingWrite.done();
@@ -168,9 +171,9 @@ final class GroupCommit implements AutoCloseable {
   private void schedule() {
     try {
       if (isDiskSlow || !canWriterBlock) {
-        executors.slowWriter().execute(this::run);
+        executors.slowWriter().execute(this::commitAndReschedule);
       } else {
-        executors.writer().execute(this::runOnWriter);
+        executors.writer().execute(this::commitOnWriter);
       }
     } catch (RejectedExecutionException ended) {
       // The actor system is terminating. It calls close() last, which commits the waiting writes.
@@ -183,16 +186,16 @@ final class GroupCommit implements AutoCloseable {
    * Commits on the {@code writer} executor only if its pool can replace a thread that blocks on a
    * stalled disk. Otherwise this and all later commits run on {@code slowWriter}.
    */
-  private void runOnWriter() {
+  private void commitOnWriter() {
     canWriterBlock = BlockContext.current() != BlockContext.defaultBlockContext();
     if (canWriterBlock) {
-      run();
+      commitAndReschedule();
     } else {
       schedule();
     }
   }
 
-  private void run() {
+  private void commitAndReschedule() {
     commitWaiting();
     lock.lock();
     try {
@@ -286,7 +289,7 @@ final class GroupCommit implements AutoCloseable {
         write(pending);
       } catch (IOException | RuntimeException | Error e) {
         batchFailure = new JournalException.Failed(log.directory().toString(), e);
-        fail(batchFailure);
+        recordFailure(batchFailure);
         measure(JournalMetrics::failed);
       }
     }
@@ -313,12 +316,12 @@ final class GroupCommit implements AutoCloseable {
       long startNanos = System.nanoTime();
       log.append(records);
       long nanos = System.nanoTime() - startNanos;
-      averageNanos += (nanos - averageNanos) / 16;
-      isDiskSlow = averageNanos > SLOW_SYNC_NANOS;
+      averageSyncNanos += (nanos - averageSyncNanos) / AVERAGE_WINDOW_SYNCS;
+      isDiskSlow = averageSyncNanos > SLOW_SYNC_NANOS;
       syncedBatches.incrementAndGet();
       int batchWrites = count;
       long batchBytes = size;
-      measure(to -> to.synced(batchWrites, batchBytes, Duration.ofNanos(nanos)));
+      measure(recorder -> recorder.synced(batchWrites, batchBytes, Duration.ofNanos(nanos)));
     }
   }
 
@@ -345,8 +348,8 @@ final class GroupCommit implements AutoCloseable {
     try {
       for (PendingWrite pendingWrite : batch) {
         if (!pendingWrite.isBarrier()) {
-          writes--;
-          bytes -= pendingWrite.bytes();
+          queuedWrites--;
+          queuedBytes -= pendingWrite.bytes();
         }
       }
     } finally {
@@ -363,7 +366,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private void fail(JournalException.Failed newFailure) {
+  private void recordFailure(JournalException.Failed newFailure) {
     lock.lock();
     try {
       failure = newFailure;

@@ -37,7 +37,7 @@ final class LogScan {
   /** Reused for the content of each segment. */
   private ByteBuffer buffer = ByteBuffer.allocate(0);
 
-  private int end;
+  private int endOffset;
   private ByteBuffer lastBatch = ByteBuffer.allocate(0);
 
   private LogScan(Path directory, Consumer<String> onDamage) {
@@ -95,8 +95,8 @@ final class LogScan {
   }
 
   /** The offset after the last batch in the newest segment. */
-  int end() {
-    return end;
+  int endOffset() {
+    return endOffset;
   }
 
   /** The content of the last batch in the newest segment; empty if it has none. */
@@ -198,11 +198,11 @@ final class LogScan {
         break;
       }
     }
-    end = offset;
+    endOffset = offset;
     if (next == null) {
-      int length = Math.min(end, content.limit()) - lastBatchOffset;
+      int length = Math.min(endOffset, content.limit()) - lastBatchOffset;
       lastBatch =
-          ByteBuffer.allocate(end - lastBatchOffset)
+          ByteBuffer.allocate(endOffset - lastBatchOffset)
               .put(content.slice(lastBatchOffset, length))
               .clear();
     }

@@ -15,14 +15,14 @@ import java.util.SortedSet;
  * Damaged data is reported and skipped, so that the remaining events can still be read.
  */
 public final class ReadOnlyJournal implements AutoCloseable {
-  private final LogScan log;
+  private final LogScan scan;
   private final List<String> damages;
 
   /** Empty if the directory has no lock file. */
   private final Optional<DirectoryLock> lock;
 
-  private ReadOnlyJournal(LogScan log, List<String> damages, Optional<DirectoryLock> lock) {
-    this.log = log;
+  private ReadOnlyJournal(LogScan scan, List<String> damages, Optional<DirectoryLock> lock) {
+    this.scan = scan;
     this.damages = damages;
     this.lock = lock;
   }
@@ -131,16 +131,16 @@ public final class ReadOnlyJournal implements AutoCloseable {
 
   /** All persistence ids that have or had events. */
   public SortedSet<String> persistenceIds() {
-    return log.index().persistenceIds();
+    return scan.index().persistenceIds();
   }
 
   /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
   public void read(String persistenceId, Listener listener) {
-    EventPositions positions = log.index().find(persistenceId, 1, Long.MAX_VALUE);
-    try (var reader = new RecordReader(log.segments())) {
+    EventPositions positions = scan.index().find(persistenceId, 1, Long.MAX_VALUE);
+    try (var reader = new RecordReader(scan.segments())) {
       long next = positions.first();
       while (next <= positions.last()) {
-        if (positions.of(next) == EventPositions.MISSING) {
+        if (positions.positionOf(next) == EventPositions.MISSING) {
           long end = positions.endOfGap(next);
           listener.damage("the events " + next + " to " + end + " are lost");
           next = end + 1;
@@ -159,7 +159,7 @@ public final class ReadOnlyJournal implements AutoCloseable {
       throws IOException {
     try {
       reader
-          .readEvent(id, sequenceNr, positions.of(sequenceNr))
+          .readEvent(id, sequenceNr, positions.positionOf(sequenceNr))
           .map(StoredEvent::event)
           .ifPresent(
               event -> listener.event(new Event(id, sequenceNr, event.manifest(), event.bytes())));

@@ -46,18 +46,20 @@ final class RecordFormat {
     byte[] manifest = encodeText(event.event().manifest());
     Optional<byte[]> metadataManifest = event.metadata().map(meta -> encodeText(meta.manifest()));
     int metadataSize =
-        metadataManifest.map(text -> size(text, event.metadata().orElseThrow())).orElse(0);
+        metadataManifest
+            .map(text -> serializedSize(text, event.metadata().orElseThrow()))
+            .orElse(0);
     int size =
         Math.addExact(
-            Long.BYTES + size(writer) + size(adapterManifest) + Byte.BYTES + metadataSize,
-            size(manifest, event.event()));
+            Long.BYTES + textSize(writer) + textSize(adapterManifest) + Byte.BYTES + metadataSize,
+            serializedSize(manifest, event.event()));
     ByteBuffer out = beginRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), size);
     out.putLong(event.timestamp());
-    put(out, writer);
-    put(out, adapterManifest);
-    put(out, manifest, event.event());
+    putText(out, writer);
+    putText(out, adapterManifest);
+    putSerialized(out, manifest, event.event());
     out.put((byte) (event.metadata().isPresent() ? 1 : 0));
-    event.metadata().ifPresent(meta -> put(out, metadataManifest.orElseThrow(), meta));
+    event.metadata().ifPresent(meta -> putSerialized(out, metadataManifest.orElseThrow(), meta));
     return finishRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
   }
 
@@ -79,10 +81,10 @@ final class RecordFormat {
   private static ByteBuffer beginRecord(
       Kind kind, String persistenceId, long sequenceNr, int bodySize) {
     byte[] id = encodeText(persistenceId);
-    int size = Math.addExact(Byte.BYTES + size(id) + Long.BYTES, bodySize);
+    int size = Math.addExact(Byte.BYTES + textSize(id) + Long.BYTES, bodySize);
     ByteBuffer out = ByteBuffer.allocate(Math.addExact(PREFIX_BYTES, size));
     out.putInt(size).putInt(0).put((byte) kind.ordinal()); // The checksum is set at the end.
-    put(out, id);
+    putText(out, id);
     return out.putLong(sequenceNr);
   }
 
@@ -145,6 +147,7 @@ final class RecordFormat {
     ByteBuffer in = record.bytes().slice();
     in.position(PREFIX_BYTES + Byte.BYTES);
     try {
+      // Skips the persistence id and the sequence number, which `record` already has.
       in.position(in.position() + Short.BYTES + Short.toUnsignedInt(in.getShort(in.position())));
       in.getLong();
       return new StoredEvent(
@@ -166,12 +169,12 @@ final class RecordFormat {
     return (int) crc.getValue();
   }
 
-  private static int size(byte[] text) {
+  private static int textSize(byte[] text) {
     return Short.BYTES + text.length;
   }
 
-  private static int size(byte[] manifest, SerializedPayload object) {
-    return Math.addExact(2 * Integer.BYTES + size(manifest), object.bytes().length);
+  private static int serializedSize(byte[] manifest, SerializedPayload object) {
+    return Math.addExact(2 * Integer.BYTES + textSize(manifest), object.bytes().length);
   }
 
   private static byte[] encodeText(String text) {
@@ -189,13 +192,13 @@ final class RecordFormat {
     return bytes;
   }
 
-  private static void put(ByteBuffer out, byte[] text) {
+  private static void putText(ByteBuffer out, byte[] text) {
     out.putShort((short) text.length).put(text);
   }
 
-  private static void put(ByteBuffer out, byte[] manifest, SerializedPayload object) {
+  private static void putSerialized(ByteBuffer out, byte[] manifest, SerializedPayload object) {
     out.putInt(object.serializerId());
-    put(out, manifest);
+    putText(out, manifest);
     out.putInt(object.bytes().length).put(object.bytes());
   }
 

@@ -7,9 +7,9 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /**
- * Reads records at given byte positions of the journal's log. It reads ahead, because most
- * requested records are adjacent. It opens its own file channels, because an interrupt of its
- * thread would close a shared channel.
+ * Reads records at given byte positions of the journal's log. The reader fills a read-ahead
+ * <em>window</em>, because most requested records are adjacent. It opens its own file channels,
+ * because an interrupt of its thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
   private static final int FIRST_WINDOW_BYTES = 32 * 1024;
@@ -19,7 +19,7 @@ final class RecordReader implements AutoCloseable {
   private Segment segment;
   private FileChannel channel;
 
-  /** The read-ahead buffer: a part of the file that begins at the offset {@code windowStart}. */
+  /** The part of the file that begins at the offset {@code windowStart}. */
   private ByteBuffer window = ByteBuffer.allocate(0);
 
   private long windowStart;

@@ -7,7 +7,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -18,7 +17,18 @@ import java.util.function.Function;
  * opened.
  */
 final class ReopeningEventStore implements AutoCloseable {
-  private final BiFunction<Boolean, Consumer<JournalException.Failed>, EventStore> open;
+  @FunctionalInterface
+  interface Opener {
+    /**
+     * Opens the store.
+     *
+     * @param first true for the first opening; false for a reopening after a failure
+     * @param onFailure called by the store when a write fails
+     */
+    EventStore open(boolean first, Consumer<JournalException.Failed> onFailure);
+  }
+
+  private final Opener opener;
   private final Executor readers;
   private final Duration backoff;
   private final Consumer<JournalException> onError;
@@ -31,19 +41,14 @@ final class ReopeningEventStore implements AutoCloseable {
   /**
    * Opens the store for the first time.
    *
-   * @param open opens the store. Its arguments are whether this is the first opening, and the
-   *     callback that the store calls when a write fails
    * @param readers runs the reopening, which blocks
    * @param backoff the minimum time from the start of a failed attempt to reopen the store until
    *     the next attempt
    * @param onError called when a write or an attempt to reopen the store fails
    */
   ReopeningEventStore(
-      BiFunction<Boolean, Consumer<JournalException.Failed>, EventStore> open,
-      Executor readers,
-      Duration backoff,
-      Consumer<JournalException> onError) {
-    this.open = open;
+      Opener opener, Executor readers, Duration backoff, Consumer<JournalException> onError) {
+    this.opener = opener;
     this.readers = readers;
     this.backoff = backoff;
     this.onError = onError;
@@ -85,7 +90,10 @@ final class ReopeningEventStore implements AutoCloseable {
     }
   }
 
-  /** The waiting writes; none while the store is being opened. */
+  /**
+   * The number and size of the writes that are waiting or in progress; 0 while the store is not
+   * open.
+   */
   GroupCommit.Queued queued() {
     var store = current;
     return store.isDone() && !store.isCompletedExceptionally()
@@ -96,7 +104,7 @@ final class ReopeningEventStore implements AutoCloseable {
   private EventStore open(boolean first) {
     var openedStore = new CompletableFuture<EventStore>();
     var store =
-        open.apply(
+        opener.open(
             first,
             failure ->
                 openedStore.thenAccept(failingStore -> onWriteFailed(failingStore, failure)));

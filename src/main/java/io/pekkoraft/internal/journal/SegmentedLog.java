@@ -105,10 +105,10 @@ final class SegmentedLog implements AutoCloseable {
   private void resume(LogScan scan) throws IOException {
     DataDirectory.sync(directory);
     Segment last = segments.newest();
-    newest = new SegmentWriter(last, scan.end(), segmentBytes, buffer);
+    newest = new SegmentWriter(last, scan.endOffset(), segmentBytes, buffer);
     newest.rewrite(0, last.header().encode());
-    newest.rewrite(scan.end() - scan.lastBatch().remaining(), scan.lastBatch());
-    if (scan.end() == Segment.HEADER_BYTES) {
+    newest.rewrite(scan.endOffset() - scan.lastBatch().remaining(), scan.lastBatch());
+    if (scan.endOffset() == Segment.HEADER_BYTES) {
       endSegmentBefore(last);
     }
     deleteUnneeded();
@@ -153,6 +153,7 @@ final class SegmentedLog implements AutoCloseable {
     write(records);
   }
 
+  /** Whether a batch fits into the newest segment. An empty segment takes a batch of any size. */
   private boolean fits(long bytes) {
     return newest.end() == Segment.HEADER_BYTES
         || newest.end() + bytes + BatchFormat.END_BYTES <= segmentBytes;
@@ -193,8 +194,8 @@ final class SegmentedLog implements AutoCloseable {
     Path file = LogScan.file(directory, header.number());
     Path spare =
         spares.isEmpty() ? file.resolveSibling(header.number() + SPARE_SUFFIX) : spares.remove();
-    // A recycled file was renamed to a spare. That rename must be durable before the header
-    // changes.
+    // If the spare file is a recycled segment, its rename must be durable before its header
+    // changes. Otherwise a crash could leave the new header in a file with the old segment's name.
     DataDirectory.sync(directory);
     SegmentWriter.writeHeader(spare, header);
     Files.move(spare, file, StandardCopyOption.ATOMIC_MOVE);
@@ -240,8 +241,8 @@ final class SegmentedLog implements AutoCloseable {
   private void maybeCopyNeededRecordsOfOldest() throws IOException {
     Segment oldest = segments.all().iterator().next();
     long neededBytes = segments.all().stream().mapToLong(Segment::neededBytes).sum();
-    long bytes = newest.segment().start() - oldest.start();
-    if (segments.all().size() < MIN_SEGMENTS_TO_COPY || 2 * neededBytes > bytes) {
+    long totalBytes = newest.segment().start() - oldest.start();
+    if (segments.all().size() < MIN_SEGMENTS_TO_COPY || 2 * neededBytes > totalBytes) {
       return;
     }
     List<LogRecord> needed = new ArrayList<>();

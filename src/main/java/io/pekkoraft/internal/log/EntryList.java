@@ -26,7 +26,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
    * The default maximum size of a batch, in bytes. The size is limited because the memory of a
    * batch is freed only when all its entries are discarded.
    */
-  private static final int MAX_PACKED_BYTES = 1024 * 1024;
+  private static final int DEFAULT_MAX_BATCH_BYTES = 1024 * 1024;
 
   private static final Part EMPTY_PART = new Part(0, EntryBatch.EMPTY);
 
@@ -91,7 +91,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
 
   /** Adds the entries of a batch without copying its bytes. */
   public void add(EntryBatch batch) {
-    packAll(MAX_PACKED_BYTES);
+    packAll(DEFAULT_MAX_BATCH_BYTES);
     addPart(batch);
     bytes += batch.packed().size();
   }
@@ -140,7 +140,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
 
   /** Passes each entry of {@code kind} to {@code action}, with its slot. */
   void forEach(Kind kind, ObjIntConsumer<LogEntry> action) {
-    packAll(MAX_PACKED_BYTES);
+    packAll(DEFAULT_MAX_BATCH_BYTES);
     for (var part : parts) {
       part.batch.forEach(kind, (entry, i) -> action.accept(entry, part.start + i));
     }
@@ -148,7 +148,7 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
 
   /** Returns a new list in which each entry of {@code kind} is mapped by {@code replacement}. */
   public EntryList replace(Kind kind, UnaryOperator<LogEntry> replacement) {
-    packAll(MAX_PACKED_BYTES);
+    packAll(DEFAULT_MAX_BATCH_BYTES);
     var replaced = new EntryList();
     parts.forEach(part -> replaced.add(part.batch.replace(kind, replacement)));
     return replaced;
@@ -201,6 +201,10 @@ public final class EntryList extends AbstractList<LogEntry> implements RandomAcc
     return EntryBatch.concat(batches);
   }
 
+  /**
+   * Moves the {@link #unpacked} entries into batches of at most {@code maxBytes} bytes. An entry
+   * that exceeds this limit gets a batch of its own.
+   */
   private void packAll(int maxBytes) {
     var from = 0;
     while (from < unpacked.size()) {

@@ -215,8 +215,9 @@ public final class RaftLog {
   }
 
   /**
-   * Replaces the entries that a leader's snapshot includes (Figure 13). Later entries stay only if
-   * the log contains the snapshot's position.
+   * Discards the entries that a leader's snapshot includes, and moves the base and the commit index
+   * to the snapshot's position (Figure 13). Later entries stay only if the log contains that
+   * position.
    *
    * @param snapshot the last position that the snapshot includes, which is after the commit index
    */
@@ -235,9 +236,9 @@ public final class RaftLog {
 
   /**
    * Returns the last position of this log, at or before {@code position}, at which it could match
-   * another log that contains {@code position}. The search skips all entries of newer terms in one
-   * step, which saves round trips (end of §5.3). Before the base the terms are not known, so every
-   * position could match.
+   * another log that contains {@code position}. Entries with a newer term than {@code position}
+   * cannot match. Passing over all of them at once saves round trips (end of §5.3). The terms
+   * before the base are not known, so every position there could match.
    */
   public LogPosition lastThatCouldMatch(LogPosition position) {
     var index = position.index().min(lastIndex());

@@ -7,7 +7,7 @@ import io.pekkoraft.LogIndex;
  * voter, because a voter that lags behind could delay commits (thesis §4.2.1). The leader
  * replicates the log to the new voter in rounds. Each round ends at the index at which the log
  * ended when the round began. The peer has caught up once a round takes no longer than an election
- * timeout.
+ * timeout, provided that the following round has not exceeded that time yet.
  */
 public final class CatchUpMonitor {
   private final Limits limits;
@@ -48,7 +48,8 @@ public final class CatchUpMonitor {
   }
 
   /**
-   * Records the progress of the new voter, and returns whether it has caught up.
+   * Records the progress of the new voter, and returns whether it has caught up, needs more time or
+   * is too slow.
    *
    * @param matched the index through which the new voter's log is known to equal the leader's
    * @param snapshotFraction the fraction of a snapshot that the new voter has received, from 0 to 1
@@ -59,7 +60,8 @@ public final class CatchUpMonitor {
       lastProgressNanos = now;
     }
     if (snapshotFraction < lastSnapshotFraction && !matched.isAfter(lastMatched)) {
-      slowRounds++; // Without a limit, the snapshot transfer could restart forever.
+      // The snapshot transfer has restarted. Counting a slow round limits the number of restarts.
+      slowRounds++;
     }
     lastSnapshotFraction = snapshotFraction;
     lastMatched = matched;

@@ -22,8 +22,8 @@ import java.util.TreeSet;
  *
  * <pre>
  *   in a snapshot  group:8 versioned
- *   versioned      log index:8 configuration
- *   configuration  format version:1 voters outgoing learners incarnations
+ *   versioned      log-index:8 configuration
+ *   configuration  format-version:1 voters outgoing learners incarnations
  *   voters         count:1 id*     (likewise outgoing and learners)
  *   incarnations   count:1 (id incarnation:8)*
  *   id             size:1 ASCII

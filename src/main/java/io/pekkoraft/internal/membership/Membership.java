@@ -134,11 +134,11 @@ public final class Membership {
    * earlier leader's configuration that is missing from this leader's log could still be committed
    * (thesis §4.1 and its correction of 2015).
    *
-   * @param firstOwn the index of the first entry of the leader's own term
+   * @param firstOwnIndex the index of the first entry of the leader's own term
    * @throws ChangeRefused when the change is not possible now
    */
-  public Configuration next(MembershipChange change, LogIndex committed, LogIndex firstOwn) {
-    if (!committed.isAtLeast(firstOwn)) {
+  public Configuration next(MembershipChange change, LogIndex committed, LogIndex firstOwnIndex) {
+    if (!committed.isAtLeast(firstOwnIndex)) {
       throw new ChangeRefused(
           ChangeRefused.Reason.NOT_READY,
           "The leader has not committed an entry of its own term yet. Try again shortly.");
@@ -166,10 +166,10 @@ public final class Membership {
    * Returns the configuration that completes a change (§6). Empty unless the current configuration
    * is joint, and both its entry and an entry of the leader's own term are committed.
    *
-   * @param firstOwn the index of the first entry of the leader's own term
+   * @param firstOwnIndex the index of the first entry of the leader's own term
    */
-  public Optional<Configuration> afterJoint(LogIndex committed, LogIndex firstOwn) {
-    return current().isJoint() && committed.isAtLeast(version().max(firstOwn))
+  public Optional<Configuration> afterJoint(LogIndex committed, LogIndex firstOwnIndex) {
+    return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))
         ? Optional.of(current().leaveJoint())
         : Optional.empty();
   }

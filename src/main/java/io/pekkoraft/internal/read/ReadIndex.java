@@ -71,7 +71,7 @@ public final class ReadIndex<T> {
   }
 
   /** The number of the round that began last. */
-  public long round() {
+  public long lastRound() {
     return lastRound;
   }
 

@@ -43,7 +43,7 @@ public final class HeartbeatRounds {
     this.confirmedRoundStart = now;
   }
 
-  /** The number of the current round. */
+  /** The number of the round that began last. */
   public long last() {
     return last;
   }
@@ -53,14 +53,14 @@ public final class HeartbeatRounds {
     last++;
     startTimes.put(last, now);
     if (startTimes.size() > MAX_ROUNDS) {
-      // Drops the second-oldest start time. That round then counts as having begun with the oldest
-      // round, which can only shorten the lease.
+      // Drops the start time of the second-oldest round. That round then counts as having begun
+      // with the oldest round, which can only shorten the lease.
       startTimes.remove(startTimes.higherKey(startTimes.firstKey()));
     }
     return last;
   }
 
-  /** Records that the current round is sent to all followers. */
+  /** Records that the last round is sent to all followers. */
   public void sentToAll() {
     lastToAll = last;
     fastestFirst.clear();

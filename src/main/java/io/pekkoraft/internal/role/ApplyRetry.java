@@ -17,7 +17,7 @@ final class ApplyRetry {
   private final PeerState state;
   private Optional<FailedEntry> failedEntry = Optional.empty();
   private long failingSinceNanos;
-  private int attempts;
+  private int failedAttempts;
   private boolean isBackoffOver;
 
   ApplyRetry(Peer peer) {
@@ -30,9 +30,9 @@ final class ApplyRetry {
     return failedEntry;
   }
 
-  /** The number of failed attempts. */
-  int attempts() {
-    return attempts;
+  /** How often applying {@link #failedEntry()} has failed. */
+  int failedAttempts() {
+    return failedAttempts;
   }
 
   void backoffOver() {
@@ -77,11 +77,11 @@ final class ApplyRetry {
         !failedEntry.map(FailedEntry::index).equals(latestFailedEntry.map(FailedEntry::index));
     if (isNew) {
       failingSinceNanos = peer.nanoTime();
-      attempts = 0;
+      failedAttempts = 0;
     }
     failedEntry = latestFailedEntry;
     scheduleRetry();
-    attempts++;
+    failedAttempts++;
     if (isNew) {
       var reason = latestFailedEntry.get().reason();
       peer.publish(
@@ -92,7 +92,7 @@ final class ApplyRetry {
   }
 
   private void scheduleRetry() {
-    var wait = peer.settings().restartBackoff().after(attempts);
+    var wait = peer.settings().restartBackoff().delayAfterFailure(failedAttempts);
     peer.timers().startSingleTimer(this, new RetryApply(), wait);
   }
 

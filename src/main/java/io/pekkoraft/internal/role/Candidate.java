@@ -20,7 +20,7 @@ final class Candidate extends AbstractCandidate {
   Candidate(Peer peer, RoleTransitions become, boolean transfer) {
     super(peer, become);
     this.transfer = transfer;
-    this.ownVoteEvent = peer.store().lastStaged();
+    this.ownVoteEvent = peer.store().lastStagedEvent();
   }
 
   @Override
@@ -31,7 +31,7 @@ final class Candidate extends AbstractCandidate {
   Role begin() {
     // The request implies that this peer has voted for itself, so the vote must be durable first.
     var request = new RequestVote(state.id(), state.term(), state.log().last(), transfer);
-    state.otherVoters().forEach(other -> peer.outbox().whenDurable(other, request));
+    state.otherVoters().forEach(other -> peer.outbox().sendWhenDurable(other, request));
     return this;
   }
 

@@ -14,8 +14,13 @@ final class ConsistencyCheck {
   private final Peer peer;
   private final PeerState state;
   private boolean digesting;
+
+  /** Whether an entry that may change the state has been applied since the last no-op. */
   private boolean stateChanged;
+
+  /** Whether this peer, as leader, has appended a no-op that it has not applied yet. */
   private boolean noOpPending;
+
   private long checkedAtNanos;
 
   ConsistencyCheck(Peer peer) {
@@ -24,6 +29,7 @@ final class ConsistencyCheck {
     this.checkedAtNanos = peer.nanoTime();
   }
 
+  /** Records an applied entry. After a no-op, starts to compute a digest if checks are on. */
   void applied(LogIndex index, LogEntry entry) {
     if (entry.kind() != LogEntry.Kind.NO_OP) {
       stateChanged |= entry.kind() != LogEntry.Kind.CONFIGURATION;

@@ -22,7 +22,7 @@ final class DiskStallDetector {
   DiskStallDetector(Peer peer) {
     this.peer = peer;
     this.state = peer.state();
-    this.timeoutNanos = peer.leadership().diskTimeout().toNanos();
+    this.timeoutNanos = peer.leadershipSettings().diskTimeout().toNanos();
     this.clock = new MailboxClock(peer::nanoTime, peer.usualTimerDelay());
   }
 
@@ -33,7 +33,7 @@ final class DiskStallDetector {
   /** How long the current write has been in progress; zero if there is none. */
   Duration writingFor() {
     return peer.store().isWriting()
-        ? Duration.ofNanos(peer.nanoTime() - peer.store().writingSince())
+        ? Duration.ofNanos(peer.nanoTime() - peer.store().writingSinceNanos())
         : Duration.ZERO;
   }
 
@@ -47,7 +47,7 @@ final class DiskStallDetector {
   private void scheduleCheck(long nanos) {
     isTimerRunning = true;
     peer.timers().startSingleTimer(CHECK, CHECK, Duration.ofNanos(nanos));
-    clock.expect(Duration.ofNanos(nanos));
+    clock.timerSet(Duration.ofNanos(nanos));
   }
 
   /**

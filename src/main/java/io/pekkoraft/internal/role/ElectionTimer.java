@@ -45,8 +45,8 @@ final class ElectionTimer {
 
   /**
    * Whether {@link #restartQuiescent} has started the timer with the long timeout of a quiescent
-   * follower. The next restart then has to reschedule the underlying timer, which would fire too
-   * late.
+   * follower. The next restart then has to reschedule the underlying timer, which would otherwise
+   * fire too late.
    */
   private boolean quiescent;
 
@@ -117,7 +117,7 @@ final class ElectionTimer {
 
   private void schedule(Duration delay) {
     timers.startSingleTimer(TIMEOUT, TIMEOUT, delay);
-    clock.expect(delay);
+    clock.timerSet(delay);
   }
 
   /** Restarts the timer with the long timeout of a quiescent follower. */

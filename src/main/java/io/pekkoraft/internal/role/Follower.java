@@ -92,7 +92,7 @@ final class Follower extends Role {
     if (!answerRound(request)) {
       // The leader counts this reply towards a quorum, so it must not leave before the entries
       // are durable (thesis §10.2.1).
-      peer.outbox().whenDurable(request.from(), acceptance(request, request.lastIndex()));
+      peer.outbox().sendWhenDurable(request.from(), acceptance(request, request.lastIndex()));
     }
     // The log is known to match the leader's only through the entries of this request. Later
     // entries may come from an earlier leader, even if their index is below the leader's commit
@@ -131,7 +131,7 @@ final class Follower extends Role {
     }
     answeredRound = request.round();
     var onDisk = request.lastIndex().min(peer.store().durableIndex());
-    peer.outbox().now(request.from(), acceptance(request, onDisk));
+    peer.outbox().sendNow(request.from(), acceptance(request, onDisk));
     return onDisk.equals(request.lastIndex());
   }
 
@@ -141,14 +141,14 @@ final class Follower extends Role {
   }
 
   /**
-   * Sends a rejection once term, vote and lease promise are durable, because the leader's lease may
-   * depend on this reply.
+   * Sends a rejection once the term, the vote and the lease promise are durable, because the
+   * leader's lease may depend on this reply.
    */
   private void reject(PeerId leader, AppendRejected rejection) {
     if (peer.store().isDurable(state.replyBarrier())) {
-      peer.outbox().now(leader, rejection);
+      peer.outbox().sendNow(leader, rejection);
     } else {
-      peer.outbox().whenDurable(leader, rejection);
+      peer.outbox().sendWhenDurable(leader, rejection);
     }
   }
 
@@ -175,7 +175,7 @@ final class Follower extends Role {
   }
 
   Role onReceiving(SnapshotProgress.Receiving result) {
-    if (installer.done(result, leader)) {
+    if (installer.onFileResult(result, leader)) {
       onEntriesApplied();
     }
     return this;
@@ -221,7 +221,7 @@ final class Follower extends Role {
       return nextRole;
     }
     if (hasEnded) {
-      peer.timers().startSingleTimer(report, report, peer.leasePromise().left());
+      peer.timers().startSingleTimer(report, report, peer.leasePromise().remaining());
     }
     if (quiescence.isQuiescent()) {
       wakeLeader();
@@ -233,15 +233,15 @@ final class Follower extends Role {
   }
 
   /**
-   * Restarts the election timer, so that the other voters become candidates one after the other.
+   * Restarts the election timer, so that the remaining voters become candidates one after another.
    *
    * @param timeout the election timeout from which the wait of the first candidate is derived
    */
   private void scheduleStaggeredElection(PeerId formerLeader, ElectionTimeout timeout) {
-    var successors = new TreeSet<>(state.configuration().voters());
-    successors.remove(formerLeader);
+    var candidates = new TreeSet<>(state.configuration().voters());
+    candidates.remove(formerLeader);
     peer.electionTimer()
-        .restartStaggered(timeout, StaggeredElection.place(state.group(), successors, state.id()));
+        .restartStaggered(timeout, StaggeredElection.place(state.group(), candidates, state.id()));
   }
 
   @Override
@@ -250,7 +250,7 @@ final class Follower extends Role {
       if (!leader.equals(Optional.of(from)) && quiescence.assumesLeaderIsAlive(leader)) {
         // The leader's node still answers. Give the leader an election timeout to send a message
         // before this peer grants votes to another peer.
-        peer.leaderContact().heard();
+        peer.leaderContact().resetSilence();
       }
       wakeLeader();
     }
@@ -264,7 +264,7 @@ final class Follower extends Role {
   private void wakeLeader() {
     if (quiescence.isQuiescent()) {
       quiescence.end();
-      leader.ifPresent(it -> peer.outbox().now(it, new Wake(state.id(), state.term())));
+      leader.ifPresent(it -> peer.outbox().sendNow(it, new Wake(state.id(), state.term())));
     }
   }
 
@@ -299,14 +299,14 @@ final class Follower extends Role {
   }
 
   Role onReadIndexReply(ReadIndexReply reply) {
-    reads.answered(reply, leader);
-    reads.applied(this::answer);
+    reads.onReadIndexReply(reply, leader);
+    reads.answerApplied(this::answer);
     return this;
   }
 
   @Override
   void onEntriesApplied() {
-    reads.applied(this::answer);
+    reads.answerApplied(this::answer);
   }
 
   /**
@@ -320,7 +320,7 @@ final class Follower extends Role {
 
   // Leadership.
 
-  /** The leader asks this peer to become leader at once (thesis §3.10). */
+  /** The leader asks this peer to become a candidate at once (thesis §3.10). */
   Role onTimeoutNow(TimeoutNow request) {
     // A peer that cannot apply a committed entry must not take over. The leader may transfer
     // leadership because it cannot apply the entry either.
@@ -358,7 +358,7 @@ final class Follower extends Role {
   private void wakeOtherVoters() {
     if (peer.settings().quiescence().isOn() && isMember(state.id())) {
       var wake = new Wake(state.id(), state.term());
-      state.otherVoters().forEach(voter -> peer.outbox().now(voter, wake));
+      state.otherVoters().forEach(voter -> peer.outbox().sendNow(voter, wake));
     }
   }
 

@@ -95,7 +95,7 @@ final class FollowerQuiescence {
         || state.hasIncarnationMismatch()
         || !hasSameUid(request.from())) {
       end();
-      peer.outbox().now(request.from(), new Wake(state.id(), state.term()));
+      peer.outbox().sendNow(request.from(), new Wake(state.id(), state.term()));
       return;
     }
     quiescent = true;
@@ -103,7 +103,7 @@ final class FollowerQuiescence {
     requestRound = request.round();
     peer.electionTimer().restartQuiescent(timeout());
     peer.outbox()
-        .whenDurable(
+        .sendWhenDurable(
             request.from(),
             new QuiesceAck(state.id(), state.term(), request.round(), state.incarnation()));
     watch(request.from()); // Watch again, in case the leader's node is down already.

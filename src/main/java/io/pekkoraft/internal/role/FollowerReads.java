@@ -89,11 +89,12 @@ final class FollowerReads {
 
   private void send(PeerId leader) {
     lastSentAt = peer.nanoTime();
-    peer.outbox().now(leader, new ReadIndexRequest(state.id(), state.term(), reads.round()));
+    peer.outbox()
+        .sendNow(leader, new ReadIndexRequest(state.id(), state.term(), reads.lastRound()));
   }
 
-  void answered(ReadIndexReply reply, Optional<PeerId> leader) {
-    if (!reads.isRoundInProgress() || reply.number() != reads.round()) {
+  void onReadIndexReply(ReadIndexReply reply, Optional<PeerId> leader) {
+    if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {
       return;
     }
     // The reply may answer the first of several copies of the request, so the age of the index
@@ -104,7 +105,7 @@ final class FollowerReads {
   }
 
   /** Passes the reads whose read index is applied to {@code answer}. */
-  void applied(Consumer<ReadRequest<?>> answer) {
+  void answerApplied(Consumer<ReadRequest<?>> answer) {
     reads.applied(peer.applier().lastApplied(), answer);
   }
 

@@ -38,7 +38,7 @@ final class GroupDiscoveryReplies {
       replyMismatch(request, LogIndex.ZERO);
     } else if (!role.isMember(from)) {
       peer.otherGroupDetector().onDiscoveryRequest(request);
-      peer.outbox().now(from, new OtherGroup(state.id()));
+      peer.outbox().sendNow(from, new OtherGroup(state.id()));
     }
   }
 
@@ -56,12 +56,12 @@ final class GroupDiscoveryReplies {
   private void replyMismatch(DiscoverGroup request, LogIndex version) {
     var mismatch =
         new IncarnationMismatch(state.id(), state.term(), version, request.incarnation());
-    peer.outbox().now(request.from(), mismatch);
+    peer.outbox().sendNow(request.from(), mismatch);
   }
 
   private void replyDiscovered(DiscoverGroup request, Configuration initialConfiguration) {
     peer.outbox()
-        .now(
+        .sendNow(
             request.from(),
             new GroupDiscovered(state.id(), request.incarnation(), initialConfiguration));
   }

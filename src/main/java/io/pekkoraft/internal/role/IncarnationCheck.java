@@ -13,8 +13,8 @@ import java.util.Optional;
  * report may be outdated, because this peer may have been removed and added again since then.
  *
  * <p>There is one exception. If this peer's configuration is an uncommitted entry of an earlier
- * term, the current leader may overwrite that entry. A report of that leader is then accepted
- * whatever its configuration.
+ * term, the current leader may overwrite that entry. A report of that leader is then accepted even
+ * if it is not based on a newer configuration.
  */
 final class IncarnationCheck {
   private final PeerState state;

@@ -222,7 +222,7 @@ final class Leader extends Role {
     }
     quiescence.wake();
     if (peer.applyRetry().failedEntry().isPresent()) {
-      request.replyTo().tell(StatusReply.error(commands.cannotApply()));
+      request.replyTo().tell(StatusReply.error(commands.cannotApplyError()));
     } else if (reads.isFull()) {
       refuseAsOverloaded(request);
     } else {
@@ -241,16 +241,16 @@ final class Leader extends Role {
 
   /**
    * Transfers leadership, because another peer may be able to apply the failed entry. After each
-   * failed attempt to apply it, the leader picks the next voter as its successor, because it does
-   * not know which peers can apply the entry.
+   * failed attempt to apply the entry, the leader picks the next voter as its successor, because
+   * the leader does not know which peers can apply the entry.
    */
   @Override
   void onApplyFailed() {
     commands.applyFailed();
-    reads.refuse(commands.cannotApply());
+    reads.refuse(commands.cannotApplyError());
     var others = List.copyOf(state.otherVoters());
     if (!others.isEmpty()) {
-      var next = others.get(peer.applyRetry().attempts() % others.size());
+      var next = others.get(peer.applyRetry().failedAttempts() % others.size());
       transfer.start(Optional.of(next), Cause.APPLY_FAILED);
     }
   }
@@ -300,7 +300,7 @@ final class Leader extends Role {
     replicator.discardUnneeded();
     transfer.giveUpIfTimedOut();
     membership.onHeartbeat();
-    if (peer.disk().isStalled() && !transfer.isUnderWay()) {
+    if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) {
       return become.toFollowerByStepDown();
     }
     transferToPreferredPeerIfDue();
@@ -314,7 +314,7 @@ final class Leader extends Role {
   }
 
   private void transferToPreferredPeerIfDue() {
-    peer.leadership()
+    peer.leadershipSettings()
         .returnLeadershipAfter()
         .flatMap(
             firstWait ->
@@ -325,7 +325,9 @@ final class Leader extends Role {
 
   /** The peer that should lead in place of this one. */
   private Optional<PeerId> preferredPeer() {
-    return peer.leadership().priorities().preferredTo(state.id(), state.configuration().voters());
+    return peer.leadershipSettings()
+        .priorities()
+        .preferredTo(state.id(), state.configuration().voters());
   }
 
   /**
@@ -374,7 +376,7 @@ final class Leader extends Role {
         && peer.applier().lastApplied().equals(last)
         && peer.store().durableIndex().equals(last)
         && last.isAtLeast(replicator.firstOwnIndex())
-        && commands.pending() == 0
+        && commands.pendingCount() == 0
         && reads.isEmpty()
         && !transfer.isUnderWay()
         && !willReturnLeadership()
@@ -383,7 +385,8 @@ final class Leader extends Role {
   }
 
   private boolean willReturnLeadership() {
-    return peer.leadership().returnLeadershipAfter().isPresent() && preferredPeer().isPresent();
+    return peer.leadershipSettings().returnLeadershipAfter().isPresent()
+        && preferredPeer().isPresent();
   }
 
   @Override
@@ -394,7 +397,7 @@ final class Leader extends Role {
   Role onQuiesceAck(QuiesceAck reply) {
     if (replicator.replicatesTo(reply.from())
         && !replicator.isStaleRound(reply.from(), reply.round())) {
-      quiescence.answered(reply);
+      quiescence.onQuiesceAck(reply);
     }
     return this;
   }
@@ -446,7 +449,7 @@ final class Leader extends Role {
       return this; // The reply may come from an earlier incarnation of the follower.
     }
     replicator.accepted(reply);
-    membership.accepted(reply);
+    membership.onAppendAccepted(reply);
     membership.checkCatchUp();
     return commit();
   }
@@ -467,7 +470,7 @@ final class Leader extends Role {
 
   /** Handles the result of reading a chunk of a snapshot for a follower. */
   Role onReading(SnapshotProgress.Reading result) {
-    replicator.snapshots().done(result);
+    replicator.snapshots().onReadResult(result);
     return this;
   }
 
@@ -528,7 +531,7 @@ final class Leader extends Role {
         new PeerFacts.LeaderFacts(
             replicator.silentFor(quiescence.awakeSince()),
             replicator.firstOwnIndex(),
-            commands.pending(),
+            commands.pendingCount(),
             transfer.successor(),
             digests.differences().stream().filter(other -> isMember(other.follower())).toList()));
   }

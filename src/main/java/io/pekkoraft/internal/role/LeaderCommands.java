@@ -75,9 +75,9 @@ final class LeaderCommands {
     try {
       successor.ifPresent(this::refuseDuringTransfer);
       if (peer.applyRetry().failedEntry().isPresent()) {
-        throw cannotApply();
+        throw cannotApplyError();
       }
-      requireDiskToKeepUp();
+      requireCapacityForStagedBytes();
       requireCapacityInLog();
       // Checked before serialization, so that refusing is cheap under overload.
       pending.requireCapacityFor(0);
@@ -93,7 +93,7 @@ final class LeaderCommands {
   }
 
   /** The error for requests while this leader cannot apply a committed entry. */
-  Overloaded cannotApply() {
+  Overloaded cannotApplyError() {
     var failedEntry = peer.applyRetry().failedEntry().orElseThrow();
     return new Overloaded(
         state.id()
@@ -182,7 +182,7 @@ final class LeaderCommands {
    * does not bound them: an entry is committed once a quorum of followers has stored it, even if
    * the leader has not. Commands therefore complete while unwritten entries accumulate.
    */
-  private void requireDiskToKeepUp() {
+  private void requireCapacityForStagedBytes() {
     var stagedBytes = peer.store().stagedBytes();
     var max = peer.settings().proposals().maxPendingBytes();
     if (stagedBytes > max) {
@@ -248,7 +248,7 @@ final class LeaderCommands {
         : StatusReply.error(outcome.failure());
   }
 
-  int pending() {
+  int pendingCount() {
     return pending.size();
   }
 

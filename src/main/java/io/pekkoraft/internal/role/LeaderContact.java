@@ -23,6 +23,7 @@ final class LeaderContact {
   /** When the leader's silence began, in nanoseconds of {@code clock}. */
   private long heardAt;
 
+  /** When this peer last voted, in nanoseconds of {@code clock}. */
   private Optional<Long> votedAt = Optional.empty();
 
   /**
@@ -40,7 +41,7 @@ final class LeaderContact {
     this.state = state;
     this.settings = settings;
     this.clock = new MailboxClock(nanoTime, grace, this::recordDelay);
-    heard(); // The peer may have heard from a leader just before a crash.
+    resetSilence(); // The peer may have heard from a leader just before a crash.
   }
 
   /** The clock by which this peer decides whether other peers are silent. */
@@ -55,11 +56,11 @@ final class LeaderContact {
       recordDelay(clock.now() - heardAt);
     }
     lastSender = sender;
-    heard();
+    resetSilence();
   }
 
   /** Restarts the measurement of the leader's silence, without recording a delay. */
-  void heard() {
+  void resetSilence() {
     heardAt = clock.now();
   }
 

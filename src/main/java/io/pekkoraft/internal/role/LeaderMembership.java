@@ -105,7 +105,7 @@ final class LeaderMembership {
       requireQuorum(nextConfiguration(request), request.change().addedVoters());
       currentChange = Optional.of(request);
       for (var newVoter : request.change().addedVoters()) {
-        restartReplication(newVoter);
+        restartReplicationUnlessMember(newVoter);
         catchingUp.put(
             newVoter,
             new CatchUpMonitor(state.log().lastIndex(), peer.clock().now(), catchUpLimits()));
@@ -134,8 +134,8 @@ final class LeaderMembership {
     }
   }
 
-  /** Starts replication to {@code other} from scratch, unless it is in the configuration. */
-  private void restartReplication(PeerId other) {
+  /** Starts replication to {@code other} from scratch, unless that peer is in the configuration. */
+  private void restartReplicationUnlessMember(PeerId other) {
     if (!state.configuration().contains(other)) {
       forget(other);
       replicator.restartReplication(other);
@@ -251,7 +251,7 @@ final class LeaderMembership {
     var before = state.configuration();
     for (var other : configuration.peersExcept(state.id())) {
       if (!catchingUp.containsKey(other)) {
-        restartReplication(other);
+        restartReplicationUnlessMember(other);
       }
     }
     catchingUp.clear();
@@ -271,7 +271,7 @@ final class LeaderMembership {
         .membership()
         .afterJoint(state.log().committed(), replicator.firstOwnIndex())
         .ifPresent(this::append);
-    if (isCommitted()) {
+    if (isFinalConfigurationCommitted()) {
       if (currentChange.isPresent() && catchingUp.isEmpty()) {
         completeRequest(StatusReply.success(state.membership().latest()));
       }
@@ -279,7 +279,7 @@ final class LeaderMembership {
     }
   }
 
-  private boolean isCommitted() {
+  private boolean isFinalConfigurationCommitted() {
     return !state.configuration().isJoint()
         && state.membership().isCommitted(state.log().committed());
   }
@@ -290,7 +290,7 @@ final class LeaderMembership {
   }
 
   boolean isIdle() {
-    return isCommitted()
+    return isFinalConfigurationCommitted()
         && currentChange.isEmpty()
         && deferred.isEmpty()
         && catchingUp.isEmpty()
@@ -389,7 +389,7 @@ final class LeaderMembership {
   }
 
   /** Stops replicating to a removed peer once its reply shows that it knows of its removal. */
-  void accepted(AppendAccepted reply) {
+  void onAppendAccepted(AppendAccepted reply) {
     if (removedPeers.containsKey(reply.from())
         && removedPeers.get(reply.from()).isAcknowledgedBy(reply)) {
       forget(reply.from());

@@ -31,8 +31,12 @@ final class LeaderQuiescence {
   /** Whether the group was used since the last heartbeat tick. */
   private boolean wasUsed;
 
+  /** When the group was last found in use or not idle, in nanoseconds. */
   private long idleSince;
+
   private long awakeSince;
+
+  /** When the leader first asked for quiescence since the group became idle, in nanoseconds. */
   private long firstRequestAt;
 
   /** The heartbeat round of the first request for quiescence since the group became idle. */
@@ -74,7 +78,7 @@ final class LeaderQuiescence {
    */
   private void scheduleTick(Duration wait) {
     peer.timers().startSingleTimer(HEARTBEAT, HEARTBEAT, wait);
-    peer.clock().expect(wait);
+    peer.clock().timerSet(wait);
   }
 
   void leave() {
@@ -152,7 +156,7 @@ final class LeaderQuiescence {
     lastRequestRound = replicator.requestQuiescence();
   }
 
-  void answered(QuiesceAck reply) {
+  void onQuiesceAck(QuiesceAck reply) {
     replicator.answered(reply);
     var uid = peer.failureDetector().uid(reply.from());
     if (!isAwake() && reply.round() >= firstRequestRound && uid.isPresent()) {

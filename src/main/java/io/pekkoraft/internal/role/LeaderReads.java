@@ -53,7 +53,7 @@ final class LeaderReads {
     this.replicator = replicator;
     this.lease =
         new LeaderLease(
-            peer.settings().reads().leaseLength(peer.settings().electionTimeout()),
+            peer.settings().reads().leaseDuration(peer.settings().electionTimeout()),
             peer.settings().reads().maxClockDrift());
   }
 
@@ -150,7 +150,8 @@ final class LeaderReads {
   private void reply(ReadIndexRequest request) {
     var index = peer.applier().lastApplied();
     peer.outbox()
-        .now(request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
+        .sendNow(
+            request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
   }
 
   /** Refuses all reads, because this peer no longer leads. */

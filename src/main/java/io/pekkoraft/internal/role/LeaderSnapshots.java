@@ -82,18 +82,26 @@ final class LeaderSnapshots {
 
   private void send(PeerId follower, SnapshotSender sender, ChunkRange range, Bytes content) {
     var chunk = SnapshotChunk.of(sender.meta(), range, content);
-    peer.outbox().now(follower, new InstallSnapshot(state.id(), state.term(), chunk));
+    peer.outbox().sendNow(follower, new InstallSnapshot(state.id(), state.term(), chunk));
   }
 
-  void done(Reading result) {
+  /** Sends a chunk that has been read from disk, or handles the failure to read it. */
+  void onReadResult(Reading result) {
     pendingReads.computeIfPresent(result.range().transfer(), (transfer, count) -> count - 1);
-    find(result.range())
+    findSender(result.range())
         .ifPresent(
-            to -> {
+            followerAndSender -> {
               if (result instanceof ChunkRead read) {
-                send(to.getKey(), to.getValue(), read.range(), read.content());
+                send(
+                    followerAndSender.getKey(),
+                    followerAndSender.getValue(),
+                    read.range(),
+                    read.content());
               } else if (result instanceof ChunkNotRead failed) {
-                replaceUnreadable(to.getKey(), to.getValue().meta(), failed.reason());
+                replaceUnreadable(
+                    followerAndSender.getKey(),
+                    followerAndSender.getValue().meta(),
+                    failed.reason());
               }
             });
   }
@@ -113,8 +121,10 @@ final class LeaderSnapshots {
     }
   }
 
-  private Optional<Map.Entry<PeerId, SnapshotSender>> find(ChunkRange range) {
-    return senders.entrySet().stream().filter(to -> to.getValue().isCurrent(range)).findFirst();
+  private Optional<Map.Entry<PeerId, SnapshotSender>> findSender(ChunkRange range) {
+    return senders.entrySet().stream()
+        .filter(followerAndSender -> followerAndSender.getValue().isCurrent(range))
+        .findFirst();
   }
 
   /**
@@ -122,7 +132,7 @@ final class LeaderSnapshots {
    *
    * @return the last index of the snapshot if the follower has installed it
    */
-  Optional<LogIndex> answered(InstallSnapshotReply reply) {
+  Optional<LogIndex> onInstallSnapshotReply(InstallSnapshotReply reply) {
     var sender = senders.get(reply.from());
     if (sender == null) {
       return Optional.empty();
@@ -188,7 +198,7 @@ final class LeaderSnapshots {
    * after that index. A follower that has been silent for {@code resend-after-heartbeats}
    * heartbeats does not count, because it may never return.
    */
-  Collection<LogIndex> beingReceived() {
+  Collection<LogIndex> logNeededAfter() {
     return senders.values().stream()
         .filter(sender -> !sender.hasTimedOut())
         .map(sender -> sender.meta().position().index())

@@ -154,8 +154,8 @@ final class LeadershipTransfer {
         .filter(this::isReady)
         .ifPresent(
             pendingTransfer -> {
-              peer.outbox().now(pendingTransfer.to(), new TimeoutNow(state.id(), state.term()));
-              pendingTransfer.timeoutNowSent();
+              peer.outbox().sendNow(pendingTransfer.to(), new TimeoutNow(state.id(), state.term()));
+              pendingTransfer.recordTimeoutNowSent();
               timeoutNowSent = true;
             });
   }
@@ -177,14 +177,14 @@ final class LeadershipTransfer {
     replicator
         .bestSuccessor(successor -> true)
         .filter(best -> replicator.match(best).equals(state.log().lastIndex()))
-        .ifPresent(best -> peer.outbox().now(best, new TimeoutNow(state.id(), state.term())));
+        .ifPresent(best -> peer.outbox().sendNow(best, new TimeoutNow(state.id(), state.term())));
   }
 
   /** Ends a transfer that has taken longer than an election timeout. */
   void giveUpIfTimedOut() {
     var limit = peer.electionTimeout().max();
     currentTransfer
-        .filter(pendingTransfer -> peer.clock().now() - pendingTransfer.began() > limit.toNanos())
+        .filter(pendingTransfer -> peer.clock().now() - pendingTransfer.beganAt() > limit.toNanos())
         .ifPresent(
             pendingTransfer -> {
               currentTransfer = Optional.empty();
@@ -221,24 +221,24 @@ final class LeadershipTransfer {
   /** A transfer that is under way, and the clients that wait for its result. */
   static final class PendingTransfer {
     private final PeerId to;
-    private final long began;
+    private final long beganAt;
     private final List<Consumer<StatusReply<PeerId>>> waiting = new ArrayList<>();
     private boolean timeoutNowSent;
 
     /**
-     * @param began when the transfer began, in nanoseconds
+     * @param beganAt when the transfer began, in nanoseconds
      */
-    PendingTransfer(PeerId to, long began) {
+    PendingTransfer(PeerId to, long beganAt) {
       this.to = to;
-      this.began = began;
+      this.beganAt = beganAt;
     }
 
     PeerId to() {
       return to;
     }
 
-    long began() {
-      return began;
+    long beganAt() {
+      return beganAt;
     }
 
     void whenEnded(Consumer<StatusReply<PeerId>> callback) {
@@ -249,7 +249,7 @@ final class LeadershipTransfer {
       return timeoutNowSent;
     }
 
-    void timeoutNowSent() {
+    void recordTimeoutNowSent() {
       timeoutNowSent = true;
     }
 

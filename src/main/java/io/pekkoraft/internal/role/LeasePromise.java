@@ -30,10 +30,10 @@ final class LeasePromise {
   }
 
   boolean isValid() {
-    return !left().isZero();
+    return !remaining().isZero();
   }
 
-  Duration left() {
+  Duration remaining() {
     return Duration.ofNanos(Math.max(0, untilNanos - nanoTime.getAsLong()));
   }
 

@@ -113,29 +113,36 @@ final class MessageTable {
             AppendEntries.class,
             m -> handle(m, asFollower(Follower::onAppendEntries), Role::answerStaleTerm))
         .onMessage(
-            AppendAccepted.class, m -> handle(m, only(Leader.class, Leader::onAppendAccepted)))
+            AppendAccepted.class,
+            m -> handle(m, onlyInRole(Leader.class, Leader::onAppendAccepted)))
         .onMessage(
-            AppendRejected.class, m -> handle(m, only(Leader.class, Leader::onAppendRejected)))
+            AppendRejected.class,
+            m -> handle(m, onlyInRole(Leader.class, Leader::onAppendRejected)))
         .onMessage(PreVote.class, role::onPreVote)
         .onMessage(PreVoteReply.class, role::onPreVoteReply)
         .onMessage(RequestVote.class, role::onRequestVote)
-        .onMessage(VoteReply.class, m -> handle(m, only(Candidate.class, Candidate::onVoteReply)))
         .onMessage(
-            ReadIndexRequest.class, m -> handle(m, only(Leader.class, Leader::onReadIndexRequest)))
+            VoteReply.class, m -> handle(m, onlyInRole(Candidate.class, Candidate::onVoteReply)))
         .onMessage(
-            ReadIndexReply.class, m -> handle(m, only(Follower.class, Follower::onReadIndexReply)))
-        .onMessage(TimeoutNow.class, m -> handle(m, only(Follower.class, Follower::onTimeoutNow)))
+            ReadIndexRequest.class,
+            m -> handle(m, onlyInRole(Leader.class, Leader::onReadIndexRequest)))
+        .onMessage(
+            ReadIndexReply.class,
+            m -> handle(m, onlyInRole(Follower.class, Follower::onReadIndexReply)))
+        .onMessage(
+            TimeoutNow.class, m -> handle(m, onlyInRole(Follower.class, Follower::onTimeoutNow)))
         .onMessage(
             Quiesce.class, m -> handle(m, asFollower(Follower::onQuiesce), Role::answerStaleTerm))
-        .onMessage(QuiesceAck.class, m -> handle(m, only(Leader.class, Leader::onQuiesceAck)))
+        .onMessage(QuiesceAck.class, m -> handle(m, onlyInRole(Leader.class, Leader::onQuiesceAck)))
         .onMessage(Wake.class, m -> handle(m, Role::onWake, Role::onWake))
         .onMessage(InstallSnapshot.class, m -> handle(m, asFollower(Follower::onInstallSnapshot)))
         .onMessage(
             InstallSnapshotReply.class,
-            m -> handle(m, only(Leader.class, Leader::onInstallSnapshotReply)))
+            m -> handle(m, onlyInRole(Leader.class, Leader::onInstallSnapshotReply)))
         .onMessage(IncarnationMismatch.class, role::onIncarnationMismatch)
         .onMessage(
-            StateDigestReply.class, m -> handle(m, only(Leader.class, Leader::onStateDigestReply)))
+            StateDigestReply.class,
+            m -> handle(m, onlyInRole(Leader.class, Leader::onStateDigestReply)))
         .onMessage(DiscoverGroup.class, role::onDiscoverGroup)
         // This peer already belongs to a group, so it ignores the other messages of formation.
         .onMessage(PeerMessage.Formation.class, ignored -> role)
@@ -185,7 +192,7 @@ final class MessageTable {
   }
 
   /** Handles a message only in the role {@code receiver}. Other roles ignore the message. */
-  private static <R extends Role, M> BiFunction<Role, M, Role> only(
+  private static <R extends Role, M> BiFunction<Role, M, Role> onlyInRole(
       Class<R> receiver, BiFunction<R, M, Role> handler) {
     return (role, message) ->
         receiver.isInstance(role) ? handler.apply(receiver.cast(role), message) : role;

@@ -68,13 +68,13 @@ final class OtherGroupDetector {
           new RaftEvent.OtherGroupDetected(
               state.group(), state.id(), from, envelope.group(), state.groupId()));
       if (!(envelope.message() instanceof OtherGroup)) {
-        peer.outbox().now(from, new OtherGroup(state.id()));
+        peer.outbox().sendNow(from, new OtherGroup(state.id()));
       }
     }
   }
 
   /** The peers of other groups that have sent a message recently, each with its group. */
-  SortedMap<PeerId, GroupId> recent() {
+  SortedMap<PeerId, GroupId> recentSenders() {
     var recent = new TreeMap<PeerId, GroupId>();
     otherGroupPeers.forEach(
         (from, sender) -> {

@@ -48,7 +48,7 @@ final class Outbox {
   }
 
   /** Sends a message at once. The message must not depend on a change that is not durable yet. */
-  void now(PeerId to, PeerMessage message) {
+  void sendNow(PeerId to, PeerMessage message) {
     network.send(to, new Envelope(group, message));
   }
 
@@ -56,13 +56,13 @@ final class Outbox {
    * Sends a message that may wait briefly to be combined with messages of other groups to the same
    * node.
    */
-  void coalesced(PeerId to, PeerMessage message) {
+  void sendCoalesced(PeerId to, PeerMessage message) {
     network.sendCoalesced(to, new Envelope(group, message));
   }
 
   /** Sends a message when all changes that the peer has made so far are durable. */
-  void whenDurable(PeerId to, PeerMessage message) {
-    var eventNumber = store.lastStaged();
+  void sendWhenDurable(PeerId to, PeerMessage message) {
+    var eventNumber = store.lastStagedEvent();
     if (store.isDurable(eventNumber)) {
       network.send(to, new Envelope(group, message));
       return;
@@ -78,15 +78,15 @@ final class Outbox {
 
   /** Sends the messages whose changes are durable now, except those that a later one supersedes. */
   void release() {
-    while (isReleased(held.peekFirst())) {
+    while (isReleasable(held.peekFirst())) {
       var next = held.removeFirst();
-      if (!isReleased(held.peekFirst()) || !next.isSupersededBy(held.peekFirst())) {
+      if (!isReleasable(held.peekFirst()) || !next.isSupersededBy(held.peekFirst())) {
         network.send(next.to(), new Envelope(group, next.message()));
       }
     }
   }
 
-  private boolean isReleased(Held message) {
+  private boolean isReleasable(Held message) {
     return message != null && store.isDurable(message.eventNumber());
   }
 }

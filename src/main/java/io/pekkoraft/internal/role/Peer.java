@@ -38,7 +38,7 @@ final class Peer {
   private final StoreWriter store;
   private final PeerState state;
   private final Outbox outbox;
-  private final DiskStallDetector disk;
+  private final DiskStallDetector diskStallDetector;
   private final LeaderContact leaderContact;
   private final LeasePromise leasePromise;
   private final ElectionTimer electionTimer;
@@ -81,7 +81,7 @@ final class Peer {
             setup.environment().nanoTime());
     this.state = new PeerState(setup, recovered, store, memory, peerEventLog, this::requestFlush);
     this.outbox = new Outbox(state.groupId(), setup.environment().network(), store);
-    this.disk = new DiskStallDetector(this);
+    this.diskStallDetector = new DiskStallDetector(this);
     this.leaderContact = new LeaderContact(state, settings(), this::nanoTime, usualTimerDelay());
     this.leasePromise = new LeasePromise(state, this::nanoTime);
     this.electionTimer =
@@ -91,7 +91,8 @@ final class Peer {
             clock(),
             random(),
             this::electionTimeout,
-            () -> leadership().priorities().rank(state.id(), state.configuration().voters()));
+            () ->
+                leadershipSettings().priorities().rank(state.id(), state.configuration().voters()));
     this.otherGroupDetector = new OtherGroupDetector(this);
     this.lastNumber = random().nextLong() >>> 2; // Small enough never to overflow.
     this.applier = new Applier<>(setup.machine(), setup.codec());
@@ -123,7 +124,7 @@ final class Peer {
     return setup.settings();
   }
 
-  RaftSettings.Leadership leadership() {
+  RaftSettings.Leadership leadershipSettings() {
     return settings().leadership();
   }
 
@@ -189,7 +190,7 @@ final class Peer {
     return !state.hasIncarnationMismatch()
         && state.membership().mayCampaign(state.id(), state.log().committed())
         && !isPreparingToStop()
-        && !disk.isStalled();
+        && !diskStallDetector.isStalled();
   }
 
   /**
@@ -202,7 +203,7 @@ final class Peer {
 
   boolean isPreparingToStop() {
     return preparingToStopSince
-        .map(since -> nanoTime() - since < leadership().transferTimeout().toNanos())
+        .map(since -> nanoTime() - since < leadershipSettings().transferTimeout().toNanos())
         .orElse(false);
   }
 
@@ -279,8 +280,8 @@ final class Peer {
     return store;
   }
 
-  DiskStallDetector disk() {
-    return disk;
+  DiskStallDetector diskStallDetector() {
+    return diskStallDetector;
   }
 
   /** Requests a {@code Flush} through the mailbox, so that several messages can share one write. */
@@ -294,7 +295,7 @@ final class Peer {
   void flush() {
     flushRequested = false;
     store.flush();
-    disk.watchWrite();
+    diskStallDetector.watchWrite();
     snapshots.freeMemoryIfNeeded();
     state.updateMemoryAccount();
   }

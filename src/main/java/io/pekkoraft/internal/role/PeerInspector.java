@@ -39,7 +39,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */
-  PeerDetails inspection(int maxEntries) {
+  PeerDetails details(int maxEntries) {
     var log = state.log();
     var last = log.lastIndex().value();
     var first = Math.max(log.firstIndex().value(), last - maxEntries + 1);
@@ -56,14 +56,14 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
     return new PeerFacts(
         status(),
         transitions.leaderlessFor(),
-        peer.disk().writingFor(),
+        peer.diskStallDetector().writingFor(),
         new PeerFacts.Memory(peer.sharedMemory().used(), peer.sharedMemory().max()),
         peer.isPreparingToStop(),
         role.votes(),
         role.incomingSnapshot(),
         role.leaderFacts(),
         failures(),
-        peer.otherGroupDetector().recent());
+        peer.otherGroupDetector().recentSenders());
   }
 
   private List<Diagnostic> failures() {

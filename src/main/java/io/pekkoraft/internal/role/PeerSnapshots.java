@@ -64,8 +64,8 @@ final class PeerSnapshots {
   private Optional<Diagnostic> failure = Optional.empty();
 
   /**
-   * The number of the last store event that changed the snapshot in effect; 0 if the superseded
-   * snapshot files are deleted.
+   * The number of the last store event that changed the snapshot in effect; 0 if no superseded
+   * snapshot file waits for an event to become durable.
    */
   private long supersedingEvent;
 
@@ -196,7 +196,7 @@ final class PeerSnapshots {
       failure = Optional.empty();
       // Ignore this snapshot if the peer has meanwhile installed a newer one from the leader.
       if (taken.meta().position().index().isAtLeast(lastIncludedIndex())) {
-        discard(taken.meta(), logNeededAfter);
+        discardIncludedEntries(taken.meta(), logNeededAfter);
         state.compact(taken.meta());
         putInEffect(taken.meta());
         peer.publish(
@@ -239,7 +239,7 @@ final class PeerSnapshots {
         : result;
   }
 
-  private void discard(SnapshotMeta meta, Collection<LogIndex> logNeededAfter) {
+  private void discardIncludedEntries(SnapshotMeta meta, Collection<LogIndex> logNeededAfter) {
     var through = meta.position().index();
     var policy = peer.settings().snapshots().policy();
     state.discardThrough(
@@ -253,7 +253,7 @@ final class PeerSnapshots {
    */
   void discardLog(Collection<LogIndex> logNeededAfter) {
     var before = state.log().base();
-    inEffect.ifPresent(meta -> discard(meta, logNeededAfter));
+    inEffect.ifPresent(meta -> discardIncludedEntries(meta, logNeededAfter));
     if (!state.log().base().equals(before)) {
       state.compact(inEffect.orElseThrow());
       putInEffect(inEffect.orElseThrow());
@@ -302,7 +302,7 @@ final class PeerSnapshots {
 
   private void putInEffect(SnapshotMeta meta) {
     inEffect = Optional.of(meta);
-    supersedingEvent = peer.store().lastStaged();
+    supersedingEvent = peer.store().lastStagedEvent();
   }
 
   /**

@@ -211,7 +211,7 @@ final class PeerState {
   }
 
   private void raiseReplyBarrier() {
-    replyBarrier = store.lastStaged();
+    replyBarrier = store.lastStagedEvent();
   }
 
   // Log (§5.3).
@@ -296,7 +296,7 @@ final class PeerState {
             identity, term(), termAndVote.votedFor(), promisedLease, snapshot, log.base()));
   }
 
-  /** Replaces the log up to the end of a leader's snapshot by the snapshot (Figure 13). */
+  /** Installs a leader's snapshot, which replaces the entries that it includes (Figure 13). */
   void install(SnapshotMeta snapshot) {
     var position = snapshot.position();
     var before = membership.version();

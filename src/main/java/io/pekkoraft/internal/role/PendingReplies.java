@@ -20,7 +20,7 @@ final class PendingReplies {
   private long bytes;
 
   private record Waiting(
-      LogIndex index, int size, ActorRef<StatusReply<Object>> replyTo, ReplyFactory reply) {}
+      LogIndex index, int size, ActorRef<StatusReply<Object>> replyTo, ReplyFactory replyFactory) {}
 
   /** Converts the outcome of the entry at an index into the reply. */
   @FunctionalInterface
@@ -60,10 +60,11 @@ final class PendingReplies {
   }
 
   /** Adds a client that waits for {@code index}, which must not be below the last index added. */
-  <R> void add(LogIndex index, int size, ActorRef<StatusReply<R>> replyTo, ReplyFactory reply) {
+  <R> void add(
+      LogIndex index, int size, ActorRef<StatusReply<R>> replyTo, ReplyFactory replyFactory) {
     @SuppressWarnings("unchecked") // The entry's result has the type that the client expects.
     var untyped = (ActorRef<StatusReply<Object>>) (ActorRef<?>) replyTo;
-    waiting.addLast(new Waiting(index, size, untyped, reply));
+    waiting.addLast(new Waiting(index, size, untyped, replyFactory));
     bytes += size;
   }
 
@@ -83,7 +84,7 @@ final class PendingReplies {
                 + next.index()
                 + ", for which a client waits.");
       }
-      var reply = next.reply().create(next.index(), outcome);
+      var reply = next.replyFactory().create(next.index(), outcome);
       waiting.removeFirst();
       bytes -= next.size();
       next.replyTo().tell(reply);

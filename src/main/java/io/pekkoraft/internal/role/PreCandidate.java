@@ -20,7 +20,7 @@ final class PreCandidate extends AbstractCandidate {
 
   Role begin() {
     var request = new PreVote(state.id(), state.term(), state.log().last());
-    state.otherVoters().forEach(other -> peer.outbox().now(other, request));
+    state.otherVoters().forEach(other -> peer.outbox().sendNow(other, request));
     return count(state.id());
   }
 

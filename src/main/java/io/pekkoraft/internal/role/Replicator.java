@@ -66,12 +66,13 @@ final class Replicator {
   private LogIndex lastBatchedIndex;
 
   private int unbatchedBytes;
-  private long lastHeartbeat;
+  private long lastHeartbeatAtNanos;
 
-  private LogIndex lastIndexAtPreviousHeartbeat;
+  /** The last index of the log at the most recent regular heartbeat. */
+  private LogIndex lastIndexAtRegularHeartbeat;
 
   /** The last round that began before the most recent regular heartbeat. */
-  private long previousRound;
+  private long roundBeforeRegularHeartbeat;
 
   Replicator(Peer peer) {
     this.peer = peer;
@@ -81,11 +82,11 @@ final class Replicator {
     this.commandLatency = new CommandLatency(peer);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();
-    this.lastIndexAtPreviousHeartbeat = lastBatchedIndex;
-    this.lastHeartbeat = peer.nanoTime();
+    this.lastIndexAtRegularHeartbeat = lastBatchedIndex;
+    this.lastHeartbeatAtNanos = peer.nanoTime();
     this.leaseNanos =
-        peer.settings().reads().leaseLength(peer.settings().electionTimeout()).toNanos();
-    this.rounds = new HeartbeatRounds(state.id(), lastHeartbeat);
+        peer.settings().reads().leaseDuration(peer.settings().electionTimeout()).toNanos();
+    this.rounds = new HeartbeatRounds(state.id(), lastHeartbeatAtNanos);
     state.configuration().peersExcept(state.id()).forEach(this::startReplication);
   }
 
@@ -195,9 +196,9 @@ final class Replicator {
         new AppendEntries(
             state.id(), term, previous, batch, state.log().committed(), rounds.last(), leaseNanos);
     if (mayCoalesce && progress.isUpToDate()) {
-      peer.outbox().coalesced(follower, message);
+      peer.outbox().sendCoalesced(follower, message);
     } else {
-      peer.outbox().now(follower, message);
+      peer.outbox().sendNow(follower, message);
     }
   }
 
@@ -271,14 +272,14 @@ final class Replicator {
    * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
    */
   void heartbeatOnSchedule() {
-    lastIndexAtPreviousHeartbeat = state.log().lastIndex();
-    previousRound = rounds.last();
+    lastIndexAtRegularHeartbeat = state.log().lastIndex();
+    roundBeforeRegularHeartbeat = rounds.last();
     snapshots.tick();
     heartbeat(true);
   }
 
   private void heartbeat(boolean mayCoalesce) {
-    lastHeartbeat = peer.nanoTime();
+    lastHeartbeatAtNanos = peer.nanoTime();
     followers.values().forEach(Progress::heartbeat);
     beginRound(followers.keySet(), mayCoalesce);
   }
@@ -289,12 +290,12 @@ final class Replicator {
    * at that heartbeat.
    */
   boolean keepsUp(PeerId follower) {
-    return rounds.answeredBy(follower) >= previousRound
-        && match(follower).isAtLeast(lastIndexAtPreviousHeartbeat);
+    return rounds.answeredBy(follower) >= roundBeforeRegularHeartbeat
+        && match(follower).isAtLeast(lastIndexAtRegularHeartbeat);
   }
 
   boolean isHeartbeatDue() {
-    return peer.nanoTime() - lastHeartbeat >= peer.settings().heartbeatInterval().toNanos();
+    return peer.nanoTime() - lastHeartbeatAtNanos >= peer.settings().heartbeatInterval().toNanos();
   }
 
   HeartbeatRounds rounds() {
@@ -319,10 +320,10 @@ final class Replicator {
    * @return the round of the request
    */
   long requestQuiescence() {
-    lastHeartbeat = peer.nanoTime();
-    rounds.begin(lastHeartbeat);
+    lastHeartbeatAtNanos = peer.nanoTime();
+    rounds.begin(lastHeartbeatAtNanos);
     var request = new Quiesce(state.id(), term, state.log().last(), rounds.last(), leaseNanos);
-    followers.keySet().forEach(follower -> peer.outbox().now(follower, request));
+    followers.keySet().forEach(follower -> peer.outbox().sendNow(follower, request));
     rounds.updateConfirmed(state.configuration());
     return rounds.last();
   }
@@ -351,7 +352,7 @@ final class Replicator {
     var progress = followers.get(reply.from());
     answered(reply.from(), reply.round());
     progress.accepted(reply.matchIndex(), reply.round());
-    endSnapshot(reply.from(), progress);
+    endSnapshotTransferIfDone(reply.from(), progress);
     if (hasCaughtUp(progress) && catchingUp.remove(reply.from())) {
       peer.snapshots().discardLog(logNeededAfter());
     }
@@ -368,7 +369,7 @@ final class Replicator {
   }
 
   /** Ends a snapshot transfer if the follower can continue with the log. */
-  private void endSnapshot(PeerId follower, Progress progress) {
+  private void endSnapshotTransferIfDone(PeerId follower, Progress progress) {
     if (progress.isAwaitingSnapshot()
         && progress.next().previous().isAtLeast(state.log().base().index())) {
       snapshots.end(follower);
@@ -380,7 +381,7 @@ final class Replicator {
   void snapshotAnswered(InstallSnapshotReply reply) {
     var progress = followers.get(reply.from());
     snapshots
-        .answered(reply)
+        .onInstallSnapshotReply(reply)
         .ifPresent(
             index -> {
               progress.installed(index);
@@ -411,7 +412,7 @@ final class Replicator {
    * resend-after-heartbeats} heartbeats does not count, because it may never return.
    */
   Collection<LogIndex> logNeededAfter() {
-    var needed = new ArrayList<>(snapshots.beingReceived());
+    var needed = new ArrayList<>(snapshots.logNeededAfter());
     for (var follower : catchingUp) {
       var progress = followers.get(follower);
       if (!progress.isAwaitingSnapshot() && isResponsive(follower)) {

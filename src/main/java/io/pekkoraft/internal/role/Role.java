@@ -185,19 +185,20 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   Role answerStaleTerm(AppendEntries request) {
     peer.leaderContact().heardDeposedLeader(request.term(), request.from());
-    peer.outbox().now(request.from(), rejection(request));
+    peer.outbox().sendNow(request.from(), rejection(request));
     return this;
   }
 
   Role answerStaleTerm(RequestVote request) {
     peer.outbox()
-        .now(request.from(), new VoteReply(state.id(), state.term(), false, state.incarnation()));
+        .sendNow(
+            request.from(), new VoteReply(state.id(), state.term(), false, state.incarnation()));
     return this;
   }
 
   /** Wakes a leader of an older term, which learns from the newer term that it was deposed. */
   Role answerStaleTerm(Quiesce request) {
-    peer.outbox().now(request.from(), new Wake(state.id(), state.term()));
+    peer.outbox().sendNow(request.from(), new Wake(state.id(), state.term()));
     return this;
   }
 
@@ -295,7 +296,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return refuse(request);
   }
 
-  /** A peer that does not lead has no leadership to transfer. */
+  /** Replies at once, because a peer that does not lead has no leadership to transfer. */
   Role onPrepareToStop(PrepareToStop request) {
     peer.prepareToStop();
     request.replyTo().tell(Done.done());
@@ -317,7 +318,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role onInspect(Inspect request) {
-    request.replyTo().tell(peerInspector().inspection(request.entries()));
+    request.replyTo().tell(peerInspector().details(request.entries()));
     return this;
   }
 
@@ -371,17 +372,17 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role onStored(Stored stored) {
-    peer.metrics().written(peer.disk().writingFor().toNanos());
-    peer.disk().writeConfirmed();
+    peer.metrics().written(peer.diskStallDetector().writingFor().toNanos());
+    peer.diskStallDetector().writeConfirmed();
     peer.stored(stored.eventNumber());
-    peer.disk().watchWrite();
+    peer.diskStallDetector().watchWrite();
     peer.outbox().release();
     peer.snapshots().deleteSuperseded(this::snapshotsBeingSent);
     return onDurable();
   }
 
   Role onCheckDisk() {
-    return peer.disk().check() ? onDiskStalled() : this;
+    return peer.diskStallDetector().check() ? onDiskStalled() : this;
   }
 
   /**
@@ -424,7 +425,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** Sends this peer's digest to the leader, if there is one. */
   void reportDigest(StateDigestReply digest) {
-    leader().ifPresent(to -> peer.outbox().now(to, digest));
+    leader().ifPresent(to -> peer.outbox().sendNow(to, digest));
   }
 
   Role onTakeSnapshot(TakeSnapshot request) {
@@ -493,9 +494,9 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Refuses an {@code AtLeast} read whose index the group has not committed. A read whose index is
-   * not applied gets here only after ReadIndex, and by then this peer has applied every index that
-   * a client can have received before the read.
+   * Refuses an {@code AtLeast} read whose index the group has not committed. If this peer has not
+   * applied the index, the read has first waited for ReadIndex. After ReadIndex, this peer has
+   * applied every index that a client can have received before the read.
    */
   private void requireExistingIndex(ReadConsistency consistency) {
     if (consistency instanceof ReadConsistency.AtLeast atLeast

@@ -17,10 +17,10 @@ final class RoleTransitions {
   private final PeerState state;
   private Role current;
 
-  private Optional<RaftEvent.RoleChanged> published = Optional.empty();
+  private Optional<RaftEvent.RoleChanged> lastPublished = Optional.empty();
 
-  private long campaignStartedAt;
-  private Optional<Long> leaderlessSince = Optional.empty();
+  private long electionStartedAtNanos;
+  private Optional<Long> leaderlessSinceNanos = Optional.empty();
 
   /**
    * When this peer lost its quorum as the leader, in nanoseconds; empty if it has not lost a
@@ -91,21 +91,21 @@ final class RoleTransitions {
 
   /** Starts an election: increases the term and votes for itself (§5.2). */
   Role toCandidate() {
-    return campaign(false, RaftStatus.Role.PRE_CANDIDATE);
+    return startElection(false, RaftStatus.Role.PRE_CANDIDATE);
   }
 
   /** Starts an election at the request of the leader, without a pre-vote (thesis §3.10). */
   Role toCandidateByTransfer() {
-    return campaign(true, RaftStatus.Role.FOLLOWER);
+    return startElection(true, RaftStatus.Role.FOLLOWER);
   }
 
-  private Role campaign(boolean transfer, RaftStatus.Role allowedFrom) {
+  private Role startElection(boolean transfer, RaftStatus.Role allowedFrom) {
     state.startTerm(state.term().next());
     state.voteFor(state.id());
     peer.leaderContact().voted();
     peer.electionTimer().restart();
     peer.metrics().electionStarted();
-    campaignStartedAt = peer.nanoTime();
+    electionStartedAtNanos = peer.nanoTime();
     return enter(new Candidate(peer, this, transfer), EnumSet.of(allowedFrom)).begin();
   }
 
@@ -130,7 +130,7 @@ final class RoleTransitions {
   /** Becomes leader after a quorum has voted for this peer (§5.2). */
   Role toLeader() {
     peer.electionTimer().cancel();
-    var electionNanos = peer.nanoTime() - campaignStartedAt;
+    var electionNanos = peer.nanoTime() - electionStartedAtNanos;
     peer.metrics().electionWon(electionNanos);
     // The duration of the election shows how fast the other voters answer.
     peer.leaderContact().recordDelay(electionNanos);
@@ -156,8 +156,8 @@ final class RoleTransitions {
     var leader = current.leader();
     var event =
         new RaftEvent.RoleChanged(state.group(), state.id(), current.name(), state.term(), leader);
-    if (!published.equals(Optional.of(event))) {
-      published = Optional.of(event);
+    if (!lastPublished.equals(Optional.of(event))) {
+      lastPublished = Optional.of(event);
       peer.publish(event);
     }
     leader.ifPresentOrElse(this::leaderFound, this::leaderLost);
@@ -165,11 +165,11 @@ final class RoleTransitions {
 
   /** How long this peer has known no leader; empty if it knows one. */
   Optional<Duration> leaderlessFor() {
-    return leaderlessSince.map(since -> Duration.ofNanos(peer.nanoTime() - since));
+    return leaderlessSinceNanos.map(since -> Duration.ofNanos(peer.nanoTime() - since));
   }
 
   private void leaderLost() {
-    leaderlessSince = leaderlessSince.or(() -> Optional.of(peer.nanoTime()));
+    leaderlessSinceNanos = leaderlessSinceNanos.or(() -> Optional.of(peer.nanoTime()));
   }
 
   private void leaderFound(PeerId leader) {
@@ -182,6 +182,6 @@ final class RoleTransitions {
                   state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
         });
     quorumLostAt = Optional.empty();
-    leaderlessSince = Optional.empty();
+    leaderlessSinceNanos = Optional.empty();
   }
 }

@@ -47,7 +47,7 @@ final class SnapshotInstaller {
   void onInstallSnapshot(InstallSnapshot request) {
     var chunk = request.chunk();
     if (state.log().committed().isAtLeast(chunk.meta().position().index())) {
-      peer.outbox().whenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
+      peer.outbox().sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
     var step = receiver.onChunk(chunk);
@@ -56,7 +56,7 @@ final class SnapshotInstaller {
     } else if (step instanceof Step.Write write) {
       tellWriter(new SnapshotWriter.Append(write.attempt(), write.offset(), write.content()));
     } else if (step instanceof Step.Reply reply) {
-      peer.outbox().now(request.from(), reply(reply.ack()));
+      peer.outbox().sendNow(request.from(), reply(reply.ack()));
     }
   }
 
@@ -73,12 +73,12 @@ final class SnapshotInstaller {
    *
    * @return whether the snapshot has replaced the state
    */
-  boolean done(Receiving result, Optional<PeerId> leader) {
+  boolean onFileResult(Receiving result, Optional<PeerId> leader) {
     if (result instanceof Received received) {
-      return received(received, leader);
+      return onReceived(received, leader);
     }
     if (result instanceof NotReceived failed) {
-      failed(failed);
+      onNotReceived(failed);
     } else if (result instanceof Opened opened) {
       acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
     } else if (result instanceof Appended appended) {
@@ -87,7 +87,7 @@ final class SnapshotInstaller {
     return false;
   }
 
-  private void failed(NotReceived failed) {
+  private void onNotReceived(NotReceived failed) {
     receiver
         .failed(failed.attempt())
         .ifPresent(meta -> peer.snapshots().publishFailure(meta.position(), failed.reason()));
@@ -99,7 +99,7 @@ final class SnapshotInstaller {
     if (ack.isEmpty()) {
       return; // The attempt was cancelled.
     }
-    leader.ifPresent(to -> peer.outbox().now(to, reply(ack.get())));
+    leader.ifPresent(to -> peer.outbox().sendNow(to, reply(ack.get())));
     publishProgress();
     if (receiver.isComplete()) {
       tellWriter(new SnapshotWriter.Finish(result.attempt()));
@@ -120,7 +120,7 @@ final class SnapshotInstaller {
     }
   }
 
-  private boolean received(Received received, Optional<PeerId> leader) {
+  private boolean onReceived(Received received, Optional<PeerId> leader) {
     var ack = receiver.installed(received.attempt());
     if (ack.isEmpty()) {
       return false; // The attempt was cancelled.
@@ -130,7 +130,7 @@ final class SnapshotInstaller {
     if (isNew) {
       peer.snapshots().install(received.meta(), received.state());
     }
-    leader.ifPresent(to -> peer.outbox().whenDurable(to, reply(ack.get())));
+    leader.ifPresent(to -> peer.outbox().sendWhenDurable(to, reply(ack.get())));
     return isNew;
   }
 }

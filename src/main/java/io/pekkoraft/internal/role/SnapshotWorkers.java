@@ -24,7 +24,7 @@ record SnapshotWorkers(
     var self = context.getSelf();
     var store = setup.environment().snapshots();
     var dispatcher = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
-    @SuppressWarnings("unchecked") // The format is the state machine's own.
+    @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
     var format = (SnapshotFormat<Object>) setup.format();
     var peerName = setup.group() + "/" + setup.id();
     var writer =

@@ -80,7 +80,7 @@ final class TermCheck {
     role.onOtherIncarnation(reply.from());
     var version = state.membership().version();
     peer.outbox()
-        .now(
+        .sendNow(
             reply.from(),
             new IncarnationMismatch(state.id(), state.term(), version, reply.incarnation()));
     return true;

@@ -27,7 +27,7 @@ final class VoteHandler {
             && !state.hasIncarnationMismatch()
             && !state.term().isNewerThan(request.term())
             && request.last().isAtLeastAsUpToDateAs(state.log().last());
-    outbox.now(
+    outbox.sendNow(
         request.from(),
         new PreVoteReply(state.id(), state.term(), request.term(), granted, state.incarnation()));
   }
@@ -45,11 +45,11 @@ final class VoteHandler {
             && request.last().isAtLeastAsUpToDateAs(state.log().last());
     var reply = new VoteReply(state.id(), state.term(), granted, state.incarnation());
     if (!granted) {
-      outbox.now(request.from(), reply);
+      outbox.sendNow(request.from(), reply);
       return false;
     }
     state.voteFor(request.from());
-    outbox.whenDurable(request.from(), reply);
+    outbox.sendWhenDurable(request.from(), reply);
     return true;
   }
 }

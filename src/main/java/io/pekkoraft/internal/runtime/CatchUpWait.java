@@ -45,12 +45,12 @@ public final class CatchUpWait {
    * pekko-raft.client.timeout}, or when the actor system terminates.
    */
   public CompletionStage<Done> whenCaughtUp() {
-    var atTermination = PeerRegistry.get(system).atTermination();
+    var terminationTasks = PeerRegistry.get(system).terminationTasks();
     // Timers no longer fire once the actor system has terminated, so the wait must be failed then.
     Runnable failAtTermination =
         () -> fail("The actor system terminated before peer " + peer + " had caught up.");
-    atTermination.add(failAtTermination);
-    caughtUp.whenComplete((done, failure) -> atTermination.remove(failAtTermination));
+    terminationTasks.add(failAtTermination);
+    caughtUp.whenComplete((done, failure) -> terminationTasks.remove(failAtTermination));
     poll(Optional.empty());
     return caughtUp;
   }

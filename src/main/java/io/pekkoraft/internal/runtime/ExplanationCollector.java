@@ -64,7 +64,7 @@ public final class ExplanationCollector {
     return all;
   }
 
-  /** The errors of the peers that have failed and are not running. */
+  /** The failure reason of each peer that has failed and is not running. */
   private CompletionStage<Map<PeerId, String>> failures() {
     return guardian
         .<CompletionStage<Map<PeerId, String>>>map(

@@ -49,8 +49,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   /** The peers that are being stopped, each with the actions to run once it has stopped. */
   private final Map<PeerId, List<Runnable>> stopping = new HashMap<>();
 
-  private final Map<PeerId, Restarts> restarts = new HashMap<>();
-  private final Map<PeerId, String> failures = new HashMap<>();
+  private final Map<PeerId, RestartState> restarts = new HashMap<>();
+  private final Map<PeerId, String> failureReasons = new HashMap<>();
   private int spawnCount;
 
   public sealed interface Message {}
@@ -64,7 +64,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   /** Starts a peer unless it is running, and replies when it has been started. */
   public record StartPeer(PeerId peer, ActorRef<Done> replyTo) implements Message {}
 
-  /** Replies with the errors of the peers that have failed and are not running. */
+  /** Replies with the failure reason of each peer that has failed and is not running. */
   record GetFailures(ActorRef<Map<PeerId, String>> replyTo) implements Message {}
 
   private record RestartPeer(PeerId peer) implements Message {}
@@ -73,7 +73,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
    * The number of consecutive failures of a peer, and the {@link System#nanoTime} of its last
    * start.
    */
-  private record Restarts(int failures, long startedNanos) {}
+  private record RestartState(int consecutiveFailures, long startedNanos) {}
 
   private GroupGuardian(
       ActorContext<Message> context,
@@ -158,7 +158,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   }
 
   private Behavior<Message> onGetFailures(GetFailures request) {
-    request.replyTo().tell(Map.copyOf(failures));
+    request.replyTo().tell(Map.copyOf(failureReasons));
     return this;
   }
 
@@ -195,9 +195,10 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     getContext().watch(ref);
     expectedPeers.add(new PeerKey(group, peer));
     running.put(ref, peer);
-    failures.remove(peer);
-    var consecutiveFailures = restarts.containsKey(peer) ? restarts.get(peer).failures() : 0;
-    restarts.put(peer, new Restarts(consecutiveFailures, System.nanoTime()));
+    failureReasons.remove(peer);
+    var consecutiveFailures =
+        restarts.containsKey(peer) ? restarts.get(peer).consecutiveFailures() : 0;
+    restarts.put(peer, new RestartState(consecutiveFailures, System.nanoTime()));
     return this;
   }
 
@@ -207,16 +208,16 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       return onPeerStopped(peer);
     }
     var reason = reason(failed.cause());
-    failures.put(peer, reason);
+    failureReasons.put(peer, reason);
     if (failed.cause() instanceof SafetyViolation) {
       expectedPeers.recordFailure(new PeerKey(group, peer), reason, Duration.ZERO);
       logAndPublish(new PeerFailed(group, peer, reason, Optional.empty()));
       return this;
     }
     var wait = countFailureAndComputeBackoff(peer);
-    // After repeated failures, keep reporting the error beyond the restart, so that the peer does
+    // After repeated failures, keep reporting the failure beyond the restart, so that the peer does
     // not appear healthy between two failures.
-    var consecutiveFailures = restarts.get(peer).failures();
+    var consecutiveFailures = restarts.get(peer).consecutiveFailures();
     var retention =
         consecutiveFailures > 1 ? wait.plus(settings.restartBackoff().max()) : Duration.ZERO;
     expectedPeers.recordFailure(new PeerKey(group, peer), reason, retention);
@@ -261,8 +262,8 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     var backoff = settings.restartBackoff();
     var before = restarts.get(peer);
     var isStable = System.nanoTime() - before.startedNanos() > backoff.max().toNanos();
-    var consecutiveFailures = isStable ? 0 : before.failures();
-    restarts.put(peer, new Restarts(consecutiveFailures + 1, before.startedNanos()));
-    return backoff.after(consecutiveFailures);
+    var consecutiveFailures = isStable ? 0 : before.consecutiveFailures();
+    restarts.put(peer, new RestartState(consecutiveFailures + 1, before.startedNanos()));
+    return backoff.delayAfterFailure(consecutiveFailures);
   }
 }

@@ -126,17 +126,17 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
   }
 
   /**
-   * The status of a peer in this actor system, with the last {@code entries} entries of its log;
-   * empty if the peer does not run here or does not reply within {@code timeout}.
+   * The details of a peer in this actor system, with the last {@code entryCount} entries of its
+   * log; empty if the peer does not run here or does not reply within {@code timeout}.
    */
   public CompletionStage<Optional<PeerDetails>> inspect(
-      PeerId peer, int entries, Duration timeout) {
+      PeerId peer, int entryCount, Duration timeout) {
     var ref = PeerRegistry.get(system).find(group, peer);
     if (ref.isEmpty()) {
       return CompletableFuture.completedStage(Optional.empty());
     }
     return Ask.<RaftMessage, PeerDetails>ask(
-            system, ref.get(), replyTo -> new Inspect(entries, replyTo), timeout)
+            system, ref.get(), replyTo -> new Inspect(entryCount, replyTo), timeout)
         .thenApply(Optional::of)
         .exceptionally(noReply -> Optional.empty());
   }

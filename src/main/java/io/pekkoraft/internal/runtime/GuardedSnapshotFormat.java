@@ -78,8 +78,9 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
   }
 
   /**
-   * Calls the application's format. Exceptions that the streams throw when the disk fails are
-   * rethrown unwrapped, so that they do not count as failures of the application.
+   * Calls the application's format. An {@link IOException} or {@link SnapshotException} is rethrown
+   * unwrapped: the streams throw these exceptions when the disk fails, which is not a failure of
+   * the application.
    */
   private static <T> T call(ApplicationCode.Call<T> code) throws IOException {
     try {

@@ -37,11 +37,11 @@ final class JournalConfigCheck implements Extension {
    * @param pluginId the id of the journal plugin
    * @throws IllegalArgumentException unless the plugin's {@code replay-filter.mode} is {@code fail}
    */
-  static void require(ActorSystem<?> system, String pluginId) {
-    ID.apply(system).require(pluginId);
+  static void requireSafeConfig(ActorSystem<?> system, String pluginId) {
+    ID.apply(system).requireSafeConfig(pluginId);
   }
 
-  private void require(String pluginId) {
+  private void requireSafeConfig(String pluginId) {
     if (checkedPluginIds.contains(pluginId)) {
       return;
     }
@@ -50,7 +50,7 @@ final class JournalConfigCheck implements Extension {
         config.hasPath(pluginId) ? config.getConfig(pluginId).withFallback(defaults) : defaults;
     requireFailingReplayFilter(pluginId, plugin);
     if (checkedPluginIds.add(pluginId)) {
-      warnOfCircuitBreaker(pluginId, plugin);
+      warnIfCircuitBreakerIsUnsuitable(pluginId, plugin);
     }
   }
 
@@ -71,17 +71,17 @@ final class JournalConfigCheck implements Extension {
     }
   }
 
-  private static void warnOfCircuitBreaker(String pluginId, Config plugin) {
-    var failures = plugin.getInt("circuit-breaker.max-failures");
+  private static void warnIfCircuitBreakerIsUnsuitable(String pluginId, Config plugin) {
+    var maxFailures = plugin.getInt("circuit-breaker.max-failures");
     var resetTimeout = plugin.getDuration("circuit-breaker.reset-timeout");
-    if (failures < EFFECTIVELY_UNLIMITED_FAILURES
+    if (maxFailures < EFFECTIVELY_UNLIMITED_FAILURES
         && resetTimeout.compareTo(MAX_RESET_TIMEOUT) > 0) {
       LoggerFactory.getLogger(JournalConfigCheck.class)
           .warn(
               "After {} consecutive failures, Pekko refuses all writes to the journal {} for {},"
                   + " even if the journal recovers earlier. The peers on this node store nothing"
                   + " during this time. Set {}.circuit-breaker.max-failures = 2147483647.",
-              failures,
+              maxFailures,
               pluginId,
               SettingsReader.text(resetTimeout),
               pluginId);

@@ -52,7 +52,7 @@ public final class LeaderRouter {
   private List<Runnable> toComplete = new ArrayList<>();
 
   /**
-   * Runs when the actor system has terminated. The empty change makes {@link #update} fail the
+   * Runs when the actor system has terminated. Only calls {@link #update}, which then fails the
    * pending requests.
    */
   private final Runnable terminationTask = () -> update(() -> {});
@@ -63,7 +63,7 @@ public final class LeaderRouter {
 
   /**
    * The end of the start timeout, by {@link PeerRegistry#nanoTime}. Until the first leader is
-   * known, the time left until then is added to each request's timeout.
+   * known, the time left until this deadline is added to each request's timeout.
    */
   private final long startDeadlineNanos;
 
@@ -92,7 +92,7 @@ public final class LeaderRouter {
                 new DeferredTransport(),
                 registry::nanoTime,
                 new SplittableRandom()),
-            this::answered,
+            this::onPeerReply,
             this::scheduleTick);
   }
 
@@ -129,22 +129,22 @@ public final class LeaderRouter {
    */
   private void updateTerminationTask() {
     if (retrier.size() == 0) {
-      registry.atTermination().remove(terminationTask);
+      registry.terminationTasks().remove(terminationTask);
       return;
     }
     // Add the task before the check below, so that a concurrent termination is not missed.
-    registry.atTermination().add(terminationTask);
+    registry.terminationTasks().add(terminationTask);
     if (registry.hasTerminated()) {
       retrier.stop();
     }
   }
 
-  private void answered(PeerReply reply) {
+  private void onPeerReply(PeerReply reply) {
     update(() -> retrier.answered(reply));
   }
 
   /** Records that {@code peer} is probably the leader, so that the next requests go to it. */
-  public void hint(PeerId peer) {
+  public void markLeader(PeerId peer) {
     update(() -> retrier.markLeader(peer));
   }
 
@@ -266,7 +266,7 @@ public final class LeaderRouter {
     private final Retry retry;
     private final Function<ActorRef<StatusReply<R>>, Request<R>> request;
     private final Duration timeout;
-    private final long deadline;
+    private final long deadlineNanos;
     private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
 
     private Call(
@@ -279,13 +279,13 @@ public final class LeaderRouter {
       this.retry = retry;
       this.request = request;
       this.timeout = timeout;
-      this.deadline = registry.nanoTime() + timeout.toNanos();
+      this.deadlineNanos = registry.nanoTime() + timeout.toNanos();
       this.callback = callback;
     }
 
     /** Converts this call into a request that {@link RequestRetrier} can take over. */
     private PendingRequest<R> pending() {
-      return new PendingRequest<>(request, target, retry, deadline, this);
+      return new PendingRequest<>(request, target, retry, deadlineNanos, this);
     }
 
     /** Makes the first attempt without the lock; false if the peer can't be reached. */
@@ -341,7 +341,7 @@ public final class LeaderRouter {
                   + timeout.toMillis()
                   + " ms. Check that a quorum of them is running."
               : " runs in this actor system or on a reachable node. If this node runs no peer of"
-                  + " the group, the others may need pekko-raft.node.accept-newcomers = on.");
+                  + " the group, the peers' nodes may need pekko-raft.node.accept-newcomers = on.");
     }
   }
 

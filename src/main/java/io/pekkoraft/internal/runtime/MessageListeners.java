@@ -55,7 +55,7 @@ public final class MessageListeners implements Extension {
   }
 
   /** Wraps the network of {@code self}, so that the listeners see each message that it sends. */
-  PeerNetwork around(String group, PeerId self, PeerNetwork network) {
+  PeerNetwork observeNetwork(String group, PeerId self, PeerNetwork network) {
     return network.filtered(
         (to, message) -> {
           for (var listener : listeners) {
@@ -66,7 +66,7 @@ public final class MessageListeners implements Extension {
   }
 
   /** Wraps the metrics of {@code self}, so that the listeners see each applied batch. */
-  RaftMetrics around(String group, PeerId self, RaftMetrics metrics) {
+  RaftMetrics observeMetrics(String group, PeerId self, RaftMetrics metrics) {
     return new ObservedMetrics(
         metrics,
         (entries, nanos) -> {

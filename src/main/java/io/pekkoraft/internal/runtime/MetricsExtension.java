@@ -37,9 +37,9 @@ public final class MetricsExtension implements Extension {
     ID.apply(system);
   }
 
-  static RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
+  static RaftMetrics createMetrics(ActorSystem<?> system, String group, PeerId peer) {
     var extension = ID.apply(system);
     var metrics = extension.factory.of(extension.system, group, peer);
-    return MessageListeners.get(system).around(group, peer, metrics);
+    return MessageListeners.get(system).observeMetrics(group, peer, metrics);
   }
 }

@@ -30,7 +30,8 @@ import org.apache.pekko.serialization.SerializationExtension;
 
 /** Creates peers, together with everything they need from the actor system. */
 public final class PeerFactory {
-  private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
+  private static final int MAX_GROUP_NAME_LENGTH = 128;
+  private static final NameRule GROUP_NAME = new NameRule("A group name", MAX_GROUP_NAME_LENGTH);
 
   /**
    * Creates the seeds for the peers' random number generators. The seeds differ even between nodes
@@ -57,7 +58,7 @@ public final class PeerFactory {
     return Behaviors.<RaftMessage>setup(
             context -> {
               warnIfOnWrongDispatcher(context, group, id, settings);
-              return peer(
+              return createPeer(
                   context.getSystem(),
                   group,
                   id,
@@ -89,7 +90,7 @@ public final class PeerFactory {
     }
   }
 
-  private static Behavior<RaftMessage> peer(
+  private static Behavior<RaftMessage> createPeer(
       ActorSystem<?> system,
       String group,
       PeerId id,
@@ -100,15 +101,15 @@ public final class PeerFactory {
         FaultInjection.get(system).around(group, id, PeerRegistry.get(system).networkOf(group, id));
     var environment =
         new PeerEnvironment(
-            MessageListeners.get(system).around(group, id, network),
+            MessageListeners.get(system).observeNetwork(group, id, network),
             System::nanoTime,
             new SplittableRandom(SEEDS.nextLong()),
             PeerStorage.snapshotsOf(group, id, settings),
             event -> system.eventStream().tell(new EventStream.Publish<>(event)),
-            MetricsExtension.of(system, group, id),
+            MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).failureDetectorOf(group),
             MemoryBudget.get(system));
-    return peer(system, group, id, founders, machine, settings, environment);
+    return createPeer(system, group, id, founders, machine, settings, environment);
   }
 
   /**
@@ -125,10 +126,11 @@ public final class PeerFactory {
       RaftSettings settings,
       PeerEnvironment environment) {
     return Behaviors.setup(
-        context -> peer(context.getSystem(), group, id, founders, machine, settings, environment));
+        context ->
+            createPeer(context.getSystem(), group, id, founders, machine, settings, environment));
   }
 
-  private static Behavior<RaftMessage> peer(
+  private static Behavior<RaftMessage> createPeer(
       ActorSystem<?> system,
       String group,
       PeerId id,
@@ -159,11 +161,11 @@ public final class PeerFactory {
    *     state cannot be written to a snapshot
    * @throws JournalException if the embedded journal cannot be opened
    */
-  public static void requireReady(
+  public static void validateAndOpenJournal(
       ActorSystem<?> system, String group, StateMachine<?> machine, RaftSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
     MetricsExtension.initialize(system);
-    GuardedSnapshotFormat.of(system, machine);
+    GuardedSnapshotFormat.of(system, machine); // Throws if the empty state can't be written.
     if (PeerStorage.usesEmbeddedJournal(settings)) {
       JournalExtension.open(system);
     }
@@ -176,7 +178,7 @@ public final class PeerFactory {
    * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
    *     self} joins an existing group
    */
-  public static <T> Behavior<T> host(
+  public static <T> Behavior<T> createHost(
       String group,
       PeerId self,
       Configuration founders,
@@ -195,6 +197,6 @@ public final class PeerFactory {
   private static void requireValidNameAndJournalConfig(
       ActorSystem<?> system, String group, RaftSettings settings) {
     GROUP_NAME.require(group);
-    JournalConfigCheck.require(system, settings.store().journalPluginId());
+    JournalConfigCheck.requireSafeConfig(system, settings.store().journalPluginId());
   }
 }

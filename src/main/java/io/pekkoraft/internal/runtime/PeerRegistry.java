@@ -53,7 +53,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final Ask ask;
   private final ConcurrentMap<PeerKey, ActorRef<RaftMessage>> peers = new ConcurrentHashMap<>();
   private volatile RaftNode connectedNode;
-  private final Set<Runnable> atTermination = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
   private volatile boolean hasTerminated;
 
   /** The actors of peers that are about to be stopped. */
@@ -64,8 +64,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
-    UnknownSettingsCheck.warn(system.settings().config());
-    system.getWhenTerminated().thenRun(this::terminated);
+    UnknownSettingsCheck.warnOfUnknownKeys(system.settings().config());
+    system.getWhenTerminated().thenRun(this::onTermination);
     UndeliveredRequests.start(system);
     CoordinatedShutdown.get(system)
         .addTask(
@@ -74,11 +74,12 @@ public final class PeerRegistry implements Extension, LocalPeers {
             () -> prepareToStop());
   }
 
-  private void terminated() {
-    hasTerminated = true; // Set first, so that a caller whose task comes too late sees the flag.
+  private void onTermination() {
+    // Set the flag first, so that a caller that adds its task too late to be run sees the flag.
+    hasTerminated = true;
     // Run the tasks on other threads, because a callback that one task invokes may wait for a
     // request that another task fails.
-    atTermination.forEach(RaftDispatchers.clients(system)::execute);
+    terminationTasks.forEach(RaftDispatchers.clients(system)::execute);
   }
 
   /** The clock for timeouts of requests, in nanoseconds. */
@@ -90,8 +91,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
    * The tasks that run when the actor system has terminated. They fail the requests that wait for a
    * timer, because timers no longer fire after termination.
    */
-  Set<Runnable> atTermination() {
-    return atTermination;
+  Set<Runnable> terminationTasks() {
+    return terminationTasks;
   }
 
   boolean hasTerminated() {
@@ -198,13 +199,13 @@ public final class PeerRegistry implements Extension, LocalPeers {
       return true;
     }
     var address =
-        remoteNodeOf(group, peer).filter(other -> node().orElseThrow().uidOf(other).isPresent());
+        remoteNodeOf(group, peer).filter(remote -> node().orElseThrow().uidOf(remote).isPresent());
     address.ifPresent(
-        other ->
+        remote ->
             PeerRegistry.<R>castReply(
                     node()
                         .orElseThrow()
-                        .ask(other, group, peer, message.apply(system.ignoreRef()), timeout))
+                        .ask(remote, group, peer, message.apply(system.ignoreRef()), timeout))
                 .whenComplete(ask.expect(timeout, executor, callback)));
     return address.isPresent();
   }

@@ -24,7 +24,7 @@ final class UnknownSettingsCheck {
   private UnknownSettingsCheck() {}
 
   /** Logs one warning that names all unknown keys, if there are any. */
-  static void warn(Config config) {
+  static void warnOfUnknownKeys(Config config) {
     var unknown = unknownKeys(config);
     if (!unknown.isEmpty()) {
       LoggerFactory.getLogger(UnknownSettingsCheck.class)
@@ -51,7 +51,8 @@ final class UnknownSettingsCheck {
   }
 
   /**
-   * Whether the key sets, for the embedded journal, a setting that Pekko defines for all journals.
+   * Whether the key is under {@code pekko-raft.journal} and names a setting that Pekko defines for
+   * all journal plugins.
    */
   private static boolean isJournalPluginKey(String key, Config config) {
     return key.startsWith(ROOT + ".journal.")

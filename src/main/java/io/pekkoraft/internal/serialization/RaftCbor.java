@@ -95,15 +95,17 @@ public final class RaftCbor {
     private static final long serialVersionUID = 1L;
 
     BinaryValues() {
-      asBytes(Bytes.class, Function.identity(), Function.identity());
-      asBytes(Configuration.class, ConfigurationFormat::encode, ConfigurationFormat::decode);
-      asBytes(
+      registerAsByteString(Bytes.class, Function.identity(), Function.identity());
+      registerAsByteString(
+          Configuration.class, ConfigurationFormat::encode, ConfigurationFormat::decode);
+      registerAsByteString(
           VersionedConfiguration.class,
           ConfigurationFormat::encode,
           ConfigurationFormat::decodeVersioned);
     }
 
-    private <T> void asBytes(Class<T> type, Function<T, Bytes> encode, Function<Bytes, T> decode) {
+    private <T> void registerAsByteString(
+        Class<T> type, Function<T, Bytes> encode, Function<Bytes, T> decode) {
       addSerializer(
           type,
           new StdSerializer<>(type) {

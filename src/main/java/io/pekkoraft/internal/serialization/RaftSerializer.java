@@ -73,7 +73,7 @@ public final class RaftSerializer extends ManifestSerializer {
   }
 
   /** The class for a manifest; null if it is unknown. */
-  static Class<?> type(String manifest) {
+  static Class<?> typeOf(String manifest) {
     return TYPES.get(manifest);
   }
 

@@ -47,7 +47,10 @@ final class ReadBackCheck {
     }
   }
 
-  /** False does not prove that Pekko can't deserialize the bytes, which may be compressed. */
+  /**
+   * Whether {@code reader} can parse the bytes. Returns false for compressed bytes, although Pekko
+   * may be able to deserialize them.
+   */
   private static boolean canParse(ObjectReader reader, byte[] bytes) {
     if (JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes)) {
       return false;

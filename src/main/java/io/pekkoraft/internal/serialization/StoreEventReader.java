@@ -14,7 +14,7 @@ public final class StoreEventReader {
    * @throws IllegalArgumentException if the manifest is unknown or the bytes are malformed
    */
   public static StoreEvent read(String manifest, byte[] bytes) {
-    var type = RaftSerializer.type(manifest);
+    var type = RaftSerializer.typeOf(manifest);
     if (type == null || !StoreEvent.class.isAssignableFrom(type)) {
       throw new IllegalArgumentException(
           "unknown journal event: \""

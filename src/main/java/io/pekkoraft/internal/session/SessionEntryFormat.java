@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 
 /**
  * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format
- * needs a new format version. Below, {@code timestamp:8} is a field of 8 bytes: the leader's
- * timestamp. Times are in milliseconds.
+ * needs a new format version. Below, the number after a field's name is the field's size in bytes.
+ * Times are in milliseconds.
  *
  * <pre>
  *   OPEN_SESSION     version:1 timestamp:8 session:8 limits

@@ -92,7 +92,7 @@ public final class SessionTable {
     }
     var replies = session.replies();
     if (number.sequence() < replies.lowest()) {
-      return SessionDecision.STALE;
+      return SessionDecision.REPLY_DISCARDED;
     }
     var reply = replies.reply(number.sequence());
     if (reply != null) {
@@ -252,7 +252,8 @@ public final class SessionTable {
    */
   public record SessionDecision(Kind kind, Bytes reply) {
     static final SessionDecision APPLY = new SessionDecision(Kind.APPLY, Bytes.EMPTY);
-    static final SessionDecision STALE = new SessionDecision(Kind.STALE, Bytes.EMPTY);
+    static final SessionDecision REPLY_DISCARDED =
+        new SessionDecision(Kind.REPLY_DISCARDED, Bytes.EMPTY);
     static final SessionDecision TOO_FAR_AHEAD =
         new SessionDecision(Kind.TOO_FAR_AHEAD, Bytes.EMPTY);
     static final SessionDecision EXPIRED = new SessionDecision(Kind.EXPIRED, Bytes.EMPTY);
@@ -268,7 +269,7 @@ public final class SessionTable {
       /** The command was applied before; send the cached reply. */
       ALREADY_APPLIED,
       /** A late copy of a command whose reply the client no longer needs. */
-      STALE,
+      REPLY_DISCARDED,
       /**
        * The command is not applied, because the session has too many commands in flight. The client
        * may send the command again when earlier commands have been answered.

@@ -18,7 +18,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. Each node
- * registers one such service for each entity type. The response tells the sending {@link
+ * registers one such service for each entity type. The service's reply tells the sending {@link
  * EntityRegion} only whether the command was handled; the entity's reply goes directly to the
  * command's {@code replyTo}.
  */

@@ -20,7 +20,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  *
  * <pre>
  *   stream id      8 bytes
- *   opens stream   1 byte: whether this is the first command of the stream
+ *   first command  1 byte: whether this is the first command of the stream
  *   entity id      size in 2 bytes, then modified UTF-8
  *   command        the remaining bytes, written by PekkoCommandCodec
  * </pre>

@@ -4,7 +4,7 @@ import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Is told whether a command to an entity was handled or has failed. The entity's reply goes
+ * Receives the outcome of a command to an entity: handled or failed. The entity's reply goes
  * directly to the command's {@code replyTo}, not through this listener.
  */
 public interface DeliveryListener {

@@ -176,7 +176,7 @@ final class EntityProcessor<Command, Event, State> {
    * Whether each command from before the last {@link #stopDeciding} has been answered or returned
    * to its sender. From then on, later commands can't overtake these commands.
    */
-  boolean isReleased() {
+  boolean hasFinishedCommandsBeforeStop() {
     return (returnToSender.isEmpty() || waiting.isEmpty())
         && (pending.isEmpty() || pending.getFirst().request > lastRequestBeforeStop);
   }
@@ -213,7 +213,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Handles the group's answer to a request.
+   * Handles the group's result for a request, or the request's failure.
    *
    * @param result null when there is a {@code failure}
    */
@@ -287,6 +287,7 @@ final class EntityProcessor<Command, Event, State> {
     return current.equals(committedVersion) || current.writerEpoch().equals(writerEpoch);
   }
 
+  /** Sends replies, and returns or decides waiting commands, as far as the phase allows. */
   private void proceed() {
     if (phase == Phase.UNLOADING) {
       if (pending.stream().anyMatch(any -> any.outcome == Outcome.PENDING)) {
@@ -359,7 +360,7 @@ final class EntityProcessor<Command, Event, State> {
     try {
       var loadedState = handlers.load(entityLoaded.state(), entityLoaded.events(), payloadCodec);
       if (!entityLoaded.setAsideReason().isEmpty()) {
-        group.report(new SetAside(id, entityLoaded.current(), ""));
+        group.report(new SetAside(id, entityLoaded.current(), "")); // Clears the set-aside mark.
       }
       return loadedState;
     } catch (ApplicationFailure failure) {
@@ -433,10 +434,10 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * @param committed whether the command has persisted events
+   * @param isWrite whether the command has persisted events
    */
   private void sendReply(
-      CommandDelivery delivery, boolean committed, ReplyEffect<Event, State> effect, State after) {
+      CommandDelivery delivery, boolean isWrite, ReplyEffect<Event, State> effect, State after) {
     try {
       ApplicationCode.call(
           () -> {
@@ -445,7 +446,7 @@ final class EntityProcessor<Command, Event, State> {
           });
     } catch (ApplicationFailure e) {
       delivery.fail(
-          committed
+          isWrite
               ? new ResultLost(
                   "The events of the command to entity "
                       + id

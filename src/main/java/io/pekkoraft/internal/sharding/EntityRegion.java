@@ -117,8 +117,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /**
    * The outcome of a command that was sent to another node.
    *
-   * @param status the other node's response; null if there is a {@code failure}
-   * @param failure why there is no response, or null
+   * @param status the other node's reply; null if there is a {@code failure}
+   * @param failure why there is no reply, or null
    */
   private record RemoteOutcome(
       int group,
@@ -357,7 +357,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     if (isCurrent) {
       updateLeader(group, outcome);
     }
-    finish(group, outcome);
+    reportOrBuffer(group, outcome);
     var isSameLeader =
         previousLeader.isPresent() && previousLeader.equals(group.leaderCache().known());
     // A leader change or free capacity in the send queue may unblock the commands to all entities.
@@ -392,7 +392,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   /** Reports the outcome of a command, or buffers the command if its receiver does not lead. */
-  private void finish(GroupRoute group, RemoteOutcome outcome) {
+  private void reportOrBuffer(GroupRoute group, RemoteOutcome outcome) {
     var delivery = outcome.delivery();
     if (outcome.failure() != null) {
       delivery.fail(

@@ -37,7 +37,7 @@ public record EntityRepair(
   }
 
   /** The ids of the entities that are set aside, each with the reason. */
-  public CompletionStage<SortedMap<String, String>> setAside() {
+  public CompletionStage<SortedMap<String, String>> listSetAside() {
     CompletionStage<SortedMap<String, String>> all =
         CompletableFuture.completedStage(new TreeMap<>());
     for (var group : groups) {

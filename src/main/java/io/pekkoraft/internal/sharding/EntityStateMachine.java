@@ -95,7 +95,7 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
                 .with(id, StoredEntity.of(next, replace.state(), replace.events()))
                 // The new state can be loaded, so the entity is no longer set aside.
                 .withSetAsideReason(id, "")
-            : table.with(id, current.with(next, write.events()));
+            : table.with(id, current.withAppended(next, write.events()));
     return Effect().persist(newTable).thenReply(new Persisted(next));
   }
 

@@ -12,11 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Serializes the writes of an entity. For each entity, the group stores a state and the events
- * after that state. A write either appends events, or replaces the stored state and events by the
- * new state. A write replaces them only if the new state is at most {@link #SMALL_STATE_BYTES}
- * long, or is not larger than the stored events. This rule limits the size of the log and the time
- * to load an entity.
+ * Builds the writes of an entity. For each entity, the group stores a state and the events after
+ * that state. A write either appends events, or replaces the stored state and events by the new
+ * state. A write replaces them only if the new state is at most {@link #SMALL_STATE_BYTES} long, or
+ * is not larger than the stored events. This rule limits the size of the log and the time to load
+ * an entity.
  *
  * <p>Events and states are read back (deserialized) as a check before they are written, because the
  * serialized form may become the only copy. To limit the cost, a large state is not serialized and

@@ -60,7 +60,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
       new LinkedHashMap<>(16, 0.75f, true);
 
   /** Entities with pending commands from before the last leader change. */
-  private final Set<String> busy = new HashSet<>();
+  private final Set<String> busyEntities = new HashSet<>();
 
   private Optional<LeadershipLost> lastLeadershipLoss = Optional.empty();
 
@@ -90,7 +90,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private record Request(EntityProcessor<?, ?, ?> processor, long number) {}
 
   /**
-   * The group's answer to one or more requests.
+   * The group's reply to one or more requests.
    *
    * @param result {@link BatchResults} if there are several requests; null if there is a {@code
    *     failure}, which applies to all of them
@@ -145,7 +145,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
         .onMessage(LeadershipLost.class, this::onLeadershipLost)
         .onMessage(PassivateIdle.class, passivateIdle -> onPassivateIdle())
         .onMessage(Answered.class, this::onAnswered)
-        .onSignal(PreRestart.class, restart -> releaseAll())
+        .onSignal(PreRestart.class, restart -> releaseBusyEntities())
         .build();
   }
 
@@ -162,7 +162,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
       return this;
     }
     processor.deliver(delivery);
-    limitProcessors();
+    passivateExcessEntities();
     schedulePassivation();
     return this;
   }
@@ -191,7 +191,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     @Override
     public void read(
         EntityProcessor<?, ?, ?> processor, long request, Query<? extends GroupResult> query) {
-      GroupProcessor.this.read(query, answerCallback(List.of(new Request(processor, request))));
+      GroupProcessor.this.read(query, replyCallback(List.of(new Request(processor, request))));
     }
 
     @Override
@@ -208,7 +208,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void proposeBatch(List<GroupCommand.Write> writes, List<Request> requests) {
     propose(
         writes.size() == 1 ? writes.get(0) : new GroupCommand.WriteBatch(writes),
-        answerCallback(requests));
+        replyCallback(requests));
   }
 
   /** Removes processors that had no command since the last call. */
@@ -231,7 +231,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    * Removes the least recently used processors beyond {@code max-active-entities}, except those
    * with unanswered commands.
    */
-  private void limitProcessors() {
+  private void passivateExcessEntities() {
     var eldest = processors.values().iterator();
     for (var left = processors.size() - settings.maxActiveEntities(); left > 0; left--) {
       if (eldest.next().isIdle()) {
@@ -241,9 +241,9 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   /**
-   * Returns a callback that sends the group's answer to this actor, as an {@link Answered} message.
+   * Returns a callback that sends the group's reply to this actor, as an {@link Answered} message.
    */
-  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> answerCallback(
+  private BiConsumer<@Nullable GroupResult, @Nullable Throwable> replyCallback(
       List<Request> requests) {
     var self = getContext().getSelf();
     return (result, failure) -> self.tell(new Answered(requests, result, failure));
@@ -281,29 +281,31 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     if (processor.isStoppedAndIdle()) {
       processors.remove(processor.id(), processor);
     }
-    if (busy.contains(processor.id()) && processor.isReleased()) {
-      busy.remove(processor.id());
+    if (busyEntities.contains(processor.id()) && processor.hasFinishedCommandsBeforeStop()) {
+      busyEntities.remove(processor.id());
       lastLeadershipLoss.ifPresent(
           loss -> loss.region().tell(new EntityRegion.Released(loss.group(), processor.id())));
     }
   }
 
   private Behavior<Message> onLeadershipGained(LeadershipGained message) {
-    leaderRouter.hint(message.self());
+    leaderRouter.markLeader(message.self());
     return this;
   }
 
   private Behavior<Message> onLeadershipLost(LeadershipLost message) {
     lastLeadershipLoss = Optional.of(message);
-    busy.clear();
+    busyEntities.clear();
     for (var processor : processors.values()) {
       processor.stopDeciding(delivery -> returnToSender(delivery, message.region()));
-      if (!processor.isReleased()) {
-        busy.add(processor.id());
+      if (!processor.hasFinishedCommandsBeforeStop()) {
+        busyEntities.add(processor.id());
       }
     }
     processors.values().removeIf(EntityProcessor::isStoppedAndIdle);
-    message.region().tell(new EntityRegion.CommandsReturned(message.group(), Set.copyOf(busy)));
+    message
+        .region()
+        .tell(new EntityRegion.CommandsReturned(message.group(), Set.copyOf(busyEntities)));
     return this;
   }
 
@@ -313,7 +315,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    */
   private static void returnToSender(
       CommandDelivery delivery, ActorRef<EntityRegion.Message> region) {
-    if (delivery.arrivalNumber() == 0) { // From another node.
+    if (delivery.arrivalNumber() == 0) { // Only commands from other nodes have no arrival number.
       delivery.fail(new NotLeader(Optional.empty()));
     } else {
       region.tell(new EntityRegion.Route(delivery));
@@ -324,7 +326,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    * Before a restart, tells the region that no entity is busy any more. The restarted actor forgets
    * the pending commands, so the region would otherwise wait for them forever.
    */
-  private Behavior<Message> releaseAll() {
+  private Behavior<Message> releaseBusyEntities() {
     lastLeadershipLoss.ifPresent(
         loss -> loss.region().tell(new EntityRegion.CommandsReturned(loss.group(), Set.of())));
     return this;

@@ -26,7 +26,7 @@ final class InFlightCommands {
         entityId, new Sent(stream, 1), (sent, ignored) -> new Sent(stream, sent.count() + 1));
   }
 
-  /** Records that a command was answered, or that no answer will come. */
+  /** Records that a command was answered, or that no reply will come. */
   void finished(String entityId) {
     entities.computeIfPresent(
         entityId,

@@ -23,11 +23,11 @@ record StoredEntity(EntityVersion version, byte[] state, @Nullable EventNode las
   private record EventNode(byte[] bytes, @Nullable EventNode previous) {}
 
   static StoredEntity of(EntityVersion version, byte[] state, List<byte[]> events) {
-    return new StoredEntity(version, state, null).with(version, events);
+    return new StoredEntity(version, state, null).withAppended(version, events);
   }
 
   /** Returns a copy with the version {@code next} and with {@code newEvents} appended. */
-  StoredEntity with(EntityVersion next, List<byte[]> newEvents) {
+  StoredEntity withAppended(EntityVersion next, List<byte[]> newEvents) {
     var last = lastEvent;
     for (var event : newEvents) {
       last = new EventNode(event, last);

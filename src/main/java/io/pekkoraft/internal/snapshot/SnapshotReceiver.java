@@ -77,9 +77,9 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * Handles a chunk from the leader of the current term. If the peer already has all entries that
-   * the chunk's snapshot includes, the caller must answer with {@link #replyInstalled} instead.
-   * Otherwise a late chunk would restart a transfer that has ended.
+   * Handles a chunk from the leader of the current term. If the follower has already committed all
+   * entries that the chunk's snapshot includes, the caller must answer with {@link #replyInstalled}
+   * instead. Otherwise a late chunk would restart a transfer that has ended.
    */
   public Step onChunk(SnapshotChunk chunk) {
     var isOutdated = latestChunk != null && latestChunk.transfer().isNewerThan(chunk.transfer());
@@ -188,7 +188,7 @@ public final class SnapshotReceiver {
   }
 
   /**
-   * The reply to {@code chunk} if the peer has already stored all entries that the snapshot
+   * The reply to {@code chunk} if the follower has already committed all entries that the snapshot
    * includes.
    */
   public static SnapshotAck replyInstalled(SnapshotChunk chunk) {

@@ -137,8 +137,8 @@ public final class SnapshotSender {
       // Ignore further replies of this round: each chunk after the gap causes the same reply.
       round++;
     }
-    // Otherwise the follower has lost content that it had written. Its disk may fail at each
-    // attempt, so the leader waits for a timeout before it probes the follower again.
+    // Otherwise the follower has lost content that it had written. The leader waits for a timeout
+    // before it probes again, so that a follower's faulty disk does not cause a tight loop.
   }
 
   private void continueFrom(SnapshotAck ack) {

@@ -60,12 +60,12 @@ public interface SnapshotStore extends AutoCloseable {
    */
   interface Receiving extends AutoCloseable {
     /** The offset of the next expected byte. */
-    long next();
+    long nextOffset();
 
     /**
      * Appends a chunk.
      *
-     * @throws IllegalArgumentException if {@code offset} is not {@link #next()}, or the chunk
+     * @throws IllegalArgumentException if {@code offset} is not {@link #nextOffset()}, or the chunk
      *     exceeds the length of the snapshot
      */
     void append(long offset, Bytes content);
@@ -83,10 +83,10 @@ public interface SnapshotStore extends AutoCloseable {
   /** A committed snapshot that can be read in any order. */
   interface Reading extends AutoCloseable {
     /**
-     * Reads {@code max} bytes at {@code offset}, or fewer if the content ends earlier. The result
-     * is empty if {@code offset} is at or after the end.
+     * Reads {@code maxBytes} bytes at {@code offset}, or fewer if the content ends earlier. The
+     * result is empty if {@code offset} is at or after the end.
      */
-    Bytes read(long offset, int max);
+    Bytes read(long offset, int maxBytes);
 
     @Override
     void close();

@@ -26,8 +26,8 @@ public record JournalEraser(RaftStore store) {
   }
 
   /**
-   * An inner class, because the constructor of the superclass calls {@link #journalPluginId} before
-   * the fields of this class are set.
+   * This is an inner class, because the constructor of the superclass calls {@link
+   * #journalPluginId} before the fields of this class are set.
    */
   private final class PersistentEraser extends AbstractPersistentActor {
     private final Consumer<Optional<Throwable>> onDone;

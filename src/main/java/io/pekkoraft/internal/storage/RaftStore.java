@@ -74,8 +74,8 @@ public record RaftStore(String persistenceId, String journalPluginId) {
   }
 
   /**
-   * An inner class, because the constructor of the superclass calls {@link #journalPluginId},
-   * before fields of this class are set.
+   * This is an inner class, because the constructor of the superclass calls {@link
+   * #journalPluginId} before the fields of this class are set.
    */
   private final class PersistentStore extends AbstractPersistentActor {
     private final ActorRef<SelfMessage> peer;

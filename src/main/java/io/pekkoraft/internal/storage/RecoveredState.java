@@ -26,7 +26,7 @@ import java.util.Optional;
 /**
  * The persistent state of a peer, computed from the events of its journal. During the replay, this
  * object also collects the log entries, until {@link #toRecovered} hands them to the peer. After
- * that, it only serves to validate new events and to tell which old ones can be deleted.
+ * that, this object only validates new events and tells which old ones can be deleted.
  *
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
  * entry may then have any index. A later {@link Compacted} event tells where the log begins.
@@ -51,6 +51,8 @@ final class RecoveredState {
   private LogIndex first = LogIndex.of(1);
 
   /**
+   * Applies the next event, which is either replayed or about to be persisted.
+   *
    * @throws IllegalStateException if the event contradicts the current state
    */
   void apply(StoreEvent event) {

@@ -74,7 +74,7 @@ final class SnapshotContent {
               + sessions.length
               + " of "
               + size
-              + " bytes of its sessions.");
+              + " bytes of its session table.");
     }
     return Bytes.wrap(sessions);
   }

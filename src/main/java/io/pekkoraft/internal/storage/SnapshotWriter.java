@@ -191,9 +191,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   /**
-   * Releases the immutable view of the state that was captured for a snapshot or a digest. An
-   * exception from the application's code is only logged: it might occur on all peers, and must not
-   * stop them.
+   * Releases the frozen state from which a snapshot or a digest was made. An exception from the
+   * application's code is only logged: it might occur on all peers, and must not stop them.
    */
   private void release(Object frozenState) {
     try {
@@ -250,7 +249,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try {
       var file = store().receive(open.meta());
       receiving = Optional.of(file);
-      peer.tell(new Opened(open.attempt(), file.next()));
+      peer.tell(new Opened(open.attempt(), file.nextOffset()));
     } catch (RuntimeException e) {
       peer.tell(new NotReceived(open.attempt(), SnapshotException.reason(e)));
     }
@@ -263,7 +262,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     }
     try {
       receiving.get().append(append.offset(), append.content());
-      peer.tell(new Appended(append.attempt(), receiving.get().next()));
+      peer.tell(new Appended(append.attempt(), receiving.get().nextOffset()));
     } catch (RuntimeException e) {
       closeReceiving();
       peer.tell(new NotReceived(append.attempt(), SnapshotException.reason(e)));

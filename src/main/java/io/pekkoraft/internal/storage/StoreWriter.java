@@ -24,7 +24,7 @@ public final class StoreWriter {
 
   private long sentAtNanos;
 
-  /** The number of the last event that is on disk. */
+  /** The number of the last durable event. */
   private long lastDurableEvent;
 
   /** The size of the entries in the current write; 0 if there is none. */
@@ -63,16 +63,16 @@ public final class StoreWriter {
   }
 
   /** The number of the last event that was passed to {@link #stage}, even if it is durable now. */
-  public long lastStaged() {
+  public long lastStagedEvent() {
     return staged.lastNumber();
   }
 
-  /** Whether all events up to {@code number} are on disk. */
+  /** Whether all events up to {@code number} are durable. */
   public boolean isDurable(long number) {
     return lastDurableEvent >= number;
   }
 
-  /** The last index of the log that is on disk. */
+  /** The index of the last durable entry of the log. */
   public LogIndex durableIndex() {
     return lastDurableIndex;
   }
@@ -83,7 +83,7 @@ public final class StoreWriter {
   }
 
   /**
-   * The approximate memory in bytes of all events that are not on disk yet. Events that are being
+   * The approximate memory in bytes of all events that are not durable yet. Events that are being
    * written are in memory three times: as a batch, serialized, and as the journal's record. Staged
    * events usually share their batches with the in-memory log. They are still counted, because
    * compaction may remove a batch from the log before it is written.
@@ -98,7 +98,7 @@ public final class StoreWriter {
   }
 
   /** The time at which the last write started, by the monotonic clock, in nanoseconds. */
-  public long writingSince() {
+  public long writingSinceNanos() {
     return sentAtNanos;
   }
 

@@ -228,7 +228,7 @@ final class ClientMessageFormat {
       throw new IOException(
           "Unknown message type \""
               + PrintableText.line(name)
-              + "\". If the other node has a newer version, upgrade this one too.");
+              + "\". If the other node has a newer version, upgrade this node too.");
     }
     Object content;
     try {

@@ -20,7 +20,7 @@ final class EventLoops {
   /** After the last release, the threads end as soon as no task has arrived for this time. */
   private static final int QUIET_PERIOD_MILLIS = 100;
 
-  /** The threads end at the latest this long after the last release, even if tasks arrive. */
+  /** The maximum time from the last release until the threads end, even if tasks arrive. */
   private static final int MAX_SHUTDOWN_MILLIS = 5000;
 
   private final ActorSystem.Settings settings;

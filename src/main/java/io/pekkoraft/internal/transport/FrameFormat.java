@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
  * length     4 bytes  the number of bytes after this field
  * checksum   4 bytes  the CRC-32C of the bytes after this field
  * type       1 byte   0 for a {@link Hello}; a frame type of {@link ReplicationFrames}; or else the
- *                     position of the message's manifest in {@link NodeMessageSerializer#TYPES},
- *                     counted from 1
+ *                     position of the message's manifest in
+ *                     {@link NodeMessageSerializer#MANIFESTS_BY_FRAME_TYPE}, counted from 1
  * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it
  * </pre>
  *
@@ -29,7 +29,7 @@ final class FrameFormat {
   /** The size of the length and checksum fields together. */
   private static final int HEADER_BYTES = 8;
 
-  private static final List<String> TYPES = NodeMessageSerializer.TYPES;
+  private static final List<String> MANIFESTS = NodeMessageSerializer.MANIFESTS_BY_FRAME_TYPE;
 
   private final NodeMessageSerializer serializer;
 
@@ -41,10 +41,11 @@ final class FrameFormat {
   ByteBuf write(NodeMessage message) {
     var type = ReplicationFrames.type(message);
     if (type == 0) { // ReplicationFrames has no format for this message.
-      return write(1 + TYPES.indexOf(serializer.manifest(message)), serializer.toBinary(message));
+      return write(
+          1 + MANIFESTS.indexOf(serializer.manifest(message)), serializer.toBinary(message));
     }
     var delivery = (PeerDelivery) message;
-    var frame = beginFrame(type, ReplicationFrames.size(delivery));
+    var frame = beginFrame(type, ReplicationFrames.estimatedSize(delivery));
     ReplicationFrames.write(delivery, frame);
     return finishFrame(frame);
   }
@@ -104,12 +105,13 @@ final class FrameFormat {
         throw malformed;
       }
     }
-    if (type < 1 || type > TYPES.size()) {
+    if (type < 1 || type > MANIFESTS.size()) {
       throw new NotSerializableException(
           "Unknown message type "
               + type
-              + ". If the other node has a newer version, upgrade this one too.");
+              + ". If the other node has a newer version, upgrade this node too.");
     }
-    return (NodeMessage) serializer.fromBinary(ByteBufUtil.getBytes(content), TYPES.get(type - 1));
+    return (NodeMessage)
+        serializer.fromBinary(ByteBufUtil.getBytes(content), MANIFESTS.get(type - 1));
   }
 }

@@ -5,12 +5,12 @@ import com.typesafe.config.Config;
 /**
  * The maximum sizes of messages between nodes.
  *
- * @param ordinary the maximum size of an ordinary message, in bytes. Artery has a separate stream
- *     for larger ones
- * @param largest the maximum size of any message, in bytes
- * @param setting the name of the setting that determines {@code largest}, for error messages
+ * @param maxOrdinaryBytes the maximum size of an ordinary message. Artery has a separate stream for
+ *     larger messages
+ * @param maxBytes the maximum size of any message
+ * @param maxBytesKey the name of the setting that determines {@code maxBytes}, for error messages
  */
-record FrameLimits(int ordinary, int largest, String setting) {
+record FrameLimits(int maxOrdinaryBytes, int maxBytes, String maxBytesKey) {
   private static final String ARTERY = "pekko.remote.artery.";
   private static final String FRAME_SIZE_KEY = ARTERY + "advanced.maximum-frame-size";
   private static final String LARGE_DESTINATIONS_KEY = ARTERY + "large-message-destinations";
@@ -50,15 +50,15 @@ record FrameLimits(int ordinary, int largest, String setting) {
    * @throws IllegalArgumentException when a message of this size can't be sent
    */
   void requireCapacityFor(String key, long bytes) {
-    if (bytes + NodeTransport.MAX_OVERHEAD_BYTES > largest) {
+    if (bytes + NodeTransport.MAX_OVERHEAD_BYTES > maxBytes) {
       throw new IllegalArgumentException(
           key
               + " = "
               + bytes
               + " bytes exceeds the maximum for messages between nodes, "
-              + (largest - NodeTransport.MAX_OVERHEAD_BYTES)
+              + (maxBytes - NodeTransport.MAX_OVERHEAD_BYTES)
               + " bytes. Lower it, or raise "
-              + setting
+              + maxBytesKey
               + ".");
     }
   }

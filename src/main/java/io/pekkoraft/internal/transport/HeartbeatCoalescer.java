@@ -24,7 +24,7 @@ final class HeartbeatCoalescer {
    * The maximum size of a serialized heartbeat or reply in bytes, not counting the names of its
    * group and peers.
    */
-  private static final int MAX_HEARTBEAT_BYTES = 224;
+  private static final int MAX_BYTES_WITHOUT_NAMES = 224;
 
   private final Sender sender;
   private final int maxBytes;
@@ -117,7 +117,7 @@ final class HeartbeatCoalescer {
    * peers are ASCII, one byte per character. The sender's name occurs twice.
    */
   static int maxSize(PeerDelivery delivery) {
-    return MAX_HEARTBEAT_BYTES
+    return MAX_BYTES_WITHOUT_NAMES
         + delivery.group().length()
         + 2 * delivery.sender().value().length()
         + delivery.to().value().length();

@@ -19,9 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the messages from other nodes, and dispatches them to the local peers, the request
- * handling or the failure detector. A message is counted and dropped if it does not come from the
- * known address of its sender, or if its receiver does not run on this node.
+ * Validates the messages from other nodes, and dispatches them to the local peers, {@link
+ * InboundRequests}, {@link OutboundRequests} or the failure detector. A message is counted and
+ * dropped if it does not come from the known address of its sender, or if its receiver does not run
+ * on this node.
  */
 final class InboundMessageHandler {
   private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);
@@ -73,7 +74,7 @@ final class InboundMessageHandler {
     } else if (message instanceof NodeMessage nodeMessage) {
       receiveOrDrop(nodeMessage, this::dispatch);
     } else {
-      dropCounters.malformed(
+      dropCounters.recordMalformed(
           "an unknown node",
           new IllegalArgumentException(
               message.getClass().getName()
@@ -87,7 +88,7 @@ final class InboundMessageHandler {
     } catch (Exception
         | LinkageError
         | StackOverflowError e) { // Scala code also throws checked exceptions.
-      dropCounters.failed(message.from(), e);
+      dropCounters.recordFailed(message.from(), e);
     }
   }
 
@@ -137,7 +138,7 @@ final class InboundMessageHandler {
   }
 
   private void dropFromUnknownSender(NodeMessage message) {
-    dropCounters.unknownSender();
+    dropCounters.recordUnknownSender();
     LOG.debug(
         "Dropped a message from node {}, because this node does not know the sender under that"
             + " address. If the sender belongs to the cluster, let the PeerLocator return its"
@@ -192,8 +193,8 @@ final class InboundMessageHandler {
    * message is counted as dropped.
    */
   private boolean accepts(Address from, PeerDelivery delivery) {
-    if (!peerAddresses.knows(delivery.group())) {
-      dropCounters.unknownReceiver();
+    if (!peerAddresses.hasLocator(delivery.group())) {
+      dropCounters.recordUnknownReceiver();
       return false;
     }
     var isFromSender =
@@ -210,13 +211,14 @@ final class InboundMessageHandler {
 
   private void tell(PeerDelivery delivery) {
     if (!peers.tell(delivery.group(), delivery.to(), delivery.envelope())) {
-      dropCounters.unknownReceiver();
+      dropCounters.recordUnknownReceiver();
     }
   }
 
   private void onReply(Address from, Reply reply) {
-    if (!outboundRequests.onReply(from, reply, e -> dropCounters.malformed(reply.from(), e))) {
-      dropCounters.late();
+    if (!outboundRequests.onReply(
+        from, reply, e -> dropCounters.recordMalformed(reply.from(), e))) {
+      dropCounters.recordLate();
     }
   }
 }

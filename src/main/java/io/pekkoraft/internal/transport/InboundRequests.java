@@ -96,12 +96,12 @@ final class InboundRequests {
   /** Executes a request, unless it is a duplicate or too many requests are in flight. */
   void onRequest(Address from, NodeRequest nodeRequest) {
     if (!recordIfNew(from, nodeRequest)) {
-      dropCounters.late();
+      dropCounters.recordLate();
     } else if (inFlight.get() >= maxRequests) {
-      reply(
+      sendReply(
           from,
           nodeRequest,
-          error(
+          errorReply(
               new Overloaded(
                   nodeTransport.self()
                       + " has "
@@ -122,19 +122,19 @@ final class InboundRequests {
               : askPeer((ClientRequest) nodeRequest);
     } catch (Exception | LinkageError | StackOverflowError e) {
       if (e instanceof UnreadableRequestException) {
-        dropCounters.malformed(nodeRequest.from(), e);
+        dropCounters.recordMalformed(nodeRequest.from(), e);
       } else {
-        dropCounters.failed(nodeRequest.from(), e);
+        dropCounters.recordFailed(nodeRequest.from(), e);
       }
-      reply(from, nodeRequest, error(exceptionFor(e)));
+      sendReply(from, nodeRequest, errorReply(exceptionFor(e)));
       return;
     }
     reply.ifPresentOrElse(
         pendingReply -> replyWhenDone(from, nodeRequest, pendingReply),
         () -> {
-          dropCounters.unknownReceiver();
+          dropCounters.recordUnknownReceiver();
           // An empty reply means that the peer or service does not run here.
-          reply(from, nodeRequest, new byte[0]);
+          sendReply(from, nodeRequest, new byte[0]);
         });
   }
 
@@ -144,9 +144,9 @@ final class InboundRequests {
         (result, failure) -> {
           inFlight.decrementAndGet();
           if (failure == null) {
-            reply(from, nodeRequest, serializeReply(result));
+            sendReply(from, nodeRequest, serializeReply(result));
           } else if (!(failure instanceof TimeoutException)) {
-            reply(from, nodeRequest, error(exceptionFor(failure)));
+            sendReply(from, nodeRequest, errorReply(exceptionFor(failure)));
           } // A timeout needs no reply, because the requester times out as well.
         });
   }
@@ -185,7 +185,7 @@ final class InboundRequests {
     reply.whenComplete(Ask.completing(replyWithTimeout));
     if (!replyWithTimeout.isDone()) {
       var timer =
-          scheduler.run(
+          scheduler.scheduleOnce(
               request.timeout(),
               () -> replyWithTimeout.completeExceptionally(timeoutError(request)));
       replyWithTimeout.whenComplete((result, failure) -> timer.cancel());
@@ -235,21 +235,23 @@ final class InboundRequests {
     try {
       content = format.writeReply(reply);
     } catch (RuntimeException e) {
-      return error(new ResultLost("The result can't be sent to another node: " + e.getMessage()));
+      return errorReply(
+          new ResultLost("The result can't be sent to another node: " + e.getMessage()));
     }
     return nodeTransport
         .errorIfTooLarge(content.length)
-        .map(cause -> error(new ResultLost("The result can't be sent: " + cause.getMessage())))
+        .map(cause -> errorReply(new ResultLost("The result can't be sent: " + cause.getMessage())))
         .orElse(content);
   }
 
-  private byte[] error(RaftException failure) {
+  private byte[] errorReply(RaftException failure) {
     return format.writeReply(StatusReply.error(failure));
   }
 
   /**
    * Retries a reply that could not be sent, because the requester may still be waiting for it. The
-   * reply is dropped if the waiting replies would exceed {@link #MAX_UNSENT_BYTES}.
+   * reply is dropped if other replies are waiting and their total size with this reply would exceed
+   * {@link #MAX_UNSENT_BYTES}.
    */
   void onReplyNotSent(Address to, Reply reply) {
     var bytes = reply.content().length;
@@ -258,7 +260,7 @@ final class InboundRequests {
       unsentBytes.addAndGet(-bytes);
       return;
     }
-    scheduler.run(
+    scheduler.scheduleOnce(
         RESEND_DELAY,
         () -> {
           unsentBytes.addAndGet(-bytes);
@@ -266,7 +268,7 @@ final class InboundRequests {
         });
   }
 
-  private void reply(Address to, NodeRequest nodeRequest, byte[] content) {
+  private void sendReply(Address to, NodeRequest nodeRequest, byte[] content) {
     nodeTransport.send(
         to, new Reply(nodeTransport.self(), nodeRequest.id(), content), content.length);
   }
@@ -318,8 +320,8 @@ final class InboundRequests {
     }
 
     /**
-     * The requests of one process. They arrive nearly in order, so the last {@link #WINDOW} numbers
-     * are remembered and older ones count as duplicates.
+     * The request numbers that have arrived from one uid. Requests arrive nearly in order, so the
+     * last {@link #WINDOW} numbers are remembered and older ones count as duplicates.
      */
     private static final class Window {
       private final BitSet recent = new BitSet(WINDOW);

@@ -30,19 +30,19 @@ public record NodeCounters(
     private final AtomicLong malformed = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
 
-    void unknownSender() {
+    void recordUnknownSender() {
       unknownSenders.incrementAndGet();
     }
 
-    void unknownReceiver() {
+    void recordUnknownReceiver() {
       unknownReceivers.incrementAndGet();
     }
 
-    void late() {
+    void recordLate() {
       late.incrementAndGet();
     }
 
-    void malformed(String from, Throwable cause) {
+    void recordMalformed(String from, Throwable cause) {
       var message =
           "This node rejected a message or connection from "
               + PrintableText.line(from)
@@ -51,7 +51,7 @@ public record NodeCounters(
       countAndLog(malformed, message, cause);
     }
 
-    void failed(String from, Throwable cause) {
+    void recordFailed(String from, Throwable cause) {
       var message =
           "This node failed to handle a message from "
               + PrintableText.line(from)

@@ -118,7 +118,7 @@ final class NodeFailureDetector {
   }
 
   private synchronized long advanceClock() {
-    clock.expect(pingInterval);
+    clock.timerSet(pingInterval);
     return clock.now();
   }
 
@@ -162,10 +162,10 @@ final class NodeFailureDetector {
   }
 
   void onProcessEnded(Address node) {
-    notifyListeners(recordEnd(node));
+    notifyListeners(recordProcessEnd(node));
   }
 
-  private synchronized List<NodeEvent> recordEnd(Address node) {
+  private synchronized List<NodeEvent> recordProcessEnd(Address node) {
     return liveness.onProcessEnded(node);
   }
 

@@ -28,13 +28,13 @@ final class NodeLiveness {
   /** The last uid of each node that has ever answered. */
   private final Map<Address, Long> lastUids = new TreeMap<>(Address.addressOrdering());
 
-  /** The last uid of each node whose process has ended. */
+  /** For each node, the uid of its last process that is known to have ended. */
   private final Map<Address, Long> endedUids = new TreeMap<>(Address.addressOrdering());
 
-  /** The time of the last ping from each node that has sent one lately. */
+  /** The time of the last ping from each node that has sent one recently. */
   private final Map<Address, Long> lastPingTimes = new TreeMap<>(Address.addressOrdering());
 
-  /** The uid in the last pong of a reachable node, and the time at which its ping was sent. */
+  /** The uid in the last pong of a reachable node, and the send time of the matching ping. */
   private record LastPong(long uid, long sentAt) {}
 
   /**

@@ -58,10 +58,10 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           PeerAnnouncement.class, PEER_ANNOUNCEMENT);
 
   /**
-   * The TCP transport identifies a manifest by its position in this list, so add new manifests only
-   * at the end.
+   * The position of a manifest in this list, counted from 1, is its frame type in the TCP
+   * transport, so add new manifests only at the end.
    */
-  static final List<String> TYPES =
+  static final List<String> MANIFESTS_BY_FRAME_TYPE =
       List.of(
           PEER_DELIVERY,
           COALESCED_MESSAGES,
@@ -172,7 +172,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           throw new NotSerializableException(
               "Unknown manifest \""
                   + PrintableText.line(manifest)
-                  + "\". If the other node has a newer version, upgrade this one too.");
+                  + "\". If the other node has a newer version, upgrade this node too.");
     };
   }
 

@@ -34,7 +34,7 @@ interface NodeTransport {
     void malformed(String from, Throwable cause);
 
     /** The process of a node is not running. May be called repeatedly. */
-    void ended(Address node);
+    void processEnded(Address node);
 
     /**
      * A message was dropped before it left this node, because the send queue was full or there was
@@ -89,7 +89,7 @@ interface NodeTransport {
 
   /** Whether content of this size is sent over the stream for large messages. */
   default boolean isLarge(int bytes) {
-    return bytes + MAX_OVERHEAD_BYTES > frameLimits().ordinary();
+    return bytes + MAX_OVERHEAD_BYTES > frameLimits().maxOrdinaryBytes();
   }
 
   /**
@@ -101,12 +101,12 @@ interface NodeTransport {
     if (message instanceof AppendEntries append) {
       return append.entries().packed().size();
     }
-    return message instanceof InstallSnapshot ? frameLimits().ordinary() : 0;
+    return message instanceof InstallSnapshot ? frameLimits().maxOrdinaryBytes() : 0;
   }
 
   /** The error for content of this size if it is too large for a message; otherwise empty. */
   default Optional<RaftException> errorIfTooLarge(int bytes) {
-    return bytes + MAX_OVERHEAD_BYTES <= frameLimits().largest()
+    return bytes + MAX_OVERHEAD_BYTES <= frameLimits().maxBytes()
         ? Optional.empty()
         : Optional.of(
             new CommandRefused(
@@ -114,9 +114,9 @@ interface NodeTransport {
                 "The message has "
                     + bytes
                     + " bytes, but at most "
-                    + (frameLimits().largest() - MAX_OVERHEAD_BYTES)
+                    + (frameLimits().maxBytes() - MAX_OVERHEAD_BYTES)
                     + " bytes can be sent between nodes. Send less at once, or raise "
-                    + frameLimits().setting()
+                    + frameLimits().maxBytesKey()
                     + " on all nodes."));
   }
 

@@ -13,8 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The connection over which this node sends messages to another one. Without a connection, messages
- * are refused instead of queued, so that they do not pile up for a node that is down. Thread-safe.
+ * The connection over which this node sends messages to another node. Without a connection,
+ * messages are dropped instead of queued, so that they do not pile up for a node that is down.
+ * Thread-safe.
  */
 final class OutboundConnection {
   private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
@@ -173,7 +174,9 @@ final class OutboundConnection {
     if (wasShortLived) {
       warnIfDue("each connection is closed at once");
     } else if (wasRecentlyUsed) {
-      connect(); // A refused connection shows early that the node has stopped.
+      // Reconnects at once: if the connection is refused, this node learns early that the other
+      // node has stopped.
+      connect();
     }
   }
 
@@ -210,7 +213,9 @@ final class OutboundConnection {
   void reset() {
     var currentChannel = channel;
     if (currentChannel != null) {
-      disconnected(currentChannel); // With TLS, a stuck channel takes some seconds to close.
+      // Does not wait for the close listener, because with TLS a stuck channel takes some seconds
+      // to close.
+      disconnected(currentChannel);
       currentChannel.close();
     }
   }

@@ -53,6 +53,8 @@ final class OutboundRequests {
    */
   private record SentRequest(Address node, boolean expectsStatus, CompletableFuture<Object> reply) {
     /**
+     * Passes a reply to the requester.
+     *
      * @throws IOException when the reply does not have the type that the requester expects
      */
     void complete(Object received) throws IOException {
@@ -96,6 +98,7 @@ final class OutboundRequests {
     this.maxRequests = maxRequests;
   }
 
+  /** The number of requests in flight. */
   int size() {
     return inFlight.size();
   }
@@ -142,23 +145,26 @@ final class OutboundRequests {
       Address node,
       boolean expectsStatus,
       byte[] content,
-      Function<RequestId, NodeRequest> message) {
+      Function<RequestId, NodeRequest> requestWithId) {
     var reply = new CompletableFuture<Object>();
     var request = new SentRequest(node, expectsStatus, reply);
     var queue = new SendQueue(node, nodeTransport.isLarge(content.length));
     var inFlightCount = inFlightByQueue.computeIfAbsent(queue, newQueue -> new AtomicInteger());
-    var refusal = checkCountAndSize(content).or(() -> checkSendQueue(queue, inFlightCount.get()));
+    var refusal =
+        errorIfTooManyOrTooLarge(content)
+            .or(() -> errorIfSendQueueFull(queue, inFlightCount.get()));
     if (refusal.isPresent()) {
       request.fail(refusal.get());
       return reply;
     }
     var number = latestRequestNumber.incrementAndGet();
-    var nodeRequest = message.apply(new RequestId(nodeTransport.uid(), number));
+    var nodeRequest = requestWithId.apply(new RequestId(nodeTransport.uid(), number));
     // Registered before the timer starts, so that the timeout finds the request.
     inFlight.put(number, request);
     inFlightCount.incrementAndGet();
     var timer =
-        scheduler.run(nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
+        scheduler.scheduleOnce(
+            nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
     reply.whenComplete(
         (received, failure) -> { // Also runs if the requester cancels the future.
           timer.cancel();
@@ -169,7 +175,7 @@ final class OutboundRequests {
     return reply;
   }
 
-  private Optional<RaftException> checkCountAndSize(byte[] content) {
+  private Optional<RaftException> errorIfTooManyOrTooLarge(byte[] content) {
     if (inFlight.size() >= maxRequests) {
       return Optional.of(
           new Overloaded(
@@ -190,7 +196,7 @@ final class OutboundRequests {
             || inFlightCount.get() < nodeTransport.sendQueueLimits().limit(false));
   }
 
-  private Optional<RaftException> checkSendQueue(SendQueue queue, int inFlightCount) {
+  private Optional<RaftException> errorIfSendQueueFull(SendQueue queue, int inFlightCount) {
     return inFlightCount < nodeTransport.sendQueueLimits().limit(queue.isLarge())
         ? Optional.empty()
         : Optional.of(
@@ -281,8 +287,9 @@ final class OutboundRequests {
   /**
    * Fails the requests in flight to a node that has become unreachable or has shut down.
    *
-   * @param latestRequestNumber the number of the latest request at that time. Later requests are
-   *     not failed, because the restarted node may answer them
+   * @param latestRequestNumber the number of the latest request that was sent before the node
+   *     became unreachable or announced its shutdown. Later requests are not failed, because the
+   *     node may restart and answer them
    */
   void failRequestsTo(Address node, long latestRequestNumber) {
     inFlight.forEach(
@@ -299,6 +306,6 @@ final class OutboundRequests {
 
   @FunctionalInterface
   interface Scheduler {
-    Cancellable run(Duration delay, Runnable task);
+    Cancellable scheduleOnce(Duration delay, Runnable task);
   }
 }

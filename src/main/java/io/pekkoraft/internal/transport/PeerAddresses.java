@@ -49,8 +49,7 @@ final class PeerAddresses {
     }
   }
 
-  /** Whether the group has a locator. */
-  boolean knows(String group) {
+  boolean hasLocator(String group) {
     return locatorsByGroup.containsKey(group);
   }
 
@@ -77,7 +76,7 @@ final class PeerAddresses {
     var previous = announced.get(peerKey);
     var isAccepted =
         previous == null
-            ? knows(group)
+            ? hasLocator(group)
                 && of(group, peer).isEmpty()
                 && announced.size() < locatorsByGroup.size() * Configuration.MAX_PEERS
             : !previous.equals(node) && !isReachable.test(previous);
@@ -102,7 +101,7 @@ final class PeerAddresses {
     return locator != null && locator.isMoving(group, peer);
   }
 
-  /** The peers of a group that its locator knows or that were announced. */
+  /** The peers of a group that its locator lists or that were announced. */
   SortedSet<PeerId> peersOf(String group) {
     var peers = new TreeSet<PeerId>();
     announced.keySet().stream()

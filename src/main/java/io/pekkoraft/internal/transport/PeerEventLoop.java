@@ -19,9 +19,9 @@ import scala.concurrent.CanAwait;
 
 /**
  * An event loop whose tasks may block, for example until a file is synced, if they wrap the call in
- * Scala's {@code blocking}. The loop normally runs on its primary thread, and simply waits for a
- * short blocking call. If the call takes 10 ms or longer, a standby thread runs the loop until the
- * call returns, so that a stalled disk delays neither heartbeats nor other groups.
+ * Scala's {@code blocking}. The loop normally runs on its primary thread, and pauses during a short
+ * blocking call. If a call takes 10 ms or longer, a standby thread runs the loop until the call
+ * returns, so that a stalled disk delays neither heartbeats nor other groups.
  */
 final class PeerEventLoop extends SingleThreadIoEventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(PeerEventLoop.class);

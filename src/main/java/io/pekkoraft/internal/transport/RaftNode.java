@@ -132,7 +132,7 @@ public final class RaftNode implements Extension {
   private HeartbeatCoalescer heartbeatCoalescer(Duration wait) {
     return new HeartbeatCoalescer(
         nodeTransport::send,
-        nodeTransport.frameLimits().ordinary() - NodeTransport.MAX_OVERHEAD_BYTES,
+        nodeTransport.frameLimits().maxOrdinaryBytes() - NodeTransport.MAX_OVERHEAD_BYTES,
         flush -> scheduleOnce(wait, flush));
   }
 
@@ -144,11 +144,11 @@ public final class RaftNode implements Extension {
 
     @Override
     public void malformed(String from, Throwable cause) {
-      dropCounters.malformed(from, cause);
+      dropCounters.recordMalformed(from, cause);
     }
 
     @Override
-    public void ended(Address node) {
+    public void processEnded(Address node) {
       nodeFailureDetector.onProcessEnded(node);
     }
 
@@ -168,8 +168,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Tells the other nodes that this one is shutting down. Completes when the requests that they
-   * sent before are answered, or after the shutdown timeout.
+   * Tells the other nodes that this node is shutting down. Completes when this node has answered
+   * their requests in flight, or after the shutdown timeout.
    */
   private CompletionStage<Done> leave() {
     nodeFailureDetector.announceLeaving();
@@ -201,7 +201,7 @@ public final class RaftNode implements Extension {
     var latestRequestNumber = outboundRequests.latestRequestNumber();
     if (event instanceof NodeEvent.Unreachable unreachable) {
       outboundRequests.failRequestsTo(unreachable.node(), latestRequestNumber);
-      // A node that still has a uid was restarted, and its connection already works.
+      // A node that already has a new uid was restarted, and its connection works.
       if (nodeFailureDetector.uidOf(unreachable.node()).isEmpty()) {
         nodeTransport.reconnect(unreachable.node());
       }
@@ -250,7 +250,7 @@ public final class RaftNode implements Extension {
 
   /**
    * Announces a peer of this node periodically to all other nodes. Nodes whose {@link PeerLocator}
-   * does not list the peer accept this if their setting {@code accept-newcomers} is on.
+   * does not list the peer accept the announcement if their setting {@code accept-newcomers} is on.
    */
   public void announce(String group, PeerId peer) {
     nodeFailureDetector.announce(group, peer);
@@ -266,7 +266,7 @@ public final class RaftNode implements Extension {
     return peerAddresses.isMoving(group, peer);
   }
 
-  /** The peers of a group that its locator knows, or that were announced to this node. */
+  /** The peers of a group that its locator lists, or that were announced to this node. */
   public SortedSet<PeerId> peersOf(String group) {
     return peerAddresses.peersOf(group);
   }
@@ -277,8 +277,8 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Sends a message to a peer on another node, without waiting for a reply. A reply to a coalesced
-   * heartbeat may be delayed, to be coalesced too.
+   * Sends a message to a peer on another node, without waiting for a reply. If the message answers
+   * a coalesced heartbeat, it may wait to be coalesced with the replies of other groups.
    */
   public void send(Address node, String group, PeerId to, Envelope envelope) {
     var delivery = delivery(group, to, envelope);
@@ -338,7 +338,7 @@ public final class RaftNode implements Extension {
     return outboundRequests.call(node, service, content, timeout);
   }
 
-  /** Whether another small request to that node would be sent at once. */
+  /** Whether another small request to {@code node} would be sent at once. */
   public boolean hasCapacity(Address node) {
     return outboundRequests.hasCapacity(node);
   }

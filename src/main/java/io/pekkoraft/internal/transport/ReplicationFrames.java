@@ -47,8 +47,8 @@ final class ReplicationFrames {
     return 0;
   }
 
-  /** The approximate size of the content, in bytes. */
-  static int size(PeerDelivery delivery) {
+  /** The approximate number of bytes that {@link #write} writes for a delivery. */
+  static int estimatedSize(PeerDelivery delivery) {
     var entryBytes =
         delivery.message() instanceof AppendEntries append ? append.entries().packed().size() : 0;
     return MAX_FIXED_FIELDS_BYTES
@@ -80,6 +80,10 @@ final class ReplicationFrames {
   }
 
   /**
+   * Reads the content of a frame.
+   *
+   * @param type {@link #APPEND_ENTRIES} or {@link #APPEND_ACCEPTED}
+   * @param from the address of the node that sent the frame
    * @throws RuntimeException when the content is malformed
    */
   static PeerDelivery read(int type, String from, ByteBuf in) {

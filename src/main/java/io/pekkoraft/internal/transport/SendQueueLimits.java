@@ -17,14 +17,15 @@ record SendQueueLimits(int ordinary, int large) {
   static final SendQueueLimits NONE = new SendQueueLimits(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
   private static final String ADVANCED = "pekko.remote.artery.advanced.";
-  static final String ORDINARY = ADVANCED + "outbound-message-queue-size";
-  static final String LARGE = ADVANCED + "outbound-large-message-queue-size";
+  static final String ORDINARY_SETTING = ADVANCED + "outbound-message-queue-size";
+  static final String LARGE_SETTING = ADVANCED + "outbound-large-message-queue-size";
 
   static SendQueueLimits of(Config config) {
-    return new SendQueueLimits(third(config.getInt(ORDINARY)), third(config.getInt(LARGE)));
+    return new SendQueueLimits(
+        oneThirdOf(config.getInt(ORDINARY_SETTING)), oneThirdOf(config.getInt(LARGE_SETTING)));
   }
 
-  private static int third(int size) {
+  private static int oneThirdOf(int size) {
     return Math.max(1, size / 3);
   }
 
@@ -34,6 +35,6 @@ record SendQueueLimits(int ordinary, int large) {
 
   /** The name of Artery's setting for the capacity of the queue. */
   static String setting(boolean isLarge) {
-    return isLarge ? LARGE : ORDINARY;
+    return isLarge ? LARGE_SETTING : ORDINARY_SETTING;
   }
 }

@@ -98,7 +98,7 @@ record SerializedRaftException(
     return new OutcomeUnknown(
         "The request was refused for a reason that this node does not know ("
             + reason.orElse("none given")
-            + "). If the other node has a newer version, upgrade this one too. Its message was: "
+            + "). If the other node has a newer version, upgrade this node too. Its message was: "
             + message);
   }
 }

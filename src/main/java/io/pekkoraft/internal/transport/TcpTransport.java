@@ -45,8 +45,8 @@ final class TcpTransport implements NodeTransport {
   private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
   /**
-   * An inbound connection is closed after this time without data. Nodes ping each other, so such a
-   * connection is dead.
+   * An inbound connection is closed after this time without data. Nodes ping each other much more
+   * often, so such a connection is broken.
    */
   private static final int READ_TIMEOUT_SECONDS = 30;
 
@@ -79,7 +79,7 @@ final class TcpTransport implements NodeTransport {
 
   private final AtomicBoolean isClosed = new AtomicBoolean();
   private final ProcessEndDetector processEndDetector =
-      new ProcessEndDetector(node -> this.listener.ended(node));
+      new ProcessEndDetector(node -> this.listener.processEnded(node));
   private volatile Listener listener;
 
   /**
@@ -102,8 +102,8 @@ final class TcpTransport implements NodeTransport {
   }
 
   @Override
-  public void start(Listener receiver) {
-    listener = receiver;
+  public void start(Listener listener) {
+    this.listener = listener;
     var bindFuture =
         new ServerBootstrap()
             .group(acceptLoop, loops.group())
@@ -181,7 +181,7 @@ final class TcpTransport implements NodeTransport {
       connection = outbound.computeIfAbsent(node, this::newConnection);
     }
     // Heartbeats and votes may use more of the buffer, so that they are not dropped when entries
-    // fill it.
+    // fill it. They are sent with bytes == 0, or as coalesced messages.
     var isUrgent = bytes == 0 || message instanceof NodeMessage.CoalescedMessages;
     if (connection.isReady(isUrgent)) {
       connection.send(format.write(message));

@@ -39,7 +39,7 @@ public final class ApplicationCode {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The number of characters after which messages are cut off. Exception messages are logged,
+     * The number of characters after which messages are truncated. Exception messages are logged,
      * sent and replicated, and an application may put its whole state into one.
      */
     static final int MAX_MESSAGE_LENGTH = 2000;
@@ -47,7 +47,7 @@ public final class ApplicationCode {
     private final boolean deterministic;
 
     ApplicationFailure(Throwable thrown) {
-      super(shortened(describe(thrown)), thrown);
+      super(truncated(describe(thrown)), thrown);
       this.deterministic = isDeterministic(thrown);
     }
 
@@ -72,13 +72,15 @@ public final class ApplicationCode {
                       || cause instanceof InterruptedException);
     }
 
-    private static String shortened(String message) {
+    private static String truncated(String message) {
       return message.length() <= MAX_MESSAGE_LENGTH
           ? message
           : message.substring(0, MAX_MESSAGE_LENGTH) + "…";
     }
 
-    /** An error may have no message, so the description includes where it was thrown. */
+    /**
+     * Describes an {@code Error} with the place where it was thrown, because it may lack a message.
+     */
     private static String describe(Throwable thrown) {
       try {
         var stack = thrown.getStackTrace();

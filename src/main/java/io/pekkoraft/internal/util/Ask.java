@@ -174,14 +174,14 @@ public final class Ask implements Extension {
 
   private void checkTimeouts(TimeoutCheck check) {
     if (!nextCheck.compareAndSet(check, null)) {
-      return; // A check with an earlier due time has replaced this one and schedules the next.
+      return; // A check with an earlier due time has replaced this check.
     }
     var now = nanoTime();
     var waitingRequests = new ArrayList<Pending<?>>();
     pending.forEach(
         request -> {
           if (request.deadline - now <= 0) {
-            request.timedOut();
+            request.failWithTimeout();
           } else {
             waitingRequests.add(request);
           }
@@ -216,6 +216,8 @@ public final class Ask implements Extension {
     private final transient BiConsumer<@Nullable R, @Nullable Throwable> callback;
     private final transient Executor executor;
     private final Duration timeout;
+
+    /** The time at which the request times out, in nanoseconds of {@link Ask#nanoTime}. */
     private final long deadline;
 
     /** The reply, or a {@link Failure}. */
@@ -238,7 +240,7 @@ public final class Ask implements Extension {
       end(reply);
     }
 
-    private void timedOut() {
+    private void failWithTimeout() {
       var from = actor == null ? "" : " from " + actor;
       fail("No reply" + from + " within " + timeout.toMillis() + " ms.");
     }

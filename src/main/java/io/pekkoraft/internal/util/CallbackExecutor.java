@@ -71,6 +71,10 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private void terminated() {
     // Set the flag first: if the loop misses a concurrent callback, execute() sees the flag.
     hasTerminated = true;
+    drainAfterTermination();
+  }
+
+  private void drainAfterTermination() {
     for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
       afterTermination.execute(next);
     }
@@ -80,7 +84,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   public void execute(Runnable callback) {
     callbacks.add(callback);
     if (hasTerminated) {
-      terminated();
+      drainAfterTermination();
     } else if (!startTaskIfIdle()
         && !isCheckScheduled.get()
         && isCheckScheduled.compareAndSet(false, true)) {
@@ -110,7 +114,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
       for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
         CallbackExecutor.this.run(next);
       }
-      // A concurrent execute() may have seen this task as running, and started no other.
+      // A concurrent execute() may have seen this task as running, and so started no new task.
       if (current.compareAndSet(this, null) && !callbacks.isEmpty()) {
         startTaskIfIdle();
       }
@@ -127,6 +131,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   private void beginBacklogCheck() {
     hasBacklog = true;
+    // This marker runs once all callbacks that are queued now have been taken from the queue.
     callbacks.add(() -> hasBacklog = false);
     scheduleBacklogCheck();
   }
@@ -141,9 +146,9 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   private void checkBacklog() {
     if (hasBacklog) {
-      var last = current.get();
-      // If the last task has not started, no thread is free, and more tasks would only pile up.
-      if (last == null || last.hasStarted) {
+      var currentTask = current.get();
+      // If that task has not started, no thread is free, and more tasks would only pile up.
+      if (currentTask == null || currentTask.hasStarted) {
         var task = new Task();
         current.set(task);
         dispatcher().execute(task);
@@ -151,7 +156,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
       scheduleBacklogCheck();
     } else {
       isCheckScheduled.set(false);
-      // A concurrent execute() may have seen this check as scheduled, and scheduled no other.
+      // A concurrent execute() may have seen this check as scheduled, and so scheduled no new one.
       if (!callbacks.isEmpty() && isCheckScheduled.compareAndSet(false, true)) {
         beginBacklogCheck();
       }

@@ -37,7 +37,7 @@ public final class SettingsReader {
         component -> {
           var name = component.getName().replaceFirst("Bytes$", "Size");
           var key = section + "." + name.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
-          if (!name.equals(component.getName())) {
+          if (component.getName().endsWith("Bytes")) {
             return bytes(raftConfig, key, component.getType());
           }
           return component.getType().isRecord()

@@ -58,8 +58,9 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
   <Reply> CompletionStage<Reply> ask(Function<ActorRef<Reply>, Command> message, Duration timeout);
 
   /**
-   * The same as {@link #ask} for replies with a status. An error status makes the returned future
-   * fail.
+   * Sends a command whose reply is a {@link StatusReply}, and returns a future of the reply's
+   * value. The future fails with the error of an error reply, and in the same cases as that of
+   * {@link #ask}.
    */
   default <Reply> CompletionStage<Reply> askWithStatus(
       Function<ActorRef<StatusReply<Reply>>, Command> message, Duration timeout) {

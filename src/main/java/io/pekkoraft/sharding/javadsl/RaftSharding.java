@@ -133,7 +133,7 @@ public class RaftSharding implements Extension {
     var key = entity.typeKey();
     var type =
         types.computeIfAbsent(key.name(), name -> startWithReadinessCheck(entity, settings, raft));
-    requireSameCommands(key, type);
+    requireSameCommandClass(key, type);
     return type.ready();
   }
 
@@ -208,9 +208,10 @@ public class RaftSharding implements Extension {
    * commands are refused.
    *
    * @return a map from entity id to the reason why the entity cannot be loaded
+   * @throws IllegalStateException if the type was not started in this actor system
    */
   public CompletionStage<SortedMap<String, String>> setAside(EntityTypeKey<?> typeKey) {
-    return typeOf(typeKey).repair().setAside();
+    return typeOf(typeKey).repair().listSetAside();
   }
 
   /**
@@ -218,6 +219,7 @@ public class RaftSharding implements Extension {
    *
    * @return the content; fails with an {@link IllegalArgumentException} if the type has no entity
    *     with this id
+   * @throws IllegalStateException if the type was not started in this actor system
    */
   public CompletionStage<SerializedEntity> serializedEntity(
       EntityTypeKey<?> typeKey, String entityId) {
@@ -232,6 +234,7 @@ public class RaftSharding implements Extension {
    * @return completes when the entity is replaced; fails with an {@link IllegalStateException} if
    *     the entity has changed since the export
    * @throws IllegalArgumentException if the new content cannot be loaded
+   * @throws IllegalStateException if the type was not started in this actor system
    */
   public CompletionStage<Done> replaceEntity(
       EntityTypeKey<?> typeKey, SerializedEntity replacement) {
@@ -244,6 +247,7 @@ public class RaftSharding implements Extension {
    * @param exported the content that {@link #serializedEntity} returned
    * @return completes when the entity is deleted; fails with an {@link IllegalStateException} if
    *     the entity has changed since the export
+   * @throws IllegalStateException if the type was not started in this actor system
    */
   public CompletionStage<Done> deleteEntity(EntityTypeKey<?> typeKey, SerializedEntity exported) {
     return typeOf(typeKey).repair().delete(exported);
@@ -260,7 +264,7 @@ public class RaftSharding implements Extension {
     return type;
   }
 
-  private static void requireSameCommands(EntityTypeKey<?> key, StartedType type) {
+  private static void requireSameCommandClass(EntityTypeKey<?> key, StartedType type) {
     if (!type.key().equals(key)) {
       throw new IllegalArgumentException(
           "The entity type "
@@ -301,7 +305,7 @@ public class RaftSharding implements Extension {
               + "\".");
     }
     var type = typeOf(typeKey);
-    requireSameCommands(typeKey, type);
+    requireSameCommandClass(typeKey, type);
     return new RegionEntityRef<>(
         system, type.region(), typeKey, entityId, type.tellTimeout(), false);
   }
@@ -319,6 +323,7 @@ public class RaftSharding implements Extension {
    * A group of a type, for monitoring and administration. Do not send commands to it.
    *
    * @param number the number of the group, from 0
+   * @throws IndexOutOfBoundsException if the type has no group with this number
    * @throws IllegalStateException if the type was not started in this actor system
    */
   public RaftGroup group(EntityTypeKey<?> typeKey, int number) {

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ApplierTest {
+  /** The index and the outcome of each applied entry, such as {@code 2:no overflow}. */
   private final List<String> applied = new ArrayList<>();
+
   private boolean overflows = true;
   private final Applier<String> applier =
       new Applier<>(new RecordingStateMachine(), new TextCodec());
@@ -83,7 +85,12 @@ class ApplierTest {
     return LogEntry.command(Term.of(1), new TextCodec().encode(new Text(text)));
   }
 
-  private boolean apply(RaftLog log, int limit) {
+  private boolean applyAll(RaftLog log) {
+    return applyAtMost(log, Integer.MAX_VALUE);
+  }
+
+  /** Applies up to {@code limit} committed entries, and returns whether more can be applied. */
+  private boolean applyAtMost(RaftLog log, int limit) {
     return applier.applyCommitted(
         log,
         done -> done < limit,
@@ -96,12 +103,12 @@ class ApplierTest {
   @DisplayName("committed entries are applied in order, each once")
   void inOrder() {
     var log = log(2, command("a"), command("b"), command("c"));
-    assertThat(apply(log, 10)).isFalse();
-    assertThat(apply(log, 10)).isFalse();
+    assertThat(applyAll(log)).isFalse();
+    assertThat(applyAll(log)).isFalse();
     assertThat(applied).containsExactly("1:a1@1 ", "2:a1@1 b2@1 ");
 
     log.commitThrough(LogIndex.of(3));
-    apply(log, 10);
+    applyAll(log);
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(3));
     assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 b2@1 c3@1 ");
   }
@@ -112,9 +119,9 @@ class ApplierTest {
   void limit() {
     var log = log(3, command("a"), command("b"), command("c"));
 
-    assertThat(apply(log, 2)).isTrue();
+    assertThat(applyAtMost(log, 2)).isTrue();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(2));
-    assertThat(apply(log, 2)).isFalse();
+    assertThat(applyAtMost(log, 2)).isFalse();
   }
 
   @Test
@@ -127,7 +134,7 @@ class ApplierTest {
   @Test
   @DisplayName("a no-op only advances the applied index")
   void noOp() {
-    apply(log(2, command("a"), LogEntry.noOp(Term.of(2))), 10);
+    applyAll(log(2, command("a"), LogEntry.noOp(Term.of(2))));
     assertThat(applied).containsExactly("1:a1@1 ", "2:null");
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(2));
   }
@@ -135,9 +142,8 @@ class ApplierTest {
   @Test
   @DisplayName("a failed command leaves the state unchanged, and later commands are applied")
   void failingHandler() {
-    apply(
-        log(5, command("a"), command("throw"), command("null"), command("assert"), command("b")),
-        10);
+    applyAll(
+        log(5, command("a"), command("throw"), command("null"), command("assert"), command("b")));
 
     assertThat(applied.get(1)).contains("CommandFailed").contains("on purpose");
     assertThat(applied.get(2)).contains("CommandFailed").contains("must not return null");
@@ -150,7 +156,7 @@ class ApplierTest {
   void unreadable() {
     var log = log(3, command("a"), command("unreadable"), command("b"));
 
-    assertThat(apply(log, 10)).isFalse();
+    assertThat(applyAll(log)).isFalse();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(1));
     assertThat(applier.failedEntry())
         .hasValueSatisfying(
@@ -163,15 +169,16 @@ class ApplierTest {
   }
 
   @Test
-  @DisplayName("applying stops at a command that overflows the stack, and tries it again later")
+  @DisplayName(
+      "applying stops at a command that overflows the stack, and the next call retries the command")
   void overflow() {
     var log = log(3, command("a"), command("overflow"), command("b"));
-    apply(log, 10);
+    applyAll(log);
     assertThat(applier.failedEntry().orElseThrow().reason()).contains("StackOverflowError");
     assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 ");
 
     overflows = false;
-    apply(log, 10);
+    applyAll(log);
     assertThat(applier.failedEntry()).isEmpty();
     assertThat(applied).containsExactly("1:a1@1 ", "2:no overflow", "3:a1@1 overflow b3@1 ");
   }
@@ -180,7 +187,7 @@ class ApplierTest {
   @DisplayName("a command that a committed SKIP entry names is not applied")
   void skipped() {
     var skip = LogEntry.skip(Term.of(1), LogIndex.of(2));
-    apply(log(4, command("a"), command("overflow"), command("b"), skip), 10);
+    applyAll(log(4, command("a"), command("overflow"), command("b"), skip));
 
     assertThat(applied.get(1)).contains("CommandFailed").contains("skip");
     assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 b3@1 ");
@@ -193,20 +200,20 @@ class ApplierTest {
     overflows = false;
     var skip = LogEntry.skip(Term.of(1), LogIndex.of(1));
     var log = log(1, command("overflow"), skip);
-    assertThat(apply(log, 10)).isFalse();
+    assertThat(applyAll(log)).isFalse();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.ZERO);
 
     // Replaces the uncommitted skip entry.
     log.append(
         new LogPosition(Term.of(1), LogIndex.of(1)), EntryBatch.of(LogEntry.noOp(Term.of(2))));
-    apply(log, 10);
+    applyAll(log);
     assertThat(applied).containsExactly("1:no overflow");
   }
 
   @Test
   @DisplayName("a query whose handler throws or returns null fails, and later ones are answered")
   void queries() {
-    apply(log(1, command("a")), 10);
+    applyAll(log(1, command("a")));
 
     assertThatThrownBy(() -> applier.answer(new Text("throw"))).isInstanceOf(CommandFailed.class);
     assertThatThrownBy(() -> applier.answer(new Text("null"))).isInstanceOf(CommandFailed.class);

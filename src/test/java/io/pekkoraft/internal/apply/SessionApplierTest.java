@@ -35,7 +35,12 @@ import org.junit.jupiter.api.Test;
 class SessionApplierTest {
   private static final Term TERM = Term.of(1);
   private static final SessionId SESSION = SessionId.of(1);
-  private static final SessionLimits LIMITS = new SessionLimits(1000, 10, 10_000, 4);
+  private static final Duration EXPIRE_AFTER = ofMillis(1000);
+  private static final int MAX_SESSIONS = 10;
+  private static final long MAX_TOTAL_REPLY_BYTES = 10_000;
+  private static final int MAX_IN_FLIGHT = 4;
+  private static final SessionLimits LIMITS =
+      new SessionLimits(EXPIRE_AFTER, MAX_SESSIONS, MAX_TOTAL_REPLY_BYTES, MAX_IN_FLIGHT);
 
   private final TextCodec codec = new TextCodec();
   private final Peer peer = new Peer();
@@ -125,23 +130,30 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName("neither a late copy of a command nor a command beyond max-in-flight is applied")
-  void refused() {
+  @DisplayName("a late copy of a command whose reply the client no longer needs is not applied")
+  void lateCopy() {
     peer.apply(open(0));
     peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(0), "a"));
 
     assertFailure(
         peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "late copy")),
         OutcomeUnknown.class);
-    assertFailure(
-        peer.apply(
-            command(serial(SESSION, 6).lowestUnanswered(2), ofMillis(0), "beyond the limit")),
-        Overloaded.class);
 
     peer.apply(keepAlive(3, ofMillis(0)));
     assertFailure(
         peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(0), "late copy")),
         OutcomeUnknown.class);
+    assertThat(peer.state()).isEqualTo("a");
+  }
+
+  @Test
+  @DisplayName("a command beyond max-in-flight fails with Overloaded and is not applied")
+  void beyondMaxInFlight() {
+    peer.apply(open(0));
+    peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(0), "a"));
+
+    var beyondLimit = serial(SESSION, 2 + MAX_IN_FLIGHT).lowestUnanswered(2);
+    assertFailure(peer.apply(command(beyondLimit, ofMillis(0), "b")), Overloaded.class);
     assertThat(peer.state()).isEqualTo("a");
   }
 
@@ -156,10 +168,11 @@ class SessionApplierTest {
                 .result())
         .isEqualTo("a");
 
+    var expiry = ofMillis(1800).plus(EXPIRE_AFTER);
     assertFailure(
-        peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), ofMillis(2800), "b")),
+        peer.apply(command(serial(SESSION, 2).lowestUnanswered(2), expiry, "b")),
         SessionExpired.class);
-    assertFailure(peer.apply(keepAlive(2, ofMillis(2800))), SessionExpired.class);
+    assertFailure(peer.apply(keepAlive(2, expiry)), SessionExpired.class);
     assertThat(peer.state()).isEqualTo("a");
   }
 
@@ -194,7 +207,8 @@ class SessionApplierTest {
   }
 
   @Test
-  @DisplayName("all cached failures have the same size, whatever their text")
+  @DisplayName(
+      "all cached failures have the same size; a long text is truncated after a whole character")
   void failuresOfOneSize() {
     peer.apply(open(0));
     peer.apply(command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "throw"));
@@ -225,17 +239,26 @@ class SessionApplierTest {
             command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "not serializable")),
         ResultLost.class);
     assertThat(peer.state()).isEqualTo("n");
+  }
+
+  @Test
+  @DisplayName(
+      "a repeated command whose cached result can't be deserialized fails with ResultLost and is"
+          + " not applied again")
+  void undeserializableResult() {
+    peer.apply(open(0));
+
     assertThat(
             peer.apply(
                     command(
-                        serial(SESSION, 2).lowestUnanswered(1), ofMillis(0), "unreadable result"))
+                        serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "unreadable result"))
                 .result())
         .isEqualTo("unreadable");
     assertFailure(
         peer.apply(
-            command(serial(SESSION, 2).lowestUnanswered(1), ofMillis(0), "unreadable result")),
+            command(serial(SESSION, 1).lowestUnanswered(1), ofMillis(0), "unreadable result")),
         ResultLost.class);
-    assertThat(peer.state()).isEqualTo("nu");
+    assertThat(peer.state()).isEqualTo("u");
   }
 
   @Test
@@ -275,7 +298,8 @@ class SessionApplierTest {
     assertThat(result).isEqualTo(Bytes.wrap(new byte[] {0, '=', 'a', 'b'}));
 
     var failed = CachedReply.of(new Outcome(null, new CommandFailed("no", null)), codec);
-    var expected = new byte[251];
+    var failureBytes = 1 + 250; // The code and the padded text.
+    var expected = new byte[failureBytes];
     expected[0] = 1;
     expected[1] = 'n';
     expected[2] = 'o';
@@ -283,7 +307,12 @@ class SessionApplierTest {
 
     var lost = CachedReply.of(new Outcome(new Object(), null), codec);
     assertThat(lost.array()[0]).isEqualTo((byte) 2);
-    assertThat(lost.size()).isEqualTo(251);
+    assertThat(lost.size()).isEqualTo(failureBytes);
+  }
+
+  @Test
+  @DisplayName("a cached reply with an unknown code is rejected")
+  void unknownCode() {
     assertThatThrownBy(() -> CachedReply.outcome(Bytes.wrap(new byte[] {3}), codec))
         .isInstanceOf(IllegalArgumentException.class);
   }

@@ -49,6 +49,9 @@ final class ClientUnderTest {
   /** A request that the client has sent, with the function through which the test replies. */
   record Sent(PeerId to, Request<?> message, Consumer<StatusReply<Object>> onReply) {}
 
+  /**
+   * @param settings HOCON that overrides settings below {@code pekko-raft}
+   */
   ClientUnderTest(String settings) {
     var config =
         RaftSettings.create(
@@ -83,7 +86,10 @@ final class ClientUnderTest {
     this("");
   }
 
-  /** A client with an open session and the leader p1. */
+  /**
+   * A client whose leader is p1 and whose session 2 is open. The session's first command was
+   * applied at index 3, so the next command has sequence number 2.
+   */
   static ClientUnderTest withSession(String settings) {
     var client = new ClientUnderTest(settings);
     var first = client.proposes("first");

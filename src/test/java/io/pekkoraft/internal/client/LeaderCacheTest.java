@@ -49,11 +49,17 @@ class LeaderCacheTest {
     cache.doesNotLead(P1, Optional.of(P3), 1);
     assertAsks(1, P3);
     cache.doesNotLead(P3, Optional.empty(), 2);
-    assertWaits(21);
-    assertAsks(22, P1);
-    cache.doesNotLead(P1, Optional.of(PeerId.of("unknown")), 22);
-    assertWaits(22);
-    assertAsks(42, P2);
+    assertWaits(2 + BACKOFF_NANOS - 1);
+    assertAsks(2 + BACKOFF_NANOS, P1);
+  }
+
+  @Test
+  @DisplayName("a leader hint that names an unknown peer is ignored")
+  void unknownHint() {
+    assertAsks(0, P1);
+    cache.doesNotLead(P1, Optional.of(PeerId.of("unknown")), 0);
+    assertWaits(0);
+    assertAsks(BACKOFF_NANOS, P2);
   }
 
   @Test
@@ -67,8 +73,8 @@ class LeaderCacheTest {
     cache.doesNotLead(P1, Optional.of(P2), 0);
     assertAsks(0, P2);
     cache.doesNotLead(P2, Optional.of(P1), 0);
-    assertWaits(19);
-    assertAsks(20, P3);
+    assertWaits(BACKOFF_NANOS - 1);
+    assertAsks(BACKOFF_NANOS, P3);
   }
 
   @Test
@@ -104,16 +110,16 @@ class LeaderCacheTest {
     cache.markSilent(P2, 0);
     assertAsks(0, P3);
     cache.markSilent(P3, 0);
-    assertWaits(19);
-    assertAsks(20, P1);
+    assertWaits(BACKOFF_NANOS - 1);
+    assertAsks(BACKOFF_NANOS, P1);
   }
 
   @Test
   @DisplayName("after a probe without a reply, the next peer is asked")
   void lostProbe() {
     assertAsks(0, P1);
-    assertWaits(999);
-    assertAsks(1000, P2);
+    assertWaits(REPLY_TIMEOUT_NANOS - 1);
+    assertAsks(REPLY_TIMEOUT_NANOS, P2);
   }
 
   @Test
@@ -137,7 +143,7 @@ class LeaderCacheTest {
   }
 
   @Test
-  @DisplayName("a leader that has stepped down is asked for its successor")
+  @DisplayName("a leader that may have stepped down receives the next probe")
   void steppedDown() {
     cache.markLeader(P2);
     cache.mayHaveSteppedDown(P2, 5);

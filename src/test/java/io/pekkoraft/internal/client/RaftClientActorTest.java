@@ -35,6 +35,11 @@ import org.junit.jupiter.api.Test;
 class RaftClientActorTest {
   private static final SessionId SESSION = SessionId.of(2);
 
+  // The defaults of pekko-raft.client.
+  private static final long RETRY_BACKOFF_MILLIS = 20;
+  private static final long RESEND_AFTER_MILLIS = 1_000;
+  private static final long TIMEOUT_MILLIS = 5_000;
+
   private static SerialNumber serial(Sent sent) {
     return ((ProposeOnce<?>) sent.message()).number();
   }
@@ -114,7 +119,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       var first = client.sends(ProposeOnce.class);
-      client.advanceMillis(999);
+      client.advanceMillis(RESEND_AFTER_MILLIS - 1);
       client.sendsNothing();
       client.advanceMillis(1);
       var second = client.sends(ProposeOnce.class);
@@ -149,7 +154,7 @@ class RaftClientActorTest {
       var client = new ClientUnderTest();
       client.proposes("a");
       client.getsError(client.sends(OpenSession.class), notLeader());
-      client.advanceMillis(19);
+      client.advanceMillis(RETRY_BACKOFF_MILLIS - 1);
       client.sendsNothing();
       client.advanceMillis(1);
       assertThat(client.sends(OpenSession.class).to()).isEqualTo(P2);
@@ -170,10 +175,12 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
       client.getsError(client.sends(ProposeOnce.class), new Overloaded("full"));
+      // With jitter, the first delay is 10 to 20 ms.
       client.advanceMillis(9);
       client.sendsNothing();
       client.advanceMillis(11);
       client.getsError(client.sends(ProposeOnce.class), new Overloaded("full"));
+      // The second delay is 20 to 40 ms.
       client.advanceMillis(19);
       client.sendsNothing();
       client.advanceMillis(21);
@@ -189,7 +196,7 @@ class RaftClientActorTest {
       var caller = client.proposes("a");
       client.getsError(client.sends(ProposeOnce.class), new OutcomeUnknown("stepped down"));
       client.getsError(client.sends(ProposeOnce.class), notLeader());
-      client.advanceMillis(5_000);
+      client.advanceMillis(TIMEOUT_MILLIS);
       assertFailed(caller, OutcomeUnknown.class);
     }
   }
@@ -204,7 +211,7 @@ class RaftClientActorTest {
       var caller = client.proposes("a");
       var attempt = client.sends(ProposeOnce.class);
       client.getsError(attempt, notLeader());
-      client.advanceMillis(5_000);
+      client.advanceMillis(TIMEOUT_MILLIS);
       assertFailed(caller, NotLeader.class);
       client.sendsNothing();
     }
@@ -217,7 +224,7 @@ class RaftClientActorTest {
       var client = new ClientUnderTest();
       var caller = client.proposes("a");
       client.getsError(client.sends(OpenSession.class), new Overloaded("full"));
-      client.advanceMillis(5_000);
+      client.advanceMillis(TIMEOUT_MILLIS);
       assertFailed(caller, Overloaded.class);
     }
 
@@ -229,7 +236,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       client.takeSent();
-      client.advanceMillis(5_000);
+      client.advanceMillis(TIMEOUT_MILLIS);
       assertFailed(caller, OutcomeUnknown.class);
       client.sendsNothing();
       client.proposes("b");
@@ -253,12 +260,16 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       client.takeSent();
-      client.advanceMillis(1_000);
+      client.advanceMillis(RESEND_AFTER_MILLIS);
       var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
       client.getsError(client.sends(ProposeOnce.class), tooLarge);
       assertFailed(caller, OutcomeUnknown.class);
     }
+  }
 
+  @Nested
+  @DisplayName("Closing and stopping")
+  class ClosingAndStopping {
     @Test
     @DisplayName("closing waits for replies, closes the session and stops the client")
     void closes() {
@@ -291,8 +302,8 @@ class RaftClientActorTest {
   }
 
   @Nested
-  @DisplayName("An expired session")
-  class ExpiredSession {
+  @DisplayName("Session expiry and keep-alives")
+  class SessionExpiry {
     @Test
     @DisplayName("commands that certainly had no effect continue in a new session, in order")
     void newSession() {
@@ -318,7 +329,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       client.takeSent();
-      client.advanceMillis(1_000);
+      client.advanceMillis(RESEND_AFTER_MILLIS);
       client.getsError(client.sends(ProposeOnce.class), new SessionExpired("gone"));
       assertFailed(caller, OutcomeUnknown.class);
       client.sendsNothing();
@@ -338,17 +349,27 @@ class RaftClientActorTest {
     }
 
     @Test
-    @DisplayName(
-        "an idle session is kept alive; after it has expired, the next command opens another one")
+    @DisplayName("an idle client sends keep-alives, one at a time")
     void keepsAlive() {
       var client = ClientUnderTest.withSession("");
       client.keepAliveIsDue();
       client.sendsNothing(); // A command was answered in this keep-alive interval.
       client.keepAliveIsDue();
-      var keepAlive = client.sends(KeepAlive.class);
+      client.sends(KeepAlive.class);
       client.keepAliveIsDue();
       client.sendsNothing();
-      client.getsError(keepAlive, new SessionExpired("gone"));
+    }
+
+    @Test
+    @DisplayName(
+        "after a keep-alive fails with SessionExpired, only the next command opens a new session")
+    void expiredAtKeepAlive() {
+      var client = ClientUnderTest.withSession("");
+      client.keepAliveIsDue(); // A command was answered in this keep-alive interval.
+      client.keepAliveIsDue();
+
+      client.getsError(client.sends(KeepAlive.class), new SessionExpired("gone"));
+
       client.keepAliveIsDue();
       client.sendsNothing();
       client.proposes("a");
@@ -365,8 +386,7 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName(
-        "a read with session consistency sees at least what the client has seen, and such reads"
-            + " alternate between the peers")
+        "a read with session consistency requires the highest index that the client has seen")
     void sessionReads() {
       var client = ClientUnderTest.withSession("");
       client.reads(ReadConsistency.session());
@@ -376,7 +396,19 @@ class RaftClientActorTest {
       client.reads(ReadConsistency.session());
       var second = client.sends(ReadWithIndex.class);
       assertThat(read(second).consistency()).isEqualTo(ReadConsistency.atLeast(LogIndex.of(7)));
-      assertThat(second.to()).isNotEqualTo(first.to());
+    }
+
+    @Test
+    @DisplayName("consecutive reads with session consistency are sent to different peers")
+    void sessionReadsAlternate() {
+      var client = ClientUnderTest.withSession("");
+      client.reads(ReadConsistency.session());
+      var first = client.sends(ReadWithIndex.class);
+      client.getsReply(first, resultAt("x", 7));
+
+      client.reads(ReadConsistency.session());
+
+      assertThat(client.sends(ReadWithIndex.class).to()).isNotEqualTo(first.to());
     }
 
     @Test
@@ -385,7 +417,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
       client.getsError(client.sends(ReadWithIndex.class), notLeader(P2));
-      client.advanceMillis(1_000);
+      client.advanceMillis(RESEND_AFTER_MILLIS);
       var repeated = client.takeSent();
       assertThat(repeated.get(0).to()).isEqualTo(P2);
       client.getsReply(repeated.get(repeated.size() - 1), resultAt("x", 7));
@@ -398,7 +430,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
       client.takeSent();
-      client.advanceMillis(1_000);
+      client.advanceMillis(RESEND_AFTER_MILLIS);
       var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
       client.getsError(client.sends(ReadWithIndex.class), tooLarge);
       assertFailed(caller, CommandRefused.class);
@@ -409,7 +441,7 @@ class RaftClientActorTest {
     void timedOut() {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
-      client.advanceMillis(5_000);
+      client.advanceMillis(TIMEOUT_MILLIS);
       assertFailed(caller, NotLeader.class);
     }
   }

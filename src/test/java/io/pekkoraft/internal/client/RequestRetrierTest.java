@@ -37,6 +37,9 @@ class RequestRetrierTest {
   private static final List<PeerId> PEERS = List.of(PeerId.of("p1"), PeerId.of("p2"));
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /** The default of {@code pekko-raft.client.retry-backoff}. */
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
+
   /** The requests without a reply, oldest first. */
   private final Deque<Sent> sent = new ArrayDeque<>();
 
@@ -166,11 +169,11 @@ class RequestRetrierTest {
     answerLeaderSearch();
     assertThat(sent).extracting(Sent::request).hasExactlyElementsOfTypes(TakeSnapshot.class);
     failOldest(transferring);
-    advanceTime(Duration.ofMillis(20));
+    advanceTime(RETRY_BACKOFF);
     answerLeaderSearch();
     failOldest(transferring);
     assertThat(sent).isEmpty();
-    advanceTime(Duration.ofMillis(20));
+    advanceTime(RETRY_BACKOFF);
     assertThat(sent).hasSize(1);
   }
 
@@ -185,7 +188,7 @@ class RequestRetrierTest {
 
   @Test
   @DisplayName("a request that changes nothing is sent again when its outcome is unknown")
-  void repeatable() {
+  void idempotent() {
     ask(Retry.IDEMPOTENT);
     failOldest(new OutcomeUnknown("The leader has stepped down."));
     assertThat(sent).hasSize(1);
@@ -200,7 +203,7 @@ class RequestRetrierTest {
     failOldest(unknown);
     failOldest(unknown);
     assertThat(sent).isEmpty();
-    advanceTime(Duration.ofMillis(40));
+    advanceTime(RETRY_BACKOFF.multipliedBy(2));
     assertThat(sent).hasSize(1);
   }
 
@@ -216,7 +219,8 @@ class RequestRetrierTest {
   }
 
   @Test
-  @DisplayName("a request fails if the leader is overloaded")
+  @DisplayName(
+      "an AT_MOST_ONCE or IDEMPOTENT request fails without a retry if the leader is overloaded")
   void overloaded() {
     requests.markLeader(PEERS.get(0));
     ask(Retry.AT_MOST_ONCE);

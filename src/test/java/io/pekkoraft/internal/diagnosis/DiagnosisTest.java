@@ -30,8 +30,12 @@ class DiagnosisTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
+
+  /** Longer than the election timeout and the disk timeout. */
   private static final Duration ABOVE_TIMEOUT = Duration.ofMillis(2100);
+
   private static final Duration BELOW_TIMEOUT = Duration.ofMillis(40);
+  private static final long FIRST_INDEX_OF_TERM = 90;
   private static final RaftSettings SETTINGS =
       RaftSettings.create(
           ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
@@ -51,7 +55,7 @@ class DiagnosisTest {
   private Optional<LogPosition> incomingSnapshot = Optional.empty();
   private Duration p2SilentFor = BELOW_TIMEOUT;
   private Duration p3SilentFor = BELOW_TIMEOUT;
-  private int pending;
+  private int pendingCommands;
   private Optional<PeerId> successor = Optional.empty();
   private List<Difference> stateDifferences = List.of();
 
@@ -65,7 +69,11 @@ class DiagnosisTest {
         Role.LEADER,
         Optional.of(
             new PeerFacts.LeaderFacts(
-                silent, LogIndex.of(90), pending, successor, stateDifferences)));
+                silent,
+                LogIndex.of(FIRST_INDEX_OF_TERM),
+                pendingCommands,
+                successor,
+                stateDifferences)));
   }
 
   private Explanation explainAs(Role role) {
@@ -157,33 +165,44 @@ class DiagnosisTest {
   }
 
   @Test
-  @DisplayName("a lagging follower and one that needs a snapshot are reported")
+  @DisplayName("a follower is reported as lagging if it is more than lag-threshold entries behind")
   void lag() {
-    p2Status = follower(89, State.REPLICATE);
+    p2Status = follower(lastIndex - 11, State.REPLICATE);
     assertProgressing(explainLeader(), new Diagnostic.FollowerLagging(P2, 11, State.REPLICATE));
 
-    p2Status = follower(90, State.REPLICATE);
+    p2Status = follower(lastIndex - 10, State.REPLICATE);
     assertProgressing(explainLeader());
+  }
 
+  @Test
+  @DisplayName("a leader reports that it is sending a snapshot to a follower")
+  void sendingSnapshot() {
     p2Status = follower(0, State.SNAPSHOT);
     assertProgressing(explainLeader(), new Diagnostic.SendingSnapshot(P2, 100));
   }
 
   @Test
-  @DisplayName(
-      "a leader that makes no progress reports why: too many pending commands, a leadership"
-          + " transfer, or no committed entry in its term")
-  void blockedLeader() {
-    pending = 5;
+  @DisplayName("a leader is blocked when its pending commands reach max-pending")
+  void tooManyPending() {
+    pendingCommands = 5;
     assertBlocked(explainLeader(), new Diagnostic.TooManyPending(5));
 
-    pending = 4;
+    pendingCommands = 4;
+    assertProgressing(explainLeader());
+  }
+
+  @Test
+  @DisplayName("a leader is blocked while it transfers leadership")
+  void transfer() {
     successor = Optional.of(P2);
     assertBlocked(explainLeader(), new Diagnostic.TransferringLeadership(P2));
+  }
 
-    successor = Optional.empty();
-    commitIndex = 89;
-    lastApplied = 89;
+  @Test
+  @DisplayName("a leader is blocked until it has committed an entry of its term")
+  void nothingCommitted() {
+    commitIndex = FIRST_INDEX_OF_TERM - 1;
+    lastApplied = commitIndex;
     assertBlocked(explainLeader(), new Diagnostic.NothingCommitted());
   }
 
@@ -202,23 +221,35 @@ class DiagnosisTest {
   }
 
   @Test
-  @DisplayName(
-      "a stalled disk, full memory, a snapshot transfer, a backlog and a planned stop are reported")
-  void anyPeer() {
-    diskWaitingFor = Duration.ofSeconds(1);
+  @DisplayName("a peer is blocked when a write has been waiting for the disk for disk-timeout")
+  void stalledDisk() {
+    diskWaitingFor = SETTINGS.leadership().diskTimeout();
     assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.DiskStalled(diskWaitingFor));
 
     diskWaitingFor = BELOW_TIMEOUT;
+    assertProgressing(explainAs(Role.FOLLOWER));
+  }
+
+  @Test
+  @DisplayName("a peer is blocked when the memory budget is used up")
+  void memoryFull() {
     memory = new PeerFacts.Memory(2, 2);
     assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.MemoryFull(2, 2));
+  }
 
-    memory = new PeerFacts.Memory(1, 2);
+  @Test
+  @DisplayName("a peer is blocked while it receives a snapshot")
+  void receivingSnapshot() {
     incomingSnapshot = Optional.of(new LogPosition(Term.of(2), LogIndex.of(50)));
     assertBlocked(
         explainAs(Role.FOLLOWER),
         new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50))));
+  }
 
-    incomingSnapshot = Optional.empty();
+  @Test
+  @DisplayName(
+      "a planned stop and a backlog of unapplied entries are reported, but are not obstacles")
+  void noObstacles() {
     lastApplied = 50;
     preparingToStop = true;
     assertProgressing(

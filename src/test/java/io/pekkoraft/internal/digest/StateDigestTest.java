@@ -70,11 +70,18 @@ class StateDigestTest {
   }
 
   @Test
-  @DisplayName("the digest depends on every value and not on the order of sets and maps")
-  void order() {
+  @DisplayName("the digest does not depend on the order of sets and maps")
+  void ignoresOrder() {
     var digest = digest(new Account(5, "a", set("x", "y"), items("k", "l")));
     assertThat(digest).isPresent();
     assertThat(digest(new Account(5, "a", set("y", "x"), items("l", "k")))).isEqualTo(digest);
+  }
+
+  @Test
+  @DisplayName("the digest depends on every value of the state")
+  void dependsOnEveryValue() {
+    var digest = digest(new Account(5, "a", set("x", "y"), items("k", "l")));
+
     var others = new ArrayList<OptionalLong>();
     others.add(digest(new Account(6, "a", set("x", "y"), items("k", "l"))));
     others.add(digest(new Account(5, "b", set("x", "y"), items("k", "l"))));
@@ -102,14 +109,22 @@ class StateDigestTest {
   }
 
   @Test
-  @DisplayName(
-      "plain values have a digest; states that are too large or not serialized by Jackson have"
-          + " none")
-  void supportedStates() throws IOException {
+  @DisplayName("a Long, a String and a byte array have a digest")
+  void simpleTypes() {
     assertThat(digest(1L)).isPresent().isNotEqualTo(digest(2L));
     assertThat(digest("one")).isPresent().isNotEqualTo(digest("two"));
     assertThat(digest(new byte[] {1})).isPresent().isEqualTo(digest(new byte[] {1}));
+  }
+
+  @Test
+  @DisplayName("a state of another type has no digest unless Jackson serializes it")
+  void withoutJacksonSerializer() {
     assertThat(digest(Optional.of("x"))).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a state that is larger than the maximum size has no digest")
+  void tooLarge() throws IOException {
     assertThat(StateDigest.of(serialization, "x".repeat(100), 50)).isEmpty();
     assertThat(StateDigest.ofBytes(out -> out.write(new byte[100]), 50)).isEmpty();
     assertThat(StateDigest.ofBytes(out -> out.write(new byte[100]), 100)).isPresent();

@@ -63,6 +63,15 @@ class ElectionTest {
       firstCandidates.add(placeOfP1 == 0 ? P1 : P2);
     }
     assertThat(firstCandidates).as("the first candidates of ten groups").containsExactly(P1, P2);
-    assertThat(StaggeredElection.place("g", eligibleVoters, PeerId.of("learner"))).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName(
+      "in a staggered election, a peer that is not eligible comes after all eligible voters")
+  void ineligiblePeerComesLast() {
+    var eligibleVoters = PeerId.setOf("p1", "p2");
+
+    assertThat(StaggeredElection.place("g", eligibleVoters, PeerId.of("learner")))
+        .isEqualTo(eligibleVoters.size());
   }
 }

@@ -158,17 +158,18 @@ class EmbeddedJournalTest {
   }
 
   @Test
-  @DisplayName("each operation fails with the reason while the store can't be opened")
+  @DisplayName(
+      "while the store can't be opened, every recovery fails with an error that names its path")
   void neverOpened() throws IOException {
     var file = directory.resolve("store");
-    Files.writeString(file, "in the way");
+    Files.writeString(file, "a file where the directory should be");
     testKit =
         ActorTestKit.create(
             "plugin-test",
             ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", file.toString()))
                 .withFallback(config()));
     probe = testKit.createTestProbe();
-    for (var i = 0; i < 20; i++) {
+    for (var attempt = 0; attempt < 20; attempt++) {
       testKit.spawn(WordList.of("list", probe.ref()));
       assertThat(probe.receiveMessage()).contains(file.toString());
     }
@@ -225,7 +226,7 @@ class EmbeddedJournalTest {
       other.tell("running");
       probe.expectMessage("running");
     } finally {
-      StallingMetrics.SYNC_PERMITS.release(1000);
+      StallingMetrics.SYNC_PERMITS.release(StallingMetrics.AMPLE_PERMITS);
     }
     probe.expectMessage("stored");
   }
@@ -234,7 +235,10 @@ class EmbeddedJournalTest {
    * Simulates a stalled disk: blocks the end of each sync until {@code SYNC_PERMITS} has a permit.
    */
   public static final class StallingMetrics implements JournalMetrics, JournalMetrics.Factory {
-    private static final Semaphore SYNC_PERMITS = new Semaphore(1000);
+    /** More permits than the test has syncs, so that no sync blocks. */
+    private static final int AMPLE_PERMITS = 1000;
+
+    private static final Semaphore SYNC_PERMITS = new Semaphore(AMPLE_PERMITS);
     private static final Semaphore SYNC_REACHED = new Semaphore(0);
 
     @Override

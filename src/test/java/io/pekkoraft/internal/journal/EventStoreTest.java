@@ -58,7 +58,7 @@ class EventStoreTest {
 
   @Test
   @DisplayName("the highest sequence number includes earlier writes that are still in progress")
-  void highestWaits() {
+  void highestSequenceNrWaitsForWrites() {
     try (EventStore store = open(directory)) {
       for (int sequenceNr = 1; sequenceNr <= 100; sequenceNr++) {
         store.append(List.of(event("a", sequenceNr)));
@@ -121,7 +121,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("closing completes waiting writes, and the closed store refuses all operations")
+  @DisplayName("closing the store completes the waiting writes, also if it is closed twice")
   void closeCompletesWrites() {
     EventStore store = open(directory);
     List<CompletableFuture<Void>> waiting = new ArrayList<>();
@@ -131,16 +131,29 @@ class EventStoreTest {
     store.close();
 
     waiting.forEach(JournalFixture::await);
-    assertThatThrownBy(() -> append(store, "a", 501, 501))
+    store.close();
+    try (EventStore again = open(directory)) {
+      assertThat(replayed(again, "a")).hasSize(500);
+    }
+  }
+
+  @Test
+  @DisplayName("a closed store refuses writes and reads, and stores no refused event")
+  void refusesOperationsAfterClose() {
+    EventStore store = open(directory);
+    append(store, "a", 1, 1);
+
+    store.close();
+
+    assertThatThrownBy(() -> append(store, "a", 2, 2))
         .hasCauseInstanceOf(JournalException.Closed.class)
         .hasMessageContaining(directory.toString());
     assertThatThrownBy(() -> replayed(store, "a"))
         .hasCauseInstanceOf(JournalException.Closed.class);
     assertThatThrownBy(() -> await(store.highestSequenceNr("a")))
         .hasCauseInstanceOf(JournalException.Closed.class);
-    store.close();
     try (EventStore again = open(directory)) {
-      assertThat(replayed(again, "a")).hasSize(500);
+      assertThat(replayed(again, "a")).hasSize(1);
     }
   }
 
@@ -153,7 +166,7 @@ class EventStoreTest {
 
   @Test
   @DisplayName("a store that is closed after a failed write lets its replays finish")
-  void failedDuringReplay() throws Exception {
+  void closeAfterReplaysLetsReplayFinish() throws Exception {
     await(closeDuringReplay(EventStore::closeAfterReplays));
   }
 
@@ -187,7 +200,7 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("a large write is stored completely")
+  @DisplayName("a write that is larger than a segment is stored completely")
   void largeWrite() {
     var large = "x".repeat(3 * 1024 * 1024);
     try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
@@ -197,6 +210,7 @@ class EventStoreTest {
     try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       List<Integer> sizes = new ArrayList<>();
       await(store.replay("a", 1, 9, 9, event -> sizes.add(event.event().bytes().length)));
+      // The small events have the two-byte payloads "e3", "e4" and "e5".
       assertThat(sizes).containsExactly(large.length(), large.length(), 2, 2, 2);
     }
   }
@@ -209,6 +223,7 @@ class EventStoreTest {
         appendLarge(store, "a", last - 19, last);
         await(store.deleteThrough("a", last - 5));
       }
+      // Without deletion, the 1000 events of 8 KiB would fill more than 125 segments.
       assertThat(LogScan.files(directory)).hasSizeLessThan(8);
       assertThat(replayed(store, "a")).containsExactly(996L, 997L, 998L, 999L, 1000L);
     }
@@ -245,6 +260,7 @@ class EventStoreTest {
         appendLarge(store, "busy", last - 19, last);
         await(store.deleteThrough("busy", last));
       }
+      // Without copying, the idle actor's events would keep more than 50 segments on disk.
       assertThat(LogScan.files(directory)).hasSizeLessThan(12);
       assertThat(replayed(store, "idle")).containsExactly(1L, 2L, 3L, 4L, 5L);
       append(store, "idle", 6, 7);

@@ -39,14 +39,14 @@ class GroupCommitTest {
   private GroupCommit commits;
 
   private static final class CountingMetrics implements JournalMetrics {
-    private final List<Integer> synced = new CopyOnWriteArrayList<>();
+    private final List<Integer> writesPerSync = new CopyOnWriteArrayList<>();
     private final AtomicInteger failed = new AtomicInteger();
 
     @Override
     public void synced(int writes, long bytes, Duration duration) {
       assertThat(bytes).isPositive();
       assertThat(duration).isPositive();
-      synced.add(writes);
+      writesPerSync.add(writes);
     }
 
     @Override
@@ -68,8 +68,8 @@ class GroupCommitTest {
   }
 
   @Test
-  @DisplayName("each sync is measured, and a write counts as queued until its sync is done")
-  void measuresSyncsAndQueue() {
+  @DisplayName("a write counts as queued until its sync is done")
+  void countsQueuedWrites() {
     var blocking = new BlockingWrite();
     var first = commits.commit(blocking, 1);
     blocking.awaitReached();
@@ -82,9 +82,22 @@ class GroupCommitTest {
     await(first);
     await(second);
     await(third);
-    assertThat(metrics.synced.get(metrics.synced.size() - 1)).isEqualTo(2);
-    assertThat(metrics.failed).hasValue(0);
     assertThat(commits.queued()).isEqualTo(GroupCommit.Queued.NOTHING);
+  }
+
+  @Test
+  @DisplayName("a successful sync is reported to the metrics with the number of its writes")
+  void measuresSyncs() {
+    var blocking = new BlockingWrite();
+    commits.commit(blocking, 1);
+    blocking.awaitReached();
+    var sameBatch = List.of(commitEvent(10), commitEvent(20));
+
+    blocking.release();
+    sameBatch.forEach(JournalFixture::await);
+
+    assertThat(metrics.writesPerSync.get(metrics.writesPerSync.size() - 1)).isEqualTo(2);
+    assertThat(metrics.failed).hasValue(0);
   }
 
   @Test
@@ -205,30 +218,38 @@ class GroupCommitTest {
   }
 
   @Test
-  @DisplayName(
-      "syncs run on the writer executor while the disk is fast and that executor may block, and on"
-          + " slowWriter otherwise")
-  void choosesExecutor() {
+  @DisplayName("if the writer executor must not block, all syncs run on slowWriter")
+  void usesSlowWriterIfWriterMustNotBlock() {
     var used = new CopyOnWriteArrayList<String>();
     var pool = ForkJoinPool.commonPool();
-    var slowWriter = recording("slow", used, pool);
-    var plain = new JournalExecutors(recording("plain", used, pool), slowWriter, pool);
-    try (var commits = new GroupCommit(log, plain, metrics, failures::add)) {
+    var slowWriter = recording("slowWriter", used, pool);
+    var executors = new JournalExecutors(recording("writer", used, pool), slowWriter, pool);
+    try (var commits = new GroupCommit(log, executors, metrics, failures::add)) {
       await(commitEvent(commits, 1));
       await(commitEvent(commits, 1));
-      assertThat(used).containsExactly("plain", "slow", "slow");
+      // The first task on the writer finds no BlockContext, and passes its commit to slowWriter.
+      assertThat(used).containsExactly("writer", "slowWriter", "slowWriter");
     }
+  }
 
-    used.clear();
+  @Test
+  @DisplayName(
+      "syncs run on a writer executor that may block, and move to slowWriter when they become slow")
+  void usesSlowWriterIfSyncsAreSlow() {
+    var bytesOfSlowWrite = 16 * 1024 * 1024;
+    var used = new CopyOnWriteArrayList<String>();
+    var pool = ForkJoinPool.commonPool();
+    var slowWriter = recording("slowWriter", used, pool);
     Executor mayBlock = task -> pool.execute(() -> runWithBlockContext(task));
-    var fast = new JournalExecutors(recording("fast", used, mayBlock), slowWriter, pool);
-    try (var commits = new GroupCommit(log, fast, metrics, failures::add)) {
-      await(commitEvent(commits, 16 * 1024 * 1024));
-      assertThat(used).containsExactly("fast");
+    var executors = new JournalExecutors(recording("writer", used, mayBlock), slowWriter, pool);
+    try (var commits = new GroupCommit(log, executors, metrics, failures::add)) {
+      await(commitEvent(commits, bytesOfSlowWrite));
+      assertThat(used).containsExactly("writer");
+      // Enough slow syncs to raise the moving average of the sync time.
       for (var i = 0; i < 30; i++) {
-        await(commitEvent(commits, 16 * 1024 * 1024));
+        await(commitEvent(commits, bytesOfSlowWrite));
       }
-      assertThat(used).endsWith("slow");
+      assertThat(used).endsWith("slowWriter");
     }
   }
 

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JournalDamageTest {
+  private static final int PAGE_BYTES = 4096;
+
   @TempDir Path directory;
   private int copies;
 
@@ -38,6 +40,7 @@ class JournalDamageTest {
 
     // The last write is left intact: damage to it would look like an interrupted write.
     for (Path file : files) {
+      // Byte offsets in the segment's header, in the first batch's header and in the first records.
       for (int at : new int[] {0, 20, Segment.HEADER_BYTES, 100, 8 * 1024, 12 * 1024}) {
         Path copy = copyWith(file, bytes -> flipped(bytes, at));
         byte[] damaged = Files.readAllBytes(copy.resolve(file.getFileName()));
@@ -77,13 +80,14 @@ class JournalDamageTest {
     int start = Arrays.mismatch(before, after);
     int end = start + 20_000;
 
+    // An interrupted write leaves the file truncated, or leaves one page of the write zeroed.
     List<UnaryOperator<byte[]>> interruptions = new ArrayList<>();
     interruptions.add(bytes -> Arrays.copyOf(bytes, start + 3));
-    for (int from = start; from < end; from += 4096) {
-      int zeros = from;
+    for (int from = start; from < end; from += PAGE_BYTES) {
+      int zerosStart = from;
       interruptions.add(
           bytes -> {
-            Arrays.fill(bytes, zeros, Math.min(zeros + 4096, end), (byte) 0);
+            Arrays.fill(bytes, zerosStart, Math.min(zerosStart + PAGE_BYTES, end), (byte) 0);
             return bytes;
           });
     }
@@ -121,8 +125,10 @@ class JournalDamageTest {
     Path first = LogScan.files(directory).get(0);
     LogScan scan = LogScan.run(directory, damage -> {});
     Segment segment = scan.segments().newest();
+    // The crash leaves the header of segment 2, but not the empty batch that ends segment 1.
     var next =
-        new Segment.Header(segment.header().journalId(), 2, scan.end() + BatchFormat.END_BYTES, 1);
+        new Segment.Header(
+            segment.header().journalId(), 2, scan.endOffset() + BatchFormat.END_BYTES, 1);
     SegmentWriter.writeHeader(LogScan.file(directory, 2), next);
 
     for (int round = 0; round < 2; round++) {
@@ -179,6 +185,7 @@ class JournalDamageTest {
       journal.read("a", listener);
       journal.read("b", listener);
     }
+    // The listener receives the 21 intact events and one report of damage.
     assertThat(read).hasSize(22).contains("a1", "a20", "b1", "b2", "the events 9 to 9 are lost");
   }
 

@@ -15,6 +15,11 @@ import java.util.concurrent.TimeUnit;
 final class JournalFixture {
   static final int SMALL_SEGMENT_BYTES = 64 * 1024;
 
+  /** The id of Pekko's serializer for strings. */
+  private static final int STRING_SERIALIZER_ID = 20;
+
+  private static final long ANY_TIMESTAMP = 7;
+
   static final JournalExecutors EXECUTORS =
       new JournalExecutors(
           ForkJoinPool.commonPool(), ForkJoinPool.commonPool(), ForkJoinPool.commonPool());
@@ -36,15 +41,16 @@ final class JournalFixture {
 
   static LogRecord event(String id, long sequenceNr, String text) {
     return RecordFormat.event(
-        new StoredEvent(id, sequenceNr, 7, "writer", "", serialized(text), Optional.empty()));
+        new StoredEvent(
+            id, sequenceNr, ANY_TIMESTAMP, "writer", "", serialized(text), Optional.empty()));
   }
 
   static SerializedPayload serialized(String text) {
-    return new SerializedPayload(20, "", text.getBytes(StandardCharsets.UTF_8));
+    return new SerializedPayload(STRING_SERIALIZER_ID, "", text.getBytes(StandardCharsets.UTF_8));
   }
 
-  static String text(SerializedPayload object) {
-    return new String(object.bytes(), StandardCharsets.UTF_8);
+  static String text(SerializedPayload payload) {
+    return new String(payload.bytes(), StandardCharsets.UTF_8);
   }
 
   /**

@@ -74,7 +74,10 @@ class JournalFormatTest {
             hex(
                 BatchFormat.header(
                     new Segment.Header(1, 1, 0, 1), 2, records.get(0).size(), records)))
-        .isEqualTo("0000000000000002" + "00000014" + "4a38624f");
+        .isEqualTo(
+            "0000000000000002" // position in the log
+                + "00000014" // size of the records
+                + "4a38624f"); // checksum
   }
 
   @Test

@@ -100,17 +100,17 @@ class RandomJournalTest {
       return; // The write went to a new segment and is left intact, so the model includes it.
     }
     byte[] after = Files.readAllBytes(file);
-    int lost = 0;
+    int lostPages = 0;
     for (int page = 0; page < before.length; page += PAGE_BYTES) {
       int end = Math.min(page + PAGE_BYTES, before.length);
       boolean differs = !Arrays.equals(before, page, end, after, page, Math.min(end, after.length));
-      if (differs && (lost == 0 || random.nextBoolean())) {
+      if (differs && (lostPages == 0 || random.nextBoolean())) {
         System.arraycopy(before, page, after, page, end - page);
-        lost++;
+        lostPages++;
       }
     }
     // If no page differs, the write lies beyond the former end of the file, and is lost completely.
-    Files.write(file, lost == 0 ? before : after);
+    Files.write(file, lostPages == 0 ? before : after);
   }
 
   private Path newestFile() throws IOException {

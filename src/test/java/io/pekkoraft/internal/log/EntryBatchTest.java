@@ -13,6 +13,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class EntryBatchTest {
+  private static final int KIND_OFFSET = Long.BYTES;
+  private static final int SIZE_OFFSET = KIND_OFFSET + 1;
+
   private static final LogEntry A = LogEntry.command(Term.of(1), Bytes.wrap(new byte[] {1, 2, 3}));
   private static final LogEntry B = LogEntry.noOp(Term.of(2));
   private static final LogEntry C = LogEntry.command(Term.of(2), Bytes.wrap(new byte[] {4}));
@@ -66,10 +69,10 @@ class EntryBatchTest {
   @DisplayName("a batch that ends within an entry is rejected")
   void truncated() {
     var packed = EntryBatch.of(A, B, C).packed();
-    var ends = Set.of(A.packedSize(), A.packedSize() + B.packedSize());
+    var entryEnds = Set.of(A.packedSize(), A.packedSize() + B.packedSize());
     for (var length = 1; length < packed.size(); length++) {
       var truncated = new Bytes(packed.array(), 0, length);
-      if (!ends.contains(length)) {
+      if (!entryEnds.contains(length)) {
         assertThatThrownBy(() -> EntryBatch.unpack(truncated))
             .isInstanceOf(IllegalArgumentException.class);
       }
@@ -77,16 +80,24 @@ class EntryBatchTest {
   }
 
   @Test
-  @DisplayName("an unknown kind, a negative size and decreasing terms are rejected")
-  void malformed() {
+  @DisplayName("a batch with an entry of an unknown kind is rejected")
+  void unknownKind() {
     var unknown = EntryBatch.of(A).packed();
-    unknown.array()[8] = 77;
+    unknown.array()[KIND_OFFSET] = 77;
     assertThatThrownBy(() -> EntryBatch.unpack(unknown)).hasMessageContaining("unknown kind 77");
+  }
 
+  @Test
+  @DisplayName("a batch with a negative payload size is rejected")
+  void negativeSize() {
     var negative = EntryBatch.of(A).packed();
-    ByteBuffer.wrap(negative.array()).putInt(9, -1);
+    ByteBuffer.wrap(negative.array()).putInt(SIZE_OFFSET, -1);
     assertThatThrownBy(() -> EntryBatch.unpack(negative)).hasMessageContaining("-1 bytes");
+  }
 
+  @Test
+  @DisplayName("a batch whose terms decrease is rejected")
+  void decreasingTerms() {
     var backwards = EntryBatch.pack(List.of(C, A)).packed();
     assertThatThrownBy(() -> EntryBatch.unpack(backwards)).hasMessageContaining("decrease");
   }

@@ -37,7 +37,11 @@ class LogWithBaseTest {
     assertThat(log.committed()).isEqualTo(LogIndex.of(4));
     assertThat(log.at(LogIndex.of(4))).isEqualTo(new LogPosition(Term.of(2), LogIndex.of(4)));
     assertThat(log.bytes()).isEqualTo(packedSize("2 3 3"));
+  }
 
+  @Test
+  @DisplayName("an empty log ends at its base, and the next entry follows the base")
+  void emptyLogEndsAtBase() {
     var empty = new RaftLog(new LogPosition(Term.of(2), LogIndex.of(4)), new EntryList());
     assertThat(empty.last()).isEqualTo(new LogPosition(Term.of(2), LogIndex.of(4)));
     assertThat(empty.append(entry(3))).isEqualTo(LogIndex.of(5));
@@ -118,12 +122,17 @@ class LogWithBaseTest {
   }
 
   @Test
-  @DisplayName("§7 only committed entries are discarded, and the base never moves back")
-  void discard() {
+  @DisplayName("§7 uncommitted entries can't be discarded")
+  void keepsUncommittedEntries() {
     var log = log();
     assertThatThrownBy(() -> log.discardThrough(LogIndex.of(6)))
         .isInstanceOf(IllegalStateException.class);
+  }
 
+  @Test
+  @DisplayName("§7 discarding committed entries moves the base forward, and never back")
+  void discard() {
+    var log = log();
     log.commitThrough(LogIndex.of(6));
     log.discardThrough(LogIndex.of(6));
     assertThat(log.base()).isEqualTo(new LogPosition(Term.of(3), LogIndex.of(6)));

@@ -147,18 +147,25 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("a batch contains as many entries as fit, at least one; the last batch is cached")
+  @DisplayName("a batch contains as many of the requested entries as fit, but at least one")
   void pack() {
     var log = log("1 1 2");
     var entryBytes = entry(1).packedSize();
     var all = log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes);
     assertThat(all.entries()).isEqualTo(entries("1 1 2"));
-    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes)).isSameAs(all);
     assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes - 1).size()).isEqualTo(2);
     assertThat(log.pack(LogIndex.of(2), LogIndex.of(3), 1).size()).isEqualTo(1);
     assertThat(log.pack(LogIndex.of(1), LogIndex.of(2), 3 * entryBytes).size()).isEqualTo(2);
+  }
 
-    log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes);
+  @Test
+  @DisplayName("the last packed batch is cached until its entries are truncated")
+  void cachesLastBatch() {
+    var log = log("1 1 2");
+    var entryBytes = entry(1).packedSize();
+    var all = log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes);
+    assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes)).isSameAs(all);
+
     log.append(new LogPosition(Term.of(1), LogIndex.of(2)), EntryBatch.pack(entries("5")));
     assertThat(log.pack(LogIndex.of(1), LogIndex.of(3), 3 * entryBytes).entries())
         .isEqualTo(entries("1 1 5"));

@@ -16,21 +16,22 @@ class CatchUpMonitorTest {
    */
   private static final Limits LIMITS = new Limits(3, 100, 1_000);
 
+  /** The first round begins at time 0 and ends when the peer has stored index 10. */
   private final CatchUpMonitor monitor = new CatchUpMonitor(LogIndex.of(10), 0, LIMITS);
 
   /** The peer's match index and the leader's last index. */
-  private record Position(LogIndex matched, LogIndex last) {
-    Position outOf(long lastIndex) {
-      return new Position(matched, LogIndex.of(lastIndex));
+  private record Indexes(LogIndex matched, LogIndex last) {
+    Indexes outOf(long lastIndex) {
+      return new Indexes(matched, LogIndex.of(lastIndex));
     }
   }
 
-  private static Position matched(long index) {
-    return new Position(LogIndex.of(index), LogIndex.of(index));
+  private static Indexes matched(long index) {
+    return new Indexes(LogIndex.of(index), LogIndex.of(index));
   }
 
-  private Verdict verdictAt(long now, Position position) {
-    return monitor.check(position.matched(), 0, position.last(), now);
+  private Verdict verdictAt(long now, Indexes indexes) {
+    return monitor.check(indexes.matched(), 0, indexes.last(), now);
   }
 
   private Verdict verdictWithSnapshot(long now, double snapshotFraction, long matched) {

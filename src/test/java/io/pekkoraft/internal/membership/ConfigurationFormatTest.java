@@ -28,14 +28,14 @@ class ConfigurationFormatTest {
    * not change.
    */
   private static final String GOLDEN =
-      "0000000000000007"
-          + "01"
-          + "0201620163"
-          + "0201610162"
-          + "020161026464"
-          + "02"
-          + "0161fffffffffffffffe"
-          + "026464000000000000012c";
+      "0000000000000007" // index
+          + "01" // format version
+          + "0201620163" // voters: b, c
+          + "0201610162" // outgoing voters: a, b
+          + "020161026464" // learners: a, dd
+          + "02" // number of incarnations
+          + "0161fffffffffffffffe" // a: -2
+          + "026464000000000000012c"; // dd: 300
 
   @Test
   @DisplayName("the binary format is unchanged")
@@ -48,7 +48,7 @@ class ConfigurationFormatTest {
   }
 
   @Test
-  @DisplayName("joint, simple and empty configurations survive encoding and decoding")
+  @DisplayName("joint, non-joint and empty configurations survive encoding and decoding")
   void roundTrip() {
     for (var configuration : new Configuration[] {JOINT, JOINT.leaveJoint(), Configuration.NONE}) {
       assertThat(ConfigurationFormat.decode(ConfigurationFormat.encode(configuration)))
@@ -57,19 +57,32 @@ class ConfigurationFormatTest {
   }
 
   @Test
-  @DisplayName("truncated data, trailing bytes and an unknown format version are rejected")
-  void rejectsInvalidBytes() {
+  @DisplayName("a truncated configuration is rejected")
+  void rejectsTruncatedData() {
     var whole = bytes(ConfigurationFormat.encode(JOINT));
     for (var size = 0; size < whole.length; size++) {
       var truncated = Bytes.wrap(Arrays.copyOf(whole, size));
       assertThatThrownBy(() -> ConfigurationFormat.decode(truncated))
           .isInstanceOf(IllegalArgumentException.class);
     }
+  }
+
+  @Test
+  @DisplayName("a configuration with trailing bytes is rejected")
+  void rejectsTrailingBytes() {
+    var whole = bytes(ConfigurationFormat.encode(JOINT));
+
     assertThatThrownBy(
             () -> ConfigurationFormat.decode(Bytes.wrap(Arrays.copyOf(whole, whole.length + 1))))
         .hasMessageContaining("unexpected bytes");
+  }
 
-    whole[0] = 2;
+  @Test
+  @DisplayName("a configuration with an unknown format version is rejected")
+  void rejectsUnknownFormatVersion() {
+    var whole = bytes(ConfigurationFormat.encode(JOINT));
+    whole[0] = 2; // The first byte is the format version.
+
     assertThatThrownBy(() -> ConfigurationFormat.decode(Bytes.wrap(whole)))
         .hasMessageContaining("format version 2, but this peer supports only 1");
   }

@@ -28,6 +28,9 @@ class EveryConfigurationTest {
   /** The number of changes to a peer: none, add as a voter, make a learner, remove. */
   private static final int CHANGES = 4;
 
+  /** The number of match indexes that a peer can have in this test: 0 to 3. */
+  private static final int MATCH_INDEXES = 4;
+
   private static final int VOTER = 1;
   private static final int LEARNER = 2;
   private static final int REMOVED = 3;
@@ -104,7 +107,7 @@ class EveryConfigurationTest {
         nonJointConfigurations(peerCount).stream()
             .filter(configuration -> configuration.learners().isEmpty())
             .toList();
-    assertThat(votersOnly).hasSize(31);
+    assertThat(votersOnly).as("non-empty subsets of five peers").hasSize(31);
 
     var unsafeWithoutJoint = 0;
     for (var old : votersOnly) {
@@ -135,7 +138,7 @@ class EveryConfigurationTest {
 
   @Test
   @DisplayName("§6 configurations that may follow each other never allow two disjoint quorums")
-  void successorsShareQuorums() {
+  void mayFollowImpliesOverlap() {
     var peerCount = 3;
     var all = new ArrayList<>(nonJointConfigurations(peerCount));
     for (var old : nonJointConfigurations(peerCount)) {
@@ -173,7 +176,7 @@ class EveryConfigurationTest {
               .withLearners(before.learners());
       for (var change : changes) {
         try {
-          assertReached(before, change, before.changedBy(change));
+          assertReached(before, change, before.changedBy(change), peerCount);
           assertThat(isPossible(before, change)).as("%s %s", before, change).isTrue();
           accepted++;
         } catch (ChangeRefused refused) {
@@ -201,14 +204,14 @@ class EveryConfigurationTest {
   }
 
   private static void assertReached(
-      Configuration before, MembershipChange change, Configuration next) {
+      Configuration before, MembershipChange change, Configuration next, int peerCount) {
     assertThat(next.mayFollow(before)).as("%s may follow %s", next, before).isTrue();
     var after = next.isJoint() ? next.leaveJoint() : next;
     assertThat(next.isJoint())
         .as("%s %s", before, change)
         .isNotEqualTo(after.voters().equals(before.voters()));
     assertThat(after.mayFollow(next)).as("%s may follow %s", after, next).isTrue();
-    for (var i = 0; i < 4; i++) {
+    for (var i = 0; i < peerCount; i++) {
       var peer = PeerId.of("p" + i);
       if (change.addedVoters().contains(peer)) {
         assertThat(after.isVoter(peer) && next.isVoter(peer)).as("%s %s", before, change).isTrue();
@@ -235,14 +238,16 @@ class EveryConfigurationTest {
             Configuration.of(next.voters())
                 .withOutgoing(old.voters())
                 .withLearners(next.learners());
-        for (var number = 0; number < Math.pow(4, peerCount); number++) {
+        for (var number = 0; number < Math.pow(MATCH_INDEXES, peerCount); number++) {
           var stored = number;
           var matched =
               joint.quorumMatch(
                   peer ->
-                      LogIndex.of(digit(Integer.parseInt(peer.value().substring(1)), 4, stored)));
+                      LogIndex.of(
+                          digit(
+                              Integer.parseInt(peer.value().substring(1)), MATCH_INDEXES, stored)));
           assertThat(matched.value())
-              .as("%s, match indexes %s", joint, Integer.toString(stored, 4))
+              .as("%s, match indexes %s", joint, Integer.toString(stored, MATCH_INDEXES))
               .isEqualTo(highestOnAQuorum(joint, stored, peerCount));
         }
       }
@@ -250,10 +255,10 @@ class EveryConfigurationTest {
   }
 
   private static long highestOnAQuorum(Configuration configuration, int stored, int peerCount) {
-    for (var index = 3; index > 0; index--) {
+    for (var index = MATCH_INDEXES - 1; index > 0; index--) {
       var holders = new TreeSet<PeerId>();
-      for (var digit = index; digit <= 3; digit++) {
-        holders.addAll(peersWithDigit(digit, 4, stored, peerCount));
+      for (var digit = index; digit < MATCH_INDEXES; digit++) {
+        holders.addAll(peersWithDigit(digit, MATCH_INDEXES, stored, peerCount));
       }
       if (configuration.isQuorum(holders)) {
         return index;

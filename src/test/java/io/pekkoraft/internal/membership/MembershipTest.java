@@ -75,10 +75,18 @@ class MembershipTest {
     assertThat(membership.at(index(8))).isEqualTo(new VersionedConfiguration(index(5), AB_TO_B));
 
     membership.compactedThrough(index(8));
-    membership.compactedThrough(index(8));
+    membership.compactedThrough(index(8)); // Repeating the compaction changes nothing.
     assertThat(membership.at(index(8)).configuration()).isEqualTo(AB_TO_B);
     assertThat(membership.current()).isEqualTo(ONLY_B);
     assertThatThrownBy(() -> membership.at(index(4))).isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  @DisplayName("truncating the configuration that compaction has kept is a safety violation")
+  void truncatedAfterCompaction() {
+    membership.appended(index(5), AB_TO_B);
+    membership.appended(index(9), ONLY_B);
+    membership.compactedThrough(index(8));
 
     membership.truncatedFrom(index(9));
     assertThat(membership.version()).isEqualTo(index(5));
@@ -100,7 +108,7 @@ class MembershipTest {
 
   @Test
   @DisplayName("a configuration that can't follow the previous one is a safety violation")
-  void illegalSuccessor() {
+  void illegalNextConfiguration() {
     assertThatThrownBy(() -> membership.appended(index(5), ONLY_B))
         .isInstanceOf(SafetyViolation.class);
     assertThatThrownBy(() -> membership.appended(index(5), Configuration.NONE))
@@ -108,6 +116,14 @@ class MembershipTest {
 
     membership.appended(index(5), AB_TO_B);
     assertThatThrownBy(() -> membership.appended(index(6), AB)).isInstanceOf(SafetyViolation.class);
+    assertThat(membership.current()).isEqualTo(AB_TO_B);
+  }
+
+  @Test
+  @DisplayName("a configuration is rejected unless its index is after the current version")
+  void indexNotAfterVersion() {
+    membership.appended(index(5), AB_TO_B);
+
     assertThatThrownBy(() -> membership.appended(index(5), ONLY_B))
         .isInstanceOf(IllegalStateException.class);
     assertThat(membership.current()).isEqualTo(AB_TO_B);
@@ -127,7 +143,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("no change starts before the leader has committed an entry of its own term")
+  @DisplayName("no change begins before the leader has committed an entry of its own term")
   void notReady() {
     assertRefused(removeA(0), index(9), Reason.NOT_READY);
     assertThat(membership.next(removeA(0), index(10), index(10))).isEqualTo(AB_TO_B);
@@ -218,7 +234,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a new learner does not become a candidate")
+  @DisplayName("a learner may not become a candidate until a configuration makes it a voter")
   void learnerDoesNotCampaign() {
     var learner = PeerId.of("c");
     var withLearner = Configuration.of(AB.voters()).withLearners(setOf("c"));
@@ -231,7 +247,9 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("after random changes of the log, its latest configuration is in use")
+  @DisplayName(
+      "after random appends, truncations and compactions, the configuration in use at each index is"
+          + " the latest one up to that index")
   void randomLogs() {
     for (var seed = 0; seed < 200; seed++) {
       var random = new Random(seed);
@@ -245,7 +263,7 @@ class MembershipTest {
           case 0, 1 -> {
             last += 1 + random.nextInt(3);
             var current = log.lastEntry().getValue();
-            var next = current.isJoint() ? current.leaveJoint() : randomSuccessor(current, random);
+            var next = current.isJoint() ? current.leaveJoint() : randomNext(current, random);
             tested.appended(index(last), next);
             log.put(index(last), next);
           }
@@ -274,7 +292,7 @@ class MembershipTest {
     return new VersionedConfiguration(latest.getKey(), latest.getValue());
   }
 
-  private static Configuration randomSuccessor(Configuration current, Random random) {
+  private static Configuration randomNext(Configuration current, Random random) {
     var voters = current.voters().size() == 1 ? AB.voters() : ONLY_B.voters();
     return random.nextBoolean()
         ? Configuration.of(voters).withOutgoing(current.voters())

@@ -26,7 +26,7 @@ class PeerMessageTest {
 
   @Test
   @DisplayName("an AppendEntries can't be created with entries of a newer term than its own")
-  void laterTerm() {
+  void newerTerm() {
     assertRejected(LogEntry.noOp(Term.of(2)), "entries of the terms 2 to 2");
   }
 

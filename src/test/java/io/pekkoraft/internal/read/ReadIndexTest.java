@@ -9,7 +9,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ReadIndexTest {
-  private final ReadIndex<String> reads = new ReadIndex<>(2);
+  private static final int MAX_ROUNDS = 2;
+
+  private final ReadIndex<String> reads = new ReadIndex<>(MAX_ROUNDS);
   private final List<String> answered = new ArrayList<>();
 
   private void applied(long index) {
@@ -108,8 +110,9 @@ class ReadIndexTest {
     reads.add("d");
     assertThat(reads.size()).isEqualTo(4);
 
-    reads.abandon(answered::add);
-    assertThat(answered).containsExactlyInAnyOrder("a", "b", "c", "d");
+    var refused = new ArrayList<String>();
+    reads.abandon(refused::add);
+    assertThat(refused).containsExactlyInAnyOrder("a", "b", "c", "d");
     assertThat(reads.size()).isZero();
     assertThat(reads.needsRound()).isFalse();
   }

@@ -11,10 +11,12 @@ import org.junit.jupiter.api.Test;
 class HeartbeatRoundsTest {
   private static final List<PeerId> PEERS =
       List.of("p1", "p2", "p3", "p4", "p5").stream().map(PeerId::of).toList();
+
+  /** The rounds of the leader p1, which was elected at time 100. All times are in nanoseconds. */
   private final HeartbeatRounds rounds = new HeartbeatRounds(PEERS.get(0), 100);
 
-  private void answered(int peer, long round) {
-    rounds.answered(PEERS.get(peer), round);
+  private void answered(int peerIndex, long round) {
+    rounds.answered(PEERS.get(peerIndex), round);
     rounds.updateConfirmed(Configuration.of(PEERS));
   }
 
@@ -45,9 +47,30 @@ class HeartbeatRoundsTest {
     answered(1, 1);
     assertThat(rounds.fastestQuorum(configuration))
         .containsExactlyInAnyOrder(PEERS.get(0), PEERS.get(3), PEERS.get(4));
+  }
+
+  @Test
+  @DisplayName("the next-fastest follower replaces a forgotten one in the fastest quorum")
+  void fastestQuorumAfterForget() {
+    var configuration = Configuration.of(PEERS);
+    rounds.begin(200);
+    rounds.sentToAll();
+    answered(3, 1);
+    answered(4, 1);
+    answered(1, 1);
 
     rounds.forget(PEERS.get(3));
     assertThat(rounds.fastestQuorum(configuration)).contains(PEERS.get(4), PEERS.get(1));
+  }
+
+  @Test
+  @DisplayName("the fastest quorum is determined anew when another round is sent to all followers")
+  void fastestQuorumAfterNewRound() {
+    var configuration = Configuration.of(PEERS);
+    rounds.begin(200);
+    rounds.sentToAll();
+    answered(4, 1);
+    answered(1, 1);
 
     rounds.begin(300);
     rounds.sentToAll();
@@ -70,17 +93,26 @@ class HeartbeatRoundsTest {
   }
 
   @Test
-  @DisplayName(
-      "a reply to a future round counts for the current round, and a late reply changes nothing")
-  void unknownRounds() {
+  @DisplayName("a reply to a round that has not begun counts only for the last round")
+  void futureRound() {
     rounds.begin(200);
     answered(1, 99);
     answered(2, 99);
     assertThat(rounds.confirmed()).isEqualTo(1);
-    assertThat(rounds.answered(PEERS.get(1), 0)).isFalse();
 
     rounds.begin(300);
     answered(3, 0);
+    assertThat(rounds.confirmed()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a late reply to an earlier round changes nothing")
+  void lateReply() {
+    rounds.begin(200);
+    answered(1, 1);
+    answered(2, 1);
+
+    assertThat(rounds.answered(PEERS.get(1), 0)).isFalse();
     assertThat(rounds.confirmed()).isEqualTo(1);
   }
 

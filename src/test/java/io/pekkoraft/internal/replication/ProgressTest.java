@@ -25,6 +25,7 @@ class ProgressTest {
           new LogPosition(Term.of(1), LogIndex.of(10)),
           EntryList.of(Collections.nCopies(10, LogEntry.noOp(Term.of(2)))));
 
+  /** The follower's log ends at index 3, and the leader has discarded the entry at index 4. */
   private static Progress awaitingSnapshot() {
     var progress = new Progress(LogIndex.of(21), new RaftSettings.Replication(100, 2, 1000));
     progress.rejected(LogIndex.of(20), new LogPosition(Term.of(1), LogIndex.of(3)), 0, LEADER_LOG);

@@ -97,12 +97,14 @@ class CandidateTest {
     @DisplayName("keep asking without starting a new term while no peer answers")
     void keepsTheTermWhileDisconnected() {
       var peer = given().inTerm(3).preCandidate();
-      for (var i = 0; i < 10; i++) {
+      var timeouts = 10;
+      var otherVoters = 2;
+      for (var i = 0; i < timeouts; i++) {
         peer.electionTimerExpires();
       }
       assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
       assertThat(peer.term()).isEqualTo(Term.of(3));
-      assertThat(peer.sent(PreVote.class)).hasSizeGreaterThanOrEqualTo(20);
+      assertThat(peer.sent(PreVote.class)).hasSizeGreaterThanOrEqualTo(timeouts * otherVoters);
     }
 
     @Test
@@ -139,7 +141,7 @@ class CandidateTest {
   @DisplayName("Candidates (Figure 2, §5.2)")
   class Candidates {
     @Test
-    @DisplayName("start a term, vote for themselves, and ask all other voters once that is durable")
+    @DisplayName("ask all other voters only after their new term and their own vote are durable")
     void asksForVotesOnceItsOwnIsDurable() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).preCandidate();
       peer.diskStalls();
@@ -248,7 +250,7 @@ class CandidateTest {
     }
 
     @Test
-    @DisplayName("win in a group of one as soon as their own vote is durable")
+    @DisplayName("win in a group of one as soon as their own vote is durable, and then commit")
     void winsAloneInAGroupOfOne() {
       var peer = given().ofPeers(1).follower();
       peer.diskStalls();

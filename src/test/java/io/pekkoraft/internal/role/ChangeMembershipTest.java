@@ -49,6 +49,12 @@ import org.junit.jupiter.api.Test;
 /** Membership changes (§6, thesis §4). */
 class ChangeMembershipTest {
   private static final Configuration FOUNDERS = Configuration.of(List.of(P1, P2, P3));
+  private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);
+
+  // The defaults of reference.conf.
+  private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofMillis(300);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
+  private static final int REMOVAL_NOTICE_HEARTBEATS = 10;
 
   /** An empty change of the founders' configuration. */
   private static MembershipChange change() {
@@ -141,7 +147,7 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("§6 makes one change at a time")
-    void oneAtATime() {
+    void makesOneChangeAtATime() {
       var leader = given().replicatingLeader();
       requestChange(leader, change().remove("p3"));
       assertRefused(requestChange(leader, change().remove("p2")), Reason.IN_PROGRESS);
@@ -152,7 +158,8 @@ class ChangeMembershipTest {
     void keepsAQuorumAvailable() {
       var leader = given().leader();
       leader.receives(accepted(P2, 1));
-      leader.advanceTime(Duration.ofMillis(301));
+      // p3 stays silent for longer than an election timeout.
+      leader.advanceTime(MAX_ELECTION_TIMEOUT.plusMillis(1));
       leader.receives(accepted(P2, 1));
       assertThat(requestChange(leader, change().remove("p2")).receiveMessage().getError())
           .hasMessage(
@@ -177,12 +184,12 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("makes a learner a voter only after a reply from its known incarnation")
-    void learnerNeedsCurrentReply() {
+    void promotesOnlyTheKnownIncarnation() {
       var leader = given().replicatingLeader();
       requestChange(leader, change().addLearner("p4"));
       leader.receives(accepted(P2, 2), accepted(P4, 2));
       requestChange(leader, changeFrom(2).add("p4"));
-      leader.receives(accepted(P2, 2), accepted(P4, 2, Incarnation.of(99)));
+      leader.receives(accepted(P2, 2), accepted(P4, 2, OTHER_INCARNATION));
       assertThat(leader.lastIndex()).isEqualTo(2);
       leader.receives(accepted(P4, 2));
       assertThat(configurationOf(leader).voters()).contains(P4);
@@ -194,7 +201,7 @@ class ChangeMembershipTest {
       var leader = given().replicatingLeader();
       // Both followers answer for longer than an election timeout.
       leader.heartbeatsFor(Duration.ofMillis(350), accepted(P2, 1), accepted(P3, 1));
-      leader.receives(accepted(P3, 1, Incarnation.of(99)));
+      leader.receives(accepted(P3, 1, OTHER_INCARNATION));
       assertRefused(requestChange(leader, change().remove("p2")), Reason.NO_QUORUM);
     }
 
@@ -203,7 +210,7 @@ class ChangeMembershipTest {
     void abortsForASlowVoter() {
       var leader = given().replicatingLeader();
       var reply = requestChange(leader, change().add("p4"));
-      leader.heartbeatsFor(Duration.ofSeconds(11), accepted(P2, 1));
+      leader.heartbeatsFor(CATCH_UP_TIMEOUT.plusSeconds(1), accepted(P2, 1));
       assertRefused(reply, Reason.TIMED_OUT);
       assertThat(leader.lastIndex()).isEqualTo(1);
       assertThat(leader.status().followers()).doesNotContainKey(P4);
@@ -276,7 +283,7 @@ class ChangeMembershipTest {
     @Test
     @DisplayName(
         "thesis §4.2.2 does not replicate to itself if it is elected after its own removal")
-    void electedAfterItsRemoval() {
+    void doesNotReplicateToItself() {
       var joint = withIncarnations(FOUNDERS.changedBy(change().remove("p1")));
       var leader = given().withEntries(entry(0, joint), entry(0, joint.leaveJoint())).leader();
       assertThat(leader.status().followers()).containsOnlyKeys(P2, P3);
@@ -288,7 +295,7 @@ class ChangeMembershipTest {
       var leader = given().replicatingLeader();
       requestChange(leader, change().remove("p3"));
       leader.receives(accepted(P2, 2), accepted(P2, 3));
-      for (var i = 0; i < 12; i++) {
+      for (var i = 0; i < REMOVAL_NOTICE_HEARTBEATS + 2; i++) {
         leader.heartbeats();
       }
       assertThat(leader.status().followers()).containsOnlyKeys(P2);
@@ -296,7 +303,7 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("reports an unknown outcome when it is deposed after it has appended a change")
-    void deposedAfterAppending() {
+    void reportsUnknownOutcomeIfDeposedAfterAppending() {
       var leader = given().replicatingLeader();
       var reply = requestChange(leader, change().remove("p3"));
       leader.receives(append(2, P2, at(term(0), index(0))));
@@ -305,7 +312,7 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("refuses a change when it is deposed before it has appended the change")
-    void deposedBeforeAppending() {
+    void refusesIfDeposedBeforeAppending() {
       var leader = given().replicatingLeader();
       var reply = requestChange(leader, change().add("p4"));
       leader.receives(append(2, P2, at(term(0), index(0))));
@@ -313,7 +320,7 @@ class ChangeMembershipTest {
     }
 
     @Test
-    @DisplayName("returns the members")
+    @DisplayName("answers GetMembers with its configuration")
     void returnsTheMembers() {
       assertThat(requestMembers(given().replicatingLeader()).getValue().configuration().voters())
           .containsExactly(P1, P2, P3);
@@ -365,7 +372,8 @@ class ChangeMembershipTest {
       follower.electionTimerExpires();
       assertThat(follower.role()).isEqualTo(Role.PRE_CANDIDATE);
 
-      follower.receives(append(1, P2, at(term(1), index(2)), 2));
+      var commitIndex = 2;
+      follower.receives(append(1, P2, at(term(1), index(2)), commitIndex));
       follower.clearOutput();
       // The earlier silence has extended the election timeout, so the test waits longer here.
       follower.receivesNothingFor(Duration.ofSeconds(2));
@@ -405,7 +413,7 @@ class ChangeMembershipTest {
 
     @Test
     @DisplayName("does not become a candidate before it was added to the group")
-    void notAddedYet() {
+    void doesNotCampaignBeforeItIsAdded() {
       var newPeer = given().in(Configuration.NONE).follower();
       newPeer.electionTimerExpires();
       newPeer.sendsNothing();
@@ -421,10 +429,10 @@ class ChangeMembershipTest {
     @Test
     @DisplayName("stops if its initial configuration differs from that of its leader")
     void stopsWithOtherFounders() {
-      var other = given().in(Configuration.of(List.of(P1, P4))).follower();
+      var follower = given().in(Configuration.of(List.of(P1, P4))).follower();
       assertThatThrownBy(
               () ->
-                  other.receives(
+                  follower.receives(
                       append(1, P2, at(term(0), index(0)), entry(1, withIncarnations(FOUNDERS)))))
           .isInstanceOf(SafetyViolation.class);
     }

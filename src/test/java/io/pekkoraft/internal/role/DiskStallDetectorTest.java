@@ -22,16 +22,24 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The disk timeout in these tests is 1 s. */
+/** How a peer reacts to a stalled disk. The disk timeout in these tests is 1 s. */
 class DiskStallDetectorTest {
   private static void checksDiskAfter(PeerUnderTest peer, Duration duration) {
     peer.advanceTime(duration);
     peer.receives(new CheckDisk());
   }
 
+  private static PeerUnderTest leaderWithDiskStalledForOneSecond() {
+    var leader = given().replicatingLeader();
+    leader.diskStalls();
+    leader.receivesProposal("x");
+    checksDiskAfter(leader, Duration.ofSeconds(1));
+    return leader;
+  }
+
   @Test
-  @DisplayName("a leader with a stalled disk reports it and transfers leadership")
-  void leaderTransfersLeadership() {
+  @DisplayName("a leader reports a stalled disk when a write has waited for the disk timeout")
+  void reportsAStalledDisk() {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
@@ -40,10 +48,21 @@ class DiskStallDetectorTest {
 
     checksDiskAfter(leader, Duration.ofMillis(400));
     assertThat(leader.events(DiskStalled.class)).hasSize(1);
+  }
 
+  @Test
+  @DisplayName("a leader with a stalled disk transfers leadership")
+  void leaderTransfersLeadership() {
+    var leader = leaderWithDiskStalledForOneSecond();
     leader.receives(accepted(P2, 2), accepted(P3, 2));
     assertThat(leader.sent(TimeoutNow.class)).hasSize(1);
+  }
 
+  @Test
+  @DisplayName("when the disk recovers, a former leader reports the duration of the stall")
+  void reportsTheRecovery() {
+    var leader = leaderWithDiskStalledForOneSecond();
+    leader.receives(accepted(P2, 2), accepted(P3, 2));
     leader.receives(requestVoteInTransfer(P2, 2, at(term(1), index(2))));
     leader.diskRecovers();
     assertThat(leader.events(DiskRecovered.class))
@@ -64,7 +83,7 @@ class DiskStallDetectorTest {
   }
 
   @Test
-  @DisplayName("a follower does not become a candidate while its disk is stalled")
+  @DisplayName("a follower does not campaign while its disk is stalled")
   void noCandidateWithStalledDisk() {
     var peer = given().inTerm(1).follower();
     peer.receives(append(1, P2, at(term(0), index(0))));

@@ -18,7 +18,6 @@ import io.pekkoraft.internal.election.MailboxClock;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import java.time.Duration;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,6 +30,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests when a follower becomes a pre-candidate. The election timeout is 150 ms to 300 ms. */
 class ElectionTimerTest {
+  private static final Duration JUST_BELOW_MIN_TIMEOUT = Duration.ofMillis(147);
+
   @Test
   @DisplayName("§5.2 a follower becomes a pre-candidate when the election timer expires")
   void expiryStartsAPreVote() {
@@ -41,10 +42,10 @@ class ElectionTimerTest {
 
   @Test
   @DisplayName("a leader's message restarts the election timer")
-  void leaderRestartsTheTimer() {
+  void leaderMessageRestartsTheTimer() {
     var follower = given().inTerm(1).follower();
     for (var i = 0; i < 4; i++) {
-      follower.receivesNothingFor(Duration.ofMillis(147));
+      follower.receivesNothingFor(JUST_BELOW_MIN_TIMEOUT);
       assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
       follower.receives(append(1, P2, at(term(0), index(0))));
     }
@@ -55,25 +56,26 @@ class ElectionTimerTest {
   void votingRestartsTheTimer() {
     var voter = given().inTerm(3).follower();
     for (var term = 4; term < 8; term++) {
-      voter.receivesNothingFor(Duration.ofMillis(147));
+      voter.receivesNothingFor(JUST_BELOW_MIN_TIMEOUT);
       assertThat(voter.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
       voter.receives(requestVote(P2, term, at(term(0), index(0))));
     }
   }
 
   @Test
-  @DisplayName("a refused vote does not restart the election timer, even in a newer term")
+  @DisplayName("a refused vote request does not restart the election timer, even in a newer term")
   void refusingDoesNotRestartTheTimer() {
     var voter = given().inTerm(3).withEntriesOfTerms(3).follower();
     voter.receivesNothingFor(Duration.ofMillis(149));
     voter.receives(requestVote(P2, 4, at(term(1), index(1))));
+    // 301 ms in total, which is more than the longest election timeout.
     voter.receivesNothingFor(Duration.ofMillis(152));
     assertThat(voter.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
   }
 
   @Test
   @DisplayName("a leader's message that waits in the mailbox counts as received in time")
-  void mailboxRestartsTheTimer() {
+  void messageInTheMailboxRestartsTheTimer() {
     var follower = given().inTerm(1).follower();
     follower.advanceTime(Duration.ofMillis(301));
     follower.receives(new SelfMessage.ElectionTimeout(), append(1, P2, at(term(0), index(0))));
@@ -98,37 +100,45 @@ class ElectionTimerTest {
   }
 
   @Test
-  @DisplayName(
-      "a follower whose leader has certainly stopped does not wait for a whole election timeout")
-  void stoppedLeaderShortensTheWait() {
+  @DisplayName("a follower keeps its leader after a PeerDown report that is uncertain or outdated")
+  void keepsItsLeaderDespiteAnUncertainReport() {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(term(0), index(0))), new PeerDown(P3, UID, false));
     assertThat(follower.status().leader()).contains(P3);
     // This report is outdated: the failure detector has heard from the leader since.
     follower.receives(new PeerDown(P3, UID, true));
     assertThat(follower.status().leader()).contains(P3);
-    follower.receivesEndOf(P3);
-    assertThat(follower.status().leader()).isEmpty();
-    follower.receivesNothingFor(Duration.ofMillis(147));
-    assertThat(follower.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
   }
 
   @Test
   @DisplayName(
-      "a follower keeps its leader after a PeerDown report if it has promised a lease, or if the"
-          + " report is about another peer or uid")
-  void keepsItsLeaderDespiteAReport() {
-    var withPromise = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
-    var withoutPromise = given().inTerm(3).follower();
-    for (var follower : List.of(withPromise, withoutPromise)) {
-      follower.receives(append(3, P3, at(term(0), index(0))));
-    }
-    withPromise.receivesEndOf(P3);
-    withoutPromise.receives(new PeerDown(P3, UID + 1, true));
-    withoutPromise.receivesEndOf(P2);
-    for (var follower : List.of(withPromise, withoutPromise)) {
-      assertThat(follower.status().leader()).contains(P3);
-    }
+      "a follower whose leader has certainly stopped does not wait for a whole election timeout")
+  void stoppedLeaderShortensTheWait() {
+    var follower = given().inTerm(3).follower();
+    follower.receives(append(3, P3, at(term(0), index(0))));
+    follower.receivesEndOf(P3);
+    assertThat(follower.status().leader()).isEmpty();
+    follower.receivesNothingFor(JUST_BELOW_MIN_TIMEOUT);
+    assertThat(follower.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
+  }
+
+  @Test
+  @DisplayName("a follower that has promised a lease keeps its leader after a PeerDown report")
+  void keepsItsLeaderDuringALease() {
+    var follower = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();
+    follower.receives(append(3, P3, at(term(0), index(0))));
+    follower.receivesEndOf(P3);
+    assertThat(follower.status().leader()).contains(P3);
+  }
+
+  @Test
+  @DisplayName("a follower keeps its leader after a PeerDown report about another peer or uid")
+  void ignoresUnrelatedReports() {
+    var follower = given().inTerm(3).follower();
+    follower.receives(append(3, P3, at(term(0), index(0))));
+    follower.receives(new PeerDown(P3, UID + 1, true));
+    follower.receivesEndOf(P2);
+    assertThat(follower.status().leader()).contains(P3);
   }
 
   @Test

@@ -154,7 +154,7 @@ class EveryMessageTest {
           SnapshotProgress.Loaded.class,
           SnapshotProgress.Taken.class);
 
-  private static final Map<RaftStatus.Role, Supplier<PeerUnderTest>> ROLES =
+  private static final Map<RaftStatus.Role, Supplier<PeerUnderTest>> PEER_IN_ROLE =
       Map.of(
           RaftStatus.Role.FOLLOWER, () -> given().inTerm(1).follower(),
           RaftStatus.Role.PRE_CANDIDATE, () -> given().inTerm(1).preCandidate(),
@@ -162,7 +162,7 @@ class EveryMessageTest {
           RaftStatus.Role.LEADER, () -> given().leader());
 
   static Stream<RaftStatus.Role> roles() {
-    return ROLES.keySet().stream();
+    return PEER_IN_ROLE.keySet().stream();
   }
 
   @Test
@@ -172,13 +172,13 @@ class EveryMessageTest {
     assertThat(listed.distinct().toList())
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(Envelope.class, PeerMessage.class, ClientMessage.class, SelfMessage.class)
-                .flatMap(EveryMessageTest::records)
+                .flatMap(EveryMessageTest::messageTypesOf)
                 .toList());
   }
 
-  private static Stream<Class<?>> records(Class<?> type) {
+  private static Stream<Class<?>> messageTypesOf(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(EveryMessageTest::records)
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(EveryMessageTest::messageTypesOf)
         : Stream.of(type);
   }
 
@@ -187,7 +187,7 @@ class EveryMessageTest {
   @DisplayName("each message has a handler in each role")
   void hasAHandler(RaftStatus.Role role) {
     for (var message : messages()) {
-      var peer = ROLES.get(role).get();
+      var peer = PEER_IN_ROLE.get(role).get();
       assertThat(peer.role()).isEqualTo(role);
       peer.kit().run(message instanceof PeerMessage toPeer ? new Envelope(GROUP, toPeer) : message);
       assertThat(peer.kit().returnedBehavior())
@@ -200,7 +200,7 @@ class EveryMessageTest {
   @MethodSource("roles")
   @DisplayName("an unexpected message from RaftStore stops the peer")
   void unexpectedMessageStopsThePeer(RaftStatus.Role role) {
-    var peer = ROLES.get(role).get();
+    var peer = PEER_IN_ROLE.get(role).get();
     assertThat(catchThrowable(() -> peer.kit().run(new SelfMessage.Stored(99))))
         .isInstanceOf(IllegalStateException.class);
     assertThat(

@@ -34,9 +34,7 @@ class ExplanationTest {
   }
 
   @Test
-  @DisplayName(
-      "a peer reports for how long it has known no leader, and a candidate also reports the missing"
-          + " votes")
+  @DisplayName("a peer reports for how long it has known no leader")
   void reportsAMissingLeader() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(term(0), index(0))));
@@ -45,24 +43,35 @@ class ExplanationTest {
     follower.advanceTime(Duration.ofMillis(10));
     assertThat(diagnosticsOf(follower))
         .containsExactly(new Diagnostic.NoLeader(Duration.ofMillis(10)));
+  }
+
+  @Test
+  @DisplayName("a candidate reports the peers whose votes are missing")
+  void reportsMissingVotes() {
     assertThat(diagnosticsOf(given().candidate()))
         .contains(new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
   }
 
   @Test
-  @DisplayName("a leader names a silent follower, and the peer to which it transfers leadership")
-  void reportsSilentFollowersAndTransfers() {
+  @DisplayName("a leader reports for how long a follower has been silent")
+  void reportsASilentFollower() {
     var leader = given().replicatingLeader();
     assertThat(diagnosticsOf(leader)).isEmpty();
     leader.heartbeatsFor(Duration.ofMillis(350), accepted(P2, 1));
     assertThat(diagnosticsOf(leader))
         .containsExactly(new Diagnostic.FollowerSilent(P3, Duration.ofMillis(350)));
+  }
+
+  @Test
+  @DisplayName("a leader reports its successor during a leadership transfer")
+  void reportsATransfer() {
+    var leader = given().replicatingLeader();
     leader.receivesTransferTo(P2);
     assertThat(diagnosticsOf(leader)).contains(new Diagnostic.TransferringLeadership(P2));
   }
 
   @Test
-  @DisplayName("a peer reports for how long it has been waiting for its disk")
+  @DisplayName("while its disk is stalled, a peer reports for how long it has been waiting")
   void reportsAStalledDisk() {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
@@ -77,7 +86,7 @@ class ExplanationTest {
   }
 
   @Test
-  @DisplayName("a follower names the snapshot that it is receiving")
+  @DisplayName("a follower reports the snapshot that it is receiving")
   void reportsAnIncomingSnapshot() {
     var follower = given().inTerm(2).follower();
     follower.receives(probe(snapshot(at(term(2), index(5)), "a")));

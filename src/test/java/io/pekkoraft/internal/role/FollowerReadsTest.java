@@ -41,8 +41,8 @@ class FollowerReadsTest {
   }
 
   /** The leader's reply to the last request. */
-  private static ReadIndexReply reply(PeerUnderTest follower, long index) {
-    return new ReadIndexReply(P2, Term.of(1), lastRequestNumber(follower), LogIndex.of(index));
+  private static ReadIndexReply reply(PeerUnderTest follower, long readIndex) {
+    return new ReadIndexReply(P2, Term.of(1), lastRequestNumber(follower), LogIndex.of(readIndex));
   }
 
   @Test
@@ -95,7 +95,7 @@ class FollowerReadsTest {
   void repeatsTheRequest() {
     var follower = follower("");
     follower.receivesRead("?", FOLLOWER_READ);
-    follower.advanceTime(Duration.ofMillis(51));
+    follower.advanceTime(Duration.ofMillis(51)); // The heartbeat interval is 50 ms.
     follower.receives(append(1, P2, at(term(1), index(1)), 1));
     assertThat(follower.sentTo(P2, ReadIndexRequest.class)).hasSize(2);
   }
@@ -137,6 +137,7 @@ class FollowerReadsTest {
   void cannotApply() {
     var follower = follower("");
     var waiting = follower.receivesRead("?", FOLLOWER_READ);
+    // TextCodec can't deserialize the command "unreadable".
     follower.receives(append(1, P2, at(term(1), index(1)), 2, entry(1, "unreadable")));
     var later = follower.receivesRead("?", FOLLOWER_READ);
     for (var read : List.of(waiting, later)) {

@@ -113,7 +113,8 @@ class FollowerTest {
     @DisplayName("5. the commit index follows the leader's, up to the last entry of the request")
     void commitsThroughTheRequest() {
       var follower = given().inTerm(4).withEntriesOfTerms(1, 2, 2, 2).follower();
-      follower.receives(append(4, P2, at(term(1), index(1)), 9));
+      var leaderCommitIndex = 9;
+      follower.receives(append(4, P2, at(term(1), index(1)), leaderCommitIndex));
       assertThat(follower.commitIndex()).isEqualTo(1);
       follower.sends(P2, accepted(P1, Term.of(4), 1));
     }
@@ -139,7 +140,7 @@ class FollowerTest {
     }
 
     @Test
-    @DisplayName("entries that arrive during a write are written together in one event")
+    @DisplayName("entries that arrive during a write are written together in one store event")
     void batchesEntriesDuringAWrite() {
       var follower = given().inTerm(1).follower();
       follower.diskStalls();
@@ -204,7 +205,7 @@ class FollowerTest {
               .follower();
       follower.kit().run(new Envelope(GROUP, append(1, P2, at(term(1), index(5)), 5)));
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(2));
-      follower.receives();
+      follower.receives(); // Delivers the messages that the follower has sent to itself.
       assertThat(follower.status().lastApplied()).isEqualTo(LogIndex.of(5));
     }
 
@@ -214,7 +215,9 @@ class FollowerTest {
             + " leader")
     void catchesUp() {
       var follower = given().inTerm(2).withEntriesOfTerms(1).follower();
-      assertThat(follower.status().hasCaughtUp()).as("it knows no leader").isFalse();
+      assertThat(follower.status().hasCaughtUp())
+          .as("before the first message of a leader")
+          .isFalse();
       follower.receives(append(2, P2, at(term(2), index(4)), 4));
       assertThat(follower.status().hasCaughtUp()).isFalse();
       assertThat(follower.status().catchUpTarget()).isEqualTo(LogIndex.of(4));

@@ -53,7 +53,7 @@ final class GivenPeer {
   private List<LogEntry> log = List.of();
   private Optional<Loaded> snapshot = Optional.empty();
   private LogPosition base = LogPosition.ORIGIN;
-  private boolean hasGroup = true;
+  private boolean inGroup = true;
   private Configuration founders = Configuration.of(List.of(P1, P2, P3));
   private Configuration configuration = founders;
   private boolean knowsIncarnations = true;
@@ -94,7 +94,9 @@ final class GivenPeer {
   }
 
   /**
-   * @param base the last discarded position; the entries of {@link #withEntries} follow it
+   * Sets the snapshot from which the peer recovers.
+   *
+   * @param base the log base; the entries of {@link #withEntries} follow it
    */
   GivenPeer withSnapshot(SnapshotMeta meta, State state, LogPosition base) {
     this.snapshot = Optional.of(new Loaded(meta, state));
@@ -121,13 +123,15 @@ final class GivenPeer {
 
   /** The peer belongs to no group yet and was started with these founders. */
   GivenPeer withoutGroup(Configuration founders, Optional<PeerIdentity> identity) {
-    this.hasGroup = false;
+    this.inGroup = false;
     this.founders = founders;
     this.identityWithoutGroup = identity;
     return this;
   }
 
   /**
+   * Overrides settings of {@code in-memory.conf}.
+   *
    * @param config settings in HOCON, relative to {@code pekko-raft}
    */
   GivenPeer withSettings(String config) {
@@ -135,7 +139,7 @@ final class GivenPeer {
     return this;
   }
 
-  GivenPeer sharing(MemoryBudget budget) {
+  GivenPeer withMemoryBudget(MemoryBudget budget) {
     memory = budget;
     return this;
   }
@@ -188,7 +192,7 @@ final class GivenPeer {
   // Methods for PeerUnderTest.
 
   boolean isInGroup() {
-    return hasGroup;
+    return inGroup;
   }
 
   boolean isOnStalledDisk() {
@@ -196,7 +200,7 @@ final class GivenPeer {
   }
 
   /** The messages with which the peer recovers from its journal and its snapshot. */
-  List<RaftMessage> recovery() {
+  List<RaftMessage> recoveryMessages() {
     var known = knowsIncarnations ? withIncarnations(configuration) : configuration;
     var recovered =
         new Recovered(
@@ -206,7 +210,7 @@ final class GivenPeer {
             snapshot.map(Loaded::meta),
             base,
             EntryList.of(log),
-            hasGroup
+            inGroup
                 ? Optional.of(new PeerIdentity(incarnationOf(P1), GROUP, known))
                 : identityWithoutGroup);
     return Stream.<RaftMessage>concat(Stream.of(recovered), snapshot.stream()).toList();

@@ -138,7 +138,7 @@ class GroupFormationTest {
     private final PeerUnderTest peer = newPeer(founders);
 
     @Test
-    @DisplayName("the next founder keeps waiting while the first one is not being moved")
+    @DisplayName("the other founders keep waiting while that founder is not being moved")
     void waitsForFirstFounder() {
       peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), reportOfP2);
 
@@ -150,7 +150,7 @@ class GroupFormationTest {
 
     @Test
     @DisplayName("no group is founded while a quorum of the founders is being moved")
-    void needsQuorumThatStays() {
+    void noGroupWhileAQuorumIsMoved() {
       peer.receives(emptyDiskReport(p0, founders, P1_INCARNATION), reportOfP2);
       retriesFor(Duration.ofSeconds(10), peer);
 
@@ -162,11 +162,11 @@ class GroupFormationTest {
     }
 
     @Test
-    @DisplayName("the other founders found the group after a wait, if the first one is being moved")
+    @DisplayName("the other founders found the group after a wait, if that founder is being moved")
     void foundsWithoutMovedFounder() {
       peer.markAsMoving(p0);
       peer.receives(reportOfP2);
-      assertThat(peer.role()).as("the first founder may still answer").isEqualTo(Role.JOINING);
+      assertThat(peer.role()).as("p0 may still answer").isEqualTo(Role.JOINING);
 
       retriesFor(Duration.ofSeconds(10), peer);
       peer.receives(reportOfP2);
@@ -216,6 +216,16 @@ class GroupFormationTest {
         emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     assertThat(peer.status().groupProblem().orElseThrow()).contains("p3", GROUP.toString());
+  }
+
+  @Test
+  @DisplayName("a peer that can't join an existing group publishes GroupNotJoined only once")
+  void publishesGroupNotJoinedOnce() {
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION),
+        envelope(GROUP, new OtherGroup(P3)),
+        emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
     for (var i = 0; i < 20; i++) {
       peer.receives(new RetryDiscovery());
     }
@@ -256,7 +266,7 @@ class GroupFormationTest {
   }
 
   @Test
-  @DisplayName("a peer that has lost its disk reports it and acknowledges no entries")
+  @DisplayName("a peer that has lost its disk reports the mismatch and acknowledges no entries")
   void lostDisk() {
     var peer = newPeer(THREE_FOUNDERS);
     peer.receives(
@@ -282,7 +292,12 @@ class GroupFormationTest {
         .last()
         .extracting(DiscoverGroup::founders)
         .isEqualTo(Configuration.NONE);
+  }
 
+  @Test
+  @DisplayName(
+      "after a restart, a founder that lost its disk founds no group but can join the old one")
+  void remembersTheLostDiskAfterARestart() {
     var restarted =
         given()
             .withoutGroup(
@@ -331,16 +346,22 @@ class GroupFormationTest {
   }
 
   @Test
+  @DisplayName("a peer ignores GroupDiscovered that is addressed to another incarnation")
+  void groupDiscoveredForAnotherIncarnation() {
+    var initialConfiguration = withIncarnations(THREE_FOUNDERS);
+    var peer = newPeer(THREE_FOUNDERS);
+    peer.receives(
+        envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, initialConfiguration)));
+    assertThat(peer.role()).isEqualTo(Role.JOINING);
+  }
+
+  @Test
   @DisplayName(
       "a founder that joins the new group answers the leader only when GroupJoined is durable")
   void joinsDurablyBeforeAnswering() {
     var initialConfiguration = withIncarnations(THREE_FOUNDERS);
     var peer = newPeer(THREE_FOUNDERS);
     peer.diskStalls();
-    peer.receives(
-        envelope(GROUP, new GroupDiscovered(P2, OTHER_INCARNATION, initialConfiguration)));
-    assertThat(peer.role()).isEqualTo(Role.JOINING);
-
     peer.receives(envelope(GROUP, new GroupDiscovered(P2, P1_INCARNATION, initialConfiguration)));
     peer.clearOutput();
     peer.receives(append(1, P2, at(term(0), index(0))));
@@ -453,8 +474,8 @@ class GroupFormationTest {
 
   @Test
   @DisplayName(
-      "a peer that was first started as the only founder reports a problem when other peers want to"
-          + " found a group with it")
+      "a peer that was first started as the only founder reports a problem when another peer lists"
+          + " it as one of several founders")
   void startedAlone() {
     var alone = Configuration.of(List.of(P1));
     var peer = given().in(alone).follower();

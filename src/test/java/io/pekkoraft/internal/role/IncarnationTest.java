@@ -39,7 +39,9 @@ import org.junit.jupiter.api.Test;
 class IncarnationTest {
   private static final Incarnation OTHER_INCARNATION = Incarnation.of(99);
 
-  /** p2's report that the configuration with the given version has another incarnation of p1. */
+  /**
+   * p2's report that the configuration with the given version records another incarnation of p1.
+   */
   private static IncarnationMismatch mismatch(long version) {
     return new IncarnationMismatch(P2, Term.of(1), LogIndex.of(version), incarnationOf(P1));
   }
@@ -65,6 +67,11 @@ class IncarnationTest {
     assertThat(candidate.role()).isEqualTo(Role.CANDIDATE);
     candidate.receives(new VoteReply(P2, Term.of(9), false, OTHER_INCARNATION));
     assertThat(candidate.term()).isEqualTo(Term.of(1));
+  }
+
+  @Test
+  @DisplayName("a pre-candidate ignores the pre-vote of another incarnation")
+  void ignoresPreVotesOfAnotherIncarnation() {
     var preCandidate = given().inTerm(1).preCandidate();
     preCandidate.receives(new PreVoteReply(P2, Term.of(1), Term.of(1), true, OTHER_INCARNATION));
     assertThat(preCandidate.role()).isEqualTo(Role.PRE_CANDIDATE);
@@ -82,8 +89,7 @@ class IncarnationTest {
   }
 
   @Test
-  @DisplayName(
-      "a peer that is told that it has lost its disk neither votes nor becomes a candidate")
+  @DisplayName("a peer that is told that it has lost its disk neither votes nor campaigns")
   void lostDiskReported() {
     var follower = given().inTerm(1).follower();
     follower.receives(mismatch(2));
@@ -99,8 +105,8 @@ class IncarnationTest {
   }
 
   @Test
-  @DisplayName("a leader or candidate that is told that it has lost its disk steps down")
-  void stepsDown() {
+  @DisplayName("a leader or candidate that is told that it has lost its disk becomes a follower")
+  void becomesAFollower() {
     var leader = given().leader();
     leader.receives(mismatch(2));
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
@@ -121,7 +127,8 @@ class IncarnationTest {
   }
 
   @Test
-  @DisplayName("a peer learns from its log that it has lost its disk, and that it was added again")
+  @DisplayName(
+      "a peer reports a mismatch that its log shows, until the peer is removed and added again")
   void addedAgain() {
     var voters = Configuration.of(List.of(P1, P2, P3));
     var withOtherIncarnation = voters.withIncarnations(Map.of(P1, OTHER_INCARNATION));
@@ -155,11 +162,14 @@ class IncarnationTest {
     follower.receives(append(1, P2, at(term(0), index(0)), entry(1, voters), entry(1, voters)));
     var leadersReport = new IncarnationMismatch(P3, Term.of(2), LogIndex.of(1), incarnationOf(P1));
     follower.receives(leadersReport);
-    assertThat(follower.status().incarnationMismatch()).isFalse();
+    assertThat(follower.status().incarnationMismatch())
+        .as("before the follower knows that p3 is the leader")
+        .isFalse();
 
     follower.receives(append(2, P3, at(term(1), index(1))), leadersReport);
     assertThat(follower.status().incarnationMismatch()).isTrue();
 
+    // A newer configuration of the current leader does override the report.
     follower.receives(append(2, P3, at(term(1), index(1)), entry(2, voters)));
     assertThat(follower.status().incarnationMismatch()).isFalse();
 

@@ -40,7 +40,7 @@ class LeaderCommandsTest {
   }
 
   @Test
-  @DisplayName("requests beyond the limit of pending bytes are refused at once")
+  @DisplayName("commands beyond the limit of pending bytes are refused at once")
   void tooManyBytes() {
     var leader =
         given().withSettings("proposals { max-pending-size = 10, max-command-size = 10 }").leader();
@@ -83,6 +83,7 @@ class LeaderCommandsTest {
         refused++;
       }
     }
+    // The 50 commands have 500 bytes in total, so most of them exceed the limit of 100 bytes.
     assertThat(refused).isGreaterThan(30);
 
     leader.diskRecovers();
@@ -92,13 +93,20 @@ class LeaderCommandsTest {
   }
 
   @Test
-  @DisplayName("a command that is too large or can't be serialized is refused")
-  void refusesInvalidCommands() {
+  @DisplayName("a command that exceeds max-command-size is refused and not appended to the log")
+  void refusesAnOversizedCommand() {
     var leader = given().withSettings("proposals.max-command-size = 10").leader();
     assertThat(leader.receivesProposal("12345678901").receiveMessage().getError())
         .isInstanceOf(CommandRefused.class)
         .hasMessageContaining("11 bytes")
         .hasMessageContaining("max-command-size");
+    assertThat(leader.lastIndex()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a command that can't be serialized is refused and not appended to the log")
+  void refusesAnUnserializableCommand() {
+    var leader = given().leader();
     var reply = TestInbox.<StatusReply<String>>create();
     leader.receives(new Propose<>(new Command<String>() {}, reply.getRef()));
     assertThat(reply.receiveMessage().getError()).isInstanceOf(CommandRefused.class);
@@ -137,6 +145,7 @@ class LeaderCommandsTest {
     assertThat(refusalCounts(leader)).containsExactly(1L, 3L);
   }
 
+  /** The leader publishes the first refusal at once, and holds back the other three. */
   private static PeerUnderTest leaderAfterFourRefusals() {
     var leader = given().leader();
     for (var i = 0; i < 4; i++) {

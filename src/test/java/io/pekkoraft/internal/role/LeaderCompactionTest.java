@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.role;
 
-import static io.pekkoraft.internal.role.LeaderWithSnapshot.LENGTH;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.SETTINGS;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.SNAPSHOT;
+import static io.pekkoraft.internal.role.LeaderWithSnapshot.SNAPSHOT_LENGTH;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.accepted;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.commitsThreeCommands;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.leader;
@@ -34,7 +34,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** When a leader discards log entries and snapshot files (§7). */
+/**
+ * When a leader discards log entries and snapshot files (§7). The tests start from {@link
+ * LeaderWithSnapshot}. During a snapshot transfer, a follower counts as silent after two heartbeats
+ * without a reply.
+ */
 class LeaderCompactionTest {
   @Nested
   @DisplayName("Sending a snapshot")
@@ -46,9 +50,12 @@ class LeaderCompactionTest {
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(6));
+
       leader.clearOutput();
-      leader.receives(reply(LENGTH, Decision.INSTALLED), accepted(P2, 5));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED), accepted(P2, 5));
       assertThat(leader.sentTo(P2, InstallSnapshot.class)).isEmpty();
+
+      // Once the follower has the entries, the next snapshot discards them.
       leader.receives(accepted(P2, 9));
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
@@ -63,7 +70,7 @@ class LeaderCompactionTest {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
-      leader.receives(reply(LENGTH, Decision.INSTALLED));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(6));
@@ -83,7 +90,7 @@ class LeaderCompactionTest {
         "the leader keeps no entries for a follower that falls silent after installing a snapshot")
     void followerSilentAfterTheTransfer() {
       var leader = leaderWithEmptyFollower();
-      leader.receives(reply(LENGTH, Decision.INSTALLED));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
       leader.heartbeatsFor(Duration.ofSeconds(1), accepted(P3, 6));
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
@@ -116,7 +123,7 @@ class LeaderCompactionTest {
           .containsExactly(new KeepOpen(List.of(SNAPSHOT.id())));
       assertThat(leader.snapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(SNAPSHOT.id(), newer.id())));
-      leader.receives(reply(LENGTH, Decision.INSTALLED));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
       assertThat(leader.snapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(newer.id())));
     }

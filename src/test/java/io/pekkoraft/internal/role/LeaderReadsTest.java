@@ -91,10 +91,11 @@ class LeaderReadsTest {
 
   @Test
   @DisplayName(
-      "a small round is sent only to the fastest quorum after a large round, but to all followers"
-          + " after another small round")
-  void smallRoundAfterLargeRound() {
+      "a round for one read is sent only to the fastest quorum if the previous round served many"
+          + " reads, and otherwise to all followers")
+  void previousRoundDecidesTheReceivers() {
     var leader = leader("");
+    // The first read begins round 1, and the other 20 reads share round 2.
     Stream.generate(() -> leader.receivesRead("?")).limit(21).toList();
     leader.receives(inRound(1, accepted(P3, 1)), inRound(2, accepted(P3, 1)));
 
@@ -139,6 +140,7 @@ class LeaderReadsTest {
     leader.advanceTime(Duration.ofMillis(100));
     leader.receives(inRound(1, accepted(P2, 1)));
     assertThat(leader.receivesRead("?", ReadConsistency.lease()).hasMessages()).isTrue();
+    // The lease lasts for the minimum election timeout of 150 ms.
     leader.advanceTime(Duration.ofMillis(49));
     assertThat(leader.receivesRead("?", ReadConsistency.lease()).hasMessages()).isTrue();
     leader.advanceTime(Duration.ofMillis(1));
@@ -149,6 +151,7 @@ class LeaderReadsTest {
   @DisplayName("the maximum clock drift shortens the lease")
   void clockDrift() {
     var leader = leader("reads { lease = on, max-clock-drift = 0.2 }");
+    // The drift shortens the lease from 150 ms to 100 ms.
     leader.advanceTime(Duration.ofMillis(99));
     assertThat(leader.receivesRead("?", ReadConsistency.lease()).hasMessages()).isTrue();
     leader.advanceTime(Duration.ofMillis(1));
@@ -178,7 +181,9 @@ class LeaderReadsTest {
     assertThat(leader.sentTo(P2, TimeoutNow.class)).hasSize(1);
     leader.heartbeatsFor(Duration.ofMillis(350), inRound(1, accepted(P3, 1)));
     leader.receives(accepted(P2, 1));
-    assertThat(leader.receivesProposal("x").hasMessages()).isFalse();
+    assertThat(leader.receivesProposal("x").hasMessages())
+        .as("the transfer has ended, so the proposal is not refused")
+        .isFalse();
     assertThat(leader.receivesRead("?", ReadConsistency.lease()).hasMessages()).isFalse();
   }
 

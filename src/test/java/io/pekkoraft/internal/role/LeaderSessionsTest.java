@@ -125,18 +125,17 @@ class LeaderSessionsTest {
   @Test
   @DisplayName("a new leader's clock continues from the latest applied timestamp")
   void clockContinuesAfterAnElection() {
-    var old = new SessionEntry.Close(SessionId.of(1), 5_000).toLogEntry(Term.of(1));
-    var leader = given().inTerm(1).withEntries(old).leader();
+    var timestampMillis = 5_000;
+    var oldEntry = new SessionEntry.Close(SessionId.of(1), timestampMillis).toLogEntry(Term.of(1));
+    var leader = given().inTerm(1).withEntries(oldEntry).leader();
     leader.advanceTime(Duration.ofMillis(10));
     receivesOpenSession(leader);
-    assertThat(openSessionTimestamps(leader))
-        .as("before the last timestamp is applied")
-        .endsWith(0L);
+    assertThat(openSessionTimestamps(leader)).as("before the old entry is applied").endsWith(0L);
     leader.receives(accepted(P2, Term.of(2), 3));
     leader.advanceTime(Duration.ofMillis(10));
     leader.clearOutput();
     receivesOpenSession(leader);
-    assertThat(openSessionTimestamps(leader)).endsWith(5_010L);
+    assertThat(openSessionTimestamps(leader)).endsWith(timestampMillis + 10L);
   }
 
   private static List<Long> openSessionTimestamps(PeerUnderTest leader) {

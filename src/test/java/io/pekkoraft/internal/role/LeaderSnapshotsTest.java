@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.role;
 
 import static io.pekkoraft.internal.role.GivenPeer.given;
-import static io.pekkoraft.internal.role.LeaderWithSnapshot.LENGTH;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.SETTINGS;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.SNAPSHOT;
+import static io.pekkoraft.internal.role.LeaderWithSnapshot.SNAPSHOT_LENGTH;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.accepted;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.commitsThreeCommands;
 import static io.pekkoraft.internal.role.LeaderWithSnapshot.leader;
@@ -53,7 +53,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** How a leader sends its snapshot to a follower (§7). */
+/**
+ * How a leader sends its snapshot to a follower (§7). The tests start from {@link
+ * LeaderWithSnapshot}. During a snapshot transfer, a follower counts as silent after two heartbeats
+ * without a reply.
+ */
 class LeaderSnapshotsTest {
   private static FollowerStatus progressOfP2(PeerUnderTest leader) {
     return leader.status().followers().get(P2);
@@ -146,8 +150,7 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "the leader does not probe the follower again while it waits for its own disk to read a"
-            + " chunk")
+        "while the leader is reading a chunk from its disk, it does not probe the follower again")
     void slowReading() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
@@ -178,7 +181,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
       var range = leader.snapshotReads(Read.class).get(0).range();
-      leader.receives(reply(LENGTH, Decision.INSTALLED));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
       leader.clearOutput();
       leader.receives(new ChunkRead(range, bytes("a,b,")));
       assertThat(chunksSentToP2(leader)).isEmpty();
@@ -190,7 +193,7 @@ class LeaderSnapshotsTest {
     void sendsEntriesAfterInstallation() {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
-      leader.receives(reply(LENGTH, Decision.INSTALLED));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
       assertThat(progressOfP2(leader).matchIndex()).isEqualTo(index(5));
       assertThat(progressOfP2(leader).state()).isEqualTo(State.PROBE);
       assertThat(leader.sentTo(P2, AppendEntries.class))
@@ -209,9 +212,12 @@ class LeaderSnapshotsTest {
     void otherTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(
-          reply(transfer(7), LENGTH, Decision.INSTALLED),
+          reply(transfer(7), SNAPSHOT_LENGTH, Decision.INSTALLED),
           new InstallSnapshotReply(
-              P3, Term.of(2), ack(transfer(1), LENGTH, Decision.INSTALLED), incarnationOf(P3)));
+              P3,
+              Term.of(2),
+              ack(transfer(1), SNAPSHOT_LENGTH, Decision.INSTALLED),
+              incarnationOf(P3)));
       assertThat(progressOfP2(leader).state()).isEqualTo(State.SNAPSHOT);
       assertThat(progressOfP2(leader).matchIndex()).isEqualTo(index(0));
     }
@@ -279,7 +285,11 @@ class LeaderSnapshotsTest {
                 assertThat(chunk.transfer()).isEqualTo(transfer(2));
               });
     }
+  }
 
+  @Nested
+  @DisplayName("A lost disk")
+  class LostDisk {
     @Test
     @DisplayName("the leader resets the progress of a learner that loses its disk after a snapshot")
     void learnerLosesDisk() {
@@ -378,7 +388,10 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.receives(
           new InstallSnapshotReply(
-              P2, Term.of(1), ack(transfer(1), LENGTH, Decision.INSTALLED), incarnationOf(P2)));
+              P2,
+              Term.of(1),
+              ack(transfer(1), SNAPSHOT_LENGTH, Decision.INSTALLED),
+              incarnationOf(P2)));
       assertThat(progressOfP2(leader).state()).isEqualTo(State.SNAPSHOT);
     }
 

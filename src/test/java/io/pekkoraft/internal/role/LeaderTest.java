@@ -164,7 +164,7 @@ class LeaderTest {
     @Test
     @DisplayName(
         "a leader rejects AppendEntries of an older term, and the reply contains the newer term")
-    void refusesAnOldLeader() {
+    void rejectsAnOlderTerm() {
       var leader = given().inTerm(4).leader();
       leader.receives(append(3, P2, at(term(0), index(0))));
       leader.sends(P2, rejected(P1, Term.of(5), 0, at(term(0), index(0))));
@@ -210,7 +210,7 @@ class LeaderTest {
     }
 
     @Test
-    @DisplayName("replies of an earlier term change nothing")
+    @DisplayName("replies of an older term change nothing")
     void ignoresOldReplies() {
       var leader = given().inTerm(4).leader();
       leader.receives(
@@ -230,7 +230,7 @@ class LeaderTest {
       leader.receives(accepted(P2, 1));
       var write = leader.receivesProposal("x");
       var read = leader.receivesRead("?");
-      leader.heartbeatsFor(Duration.ofMillis(300));
+      leader.heartbeatsFor(Duration.ofMillis(300)); // The longest election timeout.
       assertThat(leader.role()).isEqualTo(Role.LEADER);
       leader.heartbeatsFor(Duration.ofMillis(50));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
@@ -364,7 +364,7 @@ class LeaderTest {
 
     @Test
     @DisplayName(
-        "a peer whose store fails answers its clients before its other children have stopped")
+        "a peer whose RaftStore fails answers its clients before its other child actors stop")
     void storeFails() {
       var leader = given().leader();
       var reply = leader.receivesProposal("x");

@@ -30,7 +30,7 @@ final class LeaderWithSnapshot {
   static final SnapshotMeta SNAPSHOT = snapshot(at(term(1), index(5)), "a,b,c,d,e");
 
   /** The size of the snapshot's content in bytes. */
-  static final int LENGTH = 9;
+  static final int SNAPSHOT_LENGTH = 9;
 
   static final String SETTINGS =
       "snapshots { min-entries = 3, max-entries = 3, keep-entries = 0, chunk-size = 4,"

@@ -27,6 +27,9 @@ import org.junit.jupiter.api.Test;
 
 /** Leadership transfer (thesis §3.10). */
 class LeadershipTransferTest {
+  /** Longer than the default {@code election-timeout.max} of 300 ms. */
+  private static final Duration BEYOND_ELECTION_TIMEOUT = Duration.ofMillis(350);
+
   @Test
   @DisplayName("a successor that has the whole log is asked at once to take over (TimeoutNow)")
   void upToDateSuccessor() {
@@ -103,7 +106,7 @@ class LeadershipTransferTest {
     var leader = given().leader();
     leader.receives(accepted(P3, 1));
     var reply = leader.receivesTransferTo(P2);
-    leader.heartbeatsFor(Duration.ofMillis(350), accepted(P3, 1));
+    leader.heartbeatsFor(BEYOND_ELECTION_TIMEOUT, accepted(P3, 1));
     assertThat(reply.receiveMessage().getError())
         .isInstanceOfSatisfying(
             ChangeRefused.class,
@@ -130,7 +133,7 @@ class LeadershipTransferTest {
     leader.receives(accepted(P2, 1));
     var reply = leader.receivesTransferTo(P2);
     assertThat(leader.sentTo(P2, TimeoutNow.class)).hasSize(1);
-    leader.heartbeatsFor(Duration.ofMillis(350));
+    leader.heartbeatsFor(BEYOND_ELECTION_TIMEOUT);
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     assertThat(reply.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
   }

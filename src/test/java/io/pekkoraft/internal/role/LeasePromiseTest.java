@@ -59,11 +59,13 @@ class LeasePromiseTest {
   @Test
   @DisplayName("the only voter of a group does not become leader before its promise has expired")
   void singleVoterKeepsItsPromise() {
+    var threeTimerTicks = Duration.ofMillis(21);
     var withoutPromise = given().ofPeers(1).inTerm(3).follower();
-    withoutPromise.receivesNothingFor(Duration.ofMillis(21));
+    withoutPromise.receivesNothingFor(threeTimerTicks);
     assertThat(withoutPromise.status().role()).isEqualTo(RaftStatus.Role.LEADER);
+
     var withPromise = given().ofPeers(1).inTerm(3).havingPromised(Duration.ofMillis(50)).follower();
-    withPromise.receivesNothingFor(Duration.ofMillis(21));
+    withPromise.receivesNothingFor(threeTimerTicks);
     assertThat(withPromise.status().role()).isEqualTo(RaftStatus.Role.FOLLOWER);
   }
 

@@ -32,6 +32,9 @@ import org.junit.jupiter.api.Test;
 
 /** The events that a peer publishes. */
 class PeerEventLogTest {
+  /** Longer than the default {@code election-timeout.max} of 300 ms. */
+  private static final Duration BEYOND_ELECTION_TIMEOUT = Duration.ofMillis(350);
+
   @Test
   @DisplayName(
       "RoleChanged is published once for each role, however many pre-votes remain unanswered")
@@ -65,7 +68,7 @@ class PeerEventLogTest {
   @DisplayName("QuorumLost names the silent peers, and QuorumRegained names the new leader")
   void publishesQuorumLostAndRegained() {
     var leader = given().replicatingLeader();
-    leader.heartbeatsFor(Duration.ofMillis(350));
+    leader.heartbeatsFor(BEYOND_ELECTION_TIMEOUT);
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
     assertThat(leader.events(QuorumLost.class))
         .extracting(QuorumLost::silent)
@@ -75,6 +78,15 @@ class PeerEventLogTest {
     assertThat(leader.events(QuorumRegained.class))
         .extracting(QuorumRegained::leader)
         .containsExactly(P3);
+  }
+
+  @Test
+  @DisplayName("QuorumRegained is not published again at a later change of leader")
+  void publishesQuorumRegainedOnce() {
+    var leader = given().replicatingLeader();
+    leader.heartbeatsFor(BEYOND_ELECTION_TIMEOUT);
+    leader.receives(append(2, P3, at(term(1), index(1))));
+    assertThat(leader.events(QuorumRegained.class)).hasSize(1);
 
     leader.receives(append(3, P2, at(term(1), index(1))));
     assertThat(leader.events(QuorumRegained.class)).hasSize(1);
@@ -88,7 +100,7 @@ class PeerEventLogTest {
       leader.receives(accepted(follower, 1));
       leader.advanceTime(Duration.ofMillis(1));
     }
-    leader.heartbeatsFor(Duration.ofMillis(350));
+    leader.heartbeatsFor(BEYOND_ELECTION_TIMEOUT);
     assertThat(leader.events(QuorumLost.class))
         .extracting(QuorumLost::silent)
         .containsExactly(PeerId.setOf("p2", "p3", "p4", "p5"));
@@ -99,6 +111,7 @@ class PeerEventLogTest {
       "under overload, the first refusal is published at once and later ones are summarized")
   void summarizesRefusals() {
     var leader = given().withSettings("proposals.max-pending = 1").leader();
+    // The leader accepts the first proposal and refuses the other five.
     for (var i = 0; i < 6; i++) {
       leader.receivesProposal("x");
     }

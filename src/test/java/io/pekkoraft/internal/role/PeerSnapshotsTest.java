@@ -146,7 +146,7 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    @DisplayName("a snapshot is due earlier if the entries are large")
+    @DisplayName("a snapshot is due before max-entries if the entries exceed max-size")
     void dueBySize() {
       var peer =
           follower(
@@ -185,6 +185,8 @@ class PeerSnapshotsTest {
                   + " }");
       commitsThrough(peer, 9);
       peer.snapshotWrites();
+
+      // Twice: the snapshot fails, and the second entry after it (min-entries) causes a retry.
       for (var index = 10; index < 13; index += 2) {
         peer.receives(new NotTaken(at(term(1), index(index - 1)), "on purpose"));
         commitsThrough(peer, index);
@@ -192,6 +194,8 @@ class PeerSnapshotsTest {
         commitsThrough(peer, index + 1);
         assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
       }
+
+      // After retry-after, one entry is enough.
       peer.receives(new NotTaken(at(term(1), index(13)), "on purpose"));
       peer.advanceTime(Duration.ofSeconds(5));
       commitsThrough(peer, 14);

@@ -81,7 +81,7 @@ final class PeerUnderTest {
             Recovering.create(
                 given.setup(new Network(), () -> nowNanos, events::add, new FailureDetector())));
     diskStalled = given.isOnStalledDisk();
-    given.recovery().forEach(this::receives);
+    given.recoveryMessages().forEach(this::receives);
     snapshotWrites();
     if (given.isInGroup()) {
       clearOutput();
@@ -188,7 +188,7 @@ final class PeerUnderTest {
     receivesNothingFor(Duration.ofMillis(301)); // The default election-timeout.max is 300 ms.
   }
 
-  /** The process of another peer has ended, and the failure detector reports it. */
+  /** Delivers the failure detector's report that the process of another peer has ended. */
   void receivesEndOf(PeerId other) {
     stoppedPeers.add(other);
     receives(new PeerDown(other, UID, true));

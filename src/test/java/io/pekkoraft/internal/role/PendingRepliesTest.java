@@ -13,16 +13,30 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class PendingRepliesTest {
+  private static final Proposals ANY_LIMITS = new Proposals(1, 1, 1);
+
+  private final TestInbox<StatusReply<Object>> client = TestInbox.create();
+  private final PendingReplies pending = new PendingReplies(ANY_LIMITS);
+
   @Test
-  @DisplayName(
-      "a client receives only the outcome of its own entry, and applying a later entry first is a"
-          + " SafetyViolation")
+  @DisplayName("a client receives only the outcome of its own entry")
   void repliesOnlyWithTheMatchingOutcome() {
-    var client = TestInbox.<StatusReply<Object>>create();
-    var pending = new PendingReplies(new Proposals(1, 1, 1));
     pending.add(LogIndex.of(5), 0, client.getRef(), LeaderCommands::reply);
 
     pending.applied(LogIndex.of(4), new Outcome("four", null));
+    assertThat(client.hasMessages()).isFalse();
+
+    pending.applied(LogIndex.of(5), new Outcome("five", null));
+    assertThat(client.receiveMessage().getValue()).isEqualTo("five");
+  }
+
+  @Test
+  @DisplayName(
+      "applying a later entry before a client's entry is a SafetyViolation, and the client keeps"
+          + " waiting for its own outcome")
+  void laterEntryAppliedFirst() {
+    pending.add(LogIndex.of(5), 0, client.getRef(), LeaderCommands::reply);
+
     assertThatThrownBy(() -> pending.applied(LogIndex.of(6), new Outcome("six", null)))
         .isInstanceOf(SafetyViolation.class)
         .hasMessageContaining("index 6 was applied, but not the one at index 5");

@@ -39,7 +39,7 @@ class PreferredLeaderPolicyTest {
   @DisplayName(
       "leadership is transferred when the preferred peer has been up to date for the waiting time"
           + " (return-leadership-after)")
-  void keepsUp() {
+  void transfersAfterTheWaitingTime() {
     assertThat(heartbeatAt(5, P2)).isEmpty();
     assertThat(heartbeatAt(14, P2)).isEmpty();
     assertThat(heartbeatAt(15, P2)).contains(P2);
@@ -89,7 +89,7 @@ class PreferredLeaderPolicyTest {
     var leader = leaderThatPrefersP3();
     for (var i = 0; i <= 10; i++) {
       assertThat(leader.sent(TimeoutNow.class)).isEmpty();
-      tick(leader, P2, P3);
+      heartbeatsFor100Ms(leader, P2, P3);
     }
     assertThat(leader.sentTo(P3, TimeoutNow.class)).hasSize(1);
   }
@@ -98,8 +98,9 @@ class PreferredLeaderPolicyTest {
   @DisplayName("a preferred peer that repeatedly stops answering does not become leader")
   void notToAnUnstablePeer() {
     var leader = leaderThatPrefersP3();
+    // p3 answers for 600 ms and is then silent for 200 ms, so it is never up to date for 1 s.
     for (var i = 0; i < 40; i++) {
-      tick(leader, i % 8 < 6 ? new PeerId[] {P2, P3} : new PeerId[] {P2});
+      heartbeatsFor100Ms(leader, i % 8 < 6 ? new PeerId[] {P2, P3} : new PeerId[] {P2});
     }
     assertThat(leader.sent(TimeoutNow.class)).isEmpty();
   }
@@ -109,7 +110,7 @@ class PreferredLeaderPolicyTest {
   void backsOffAfterFailedTransfers() {
     var leader = leaderThatPrefersP3();
     for (var i = 0; i < 200; i++) {
-      tick(leader, P2, P3);
+      heartbeatsFor100Ms(leader, P2, P3);
     }
     assertThat(leader.sentTo(P3, TimeoutNow.class)).as("after 1, 3, 7 and 15 s").hasSize(4);
   }
@@ -120,7 +121,7 @@ class PreferredLeaderPolicyTest {
   void returnIsOff() {
     var leader = given().withSettings("leadership.priorities.p3 = 1").replicatingLeader();
     for (var i = 0; i < 100; i++) {
-      tick(leader, P2, P3);
+      heartbeatsFor100Ms(leader, P2, P3);
     }
     assertThat(leader.sent(TimeoutNow.class)).isEmpty();
   }
@@ -136,7 +137,7 @@ class PreferredLeaderPolicyTest {
   }
 
   /** Lets 100 ms pass, and then delivers an acknowledgement from each of {@code answering}. */
-  private static void tick(PeerUnderTest leader, PeerId... answering) {
+  private static void heartbeatsFor100Ms(PeerUnderTest leader, PeerId... answering) {
     leader.heartbeatsFor(Duration.ofMillis(100));
     for (var follower : answering) {
       leader.receives(accepted(follower, 1));

@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Test;
 
 /** A peer that is about to be stopped transfers leadership and does not become leader. */
 class PrepareToStopTest {
+  /** Longer than the default {@code election-timeout.max} of 300 ms. */
+  private static final Duration BEYOND_ELECTION_TIMEOUT = Duration.ofMillis(350);
+
   /**
    * @param leaving the ids of all peers that will be stopped at the same time
    */
@@ -59,10 +62,11 @@ class PrepareToStopTest {
   }
 
   @Test
-  @DisplayName("a peer that is not stopped within transfer-timeout may become a candidate again")
+  @DisplayName("a peer that is not stopped within transfer-timeout may campaign again")
   void notStopped() {
     var follower = given().inTerm(1).follower();
     preparesToStop(follower, "p1");
+    // Just longer than the defaults of transfer-timeout (2 s) plus election-timeout.max (300 ms).
     follower.receivesNothingFor(Duration.ofMillis(2301));
     assertThat(follower.role()).isEqualTo(Role.PRE_CANDIDATE);
   }
@@ -99,7 +103,7 @@ class PrepareToStopTest {
     var leader = given().leader();
     leader.receives(accepted(P2, 1));
     var ready = preparesToStop(leader, "p1");
-    leader.heartbeatsFor(Duration.ofMillis(350), accepted(P2, 1));
+    leader.heartbeatsFor(BEYOND_ELECTION_TIMEOUT, accepted(P2, 1));
     assertThat(ready.hasMessages()).isTrue();
     assertThat(leader.role()).isEqualTo(Role.LEADER);
   }

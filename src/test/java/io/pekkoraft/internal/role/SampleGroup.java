@@ -99,13 +99,13 @@ final class SampleGroup {
   }
 
   static AppendEntries append(
-      long term, PeerId leader, LogPosition previous, long committed, LogEntry... entries) {
+      long term, PeerId leader, LogPosition previous, long commitIndex, LogEntry... entries) {
     return new AppendEntries(
         leader,
         Term.of(term),
         previous,
         EntryBatch.pack(Arrays.asList(entries)),
-        LogIndex.of(committed),
+        LogIndex.of(commitIndex),
         0,
         0);
   }
@@ -134,17 +134,18 @@ final class SampleGroup {
   }
 
   /** A reply in term 1. */
-  static AppendAccepted accepted(PeerId from, long matched) {
-    return accepted(from, Term.of(1), matched);
+  static AppendAccepted accepted(PeerId from, long matchIndex) {
+    return accepted(from, Term.of(1), matchIndex);
   }
 
-  static AppendAccepted accepted(PeerId from, Term term, long matched) {
-    return new AppendAccepted(from, term, LogIndex.of(matched), LATEST_ROUND, incarnationOf(from));
+  static AppendAccepted accepted(PeerId from, Term term, long matchIndex) {
+    return new AppendAccepted(
+        from, term, LogIndex.of(matchIndex), LATEST_ROUND, incarnationOf(from));
   }
 
   /** A reply in term 1. */
-  static AppendAccepted accepted(PeerId from, long matched, Incarnation incarnation) {
-    return new AppendAccepted(from, Term.of(1), LogIndex.of(matched), LATEST_ROUND, incarnation);
+  static AppendAccepted accepted(PeerId from, long matchIndex, Incarnation incarnation) {
+    return new AppendAccepted(from, Term.of(1), LogIndex.of(matchIndex), LATEST_ROUND, incarnation);
   }
 
   static AppendAccepted inRound(long round, AppendAccepted reply) {

@@ -30,6 +30,9 @@ class SharedMemoryTest {
   private static final int KIB = 1024;
   private static final String LARGE_COMMAND = "x".repeat(100 * KIB);
 
+  /** This many large entries would need twice the budget. */
+  private static final int TOO_MANY_ENTRIES = 40;
+
   private final MemoryBudget budget = new MemoryBudget(2000 * KIB);
   private final MemoryBudget.Account otherPeers = budget.open(() -> {});
 
@@ -48,7 +51,7 @@ class SharedMemoryTest {
     otherPeers.setUsedBytes(1200 * KIB);
     otherPeers.finishedFreeing();
     var last = 0L;
-    while (last < 40 && peer.lastIndex() == last) {
+    while (last < TOO_MANY_ENTRIES && peer.lastIndex() == last) {
       receivesLargeEntry(peer, ++last);
     }
   }
@@ -58,7 +61,7 @@ class SharedMemoryTest {
       "when memory is scarce, the peer with the largest log takes a snapshot and discards all"
           + " entries that the snapshot includes")
   void largestLog() {
-    var peer = given().inTerm(1).sharing(budget).follower();
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     receivesLargeEntry(peer, 1);
     receivesLargeEntry(peer, 2);
     assertThat(peer.snapshotWrites(Take.class)).isEmpty();
@@ -75,7 +78,7 @@ class SharedMemoryTest {
   @Test
   @DisplayName("a leader refuses commands while the shared memory is used up")
   void leaderRefuses() {
-    var peer = given().inTerm(1).sharing(budget).leader();
+    var peer = given().inTerm(1).withMemoryBudget(budget).leader();
     otherPeers.setUsedBytes(2000 * KIB);
     var refused = peer.receivesProposal("a").receiveMessage();
     assertThat(refused.getError())
@@ -89,10 +92,10 @@ class SharedMemoryTest {
 
   @Test
   @DisplayName(
-      "a follower whose snapshot is slow may exceed the budget, but rejects entries at a second,"
-          + " higher limit")
+      "a follower whose snapshot is slow may exceed the budget, but rejects entries once 150% of"
+          + " the budget is used")
   void followerRejectsEntries() {
-    var peer = given().inTerm(1).sharing(budget).follower();
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     fillsMemory(peer);
     assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
     var last = peer.lastIndex();
@@ -117,9 +120,9 @@ class SharedMemoryTest {
   @Test
   @DisplayName("a follower that can't apply entries leaves memory for the other groups")
   void followerThatCannotApply() {
-    var peer = given().inTerm(1).sharing(budget).follower();
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     peer.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "unreadable")));
-    for (var index = 2; index < 40; index++) {
+    for (var index = 2; index < TOO_MANY_ENTRIES; index++) {
       receivesLargeEntry(peer, index);
     }
     assertThat(peer.lastIndex()).isGreaterThan(5);
@@ -135,7 +138,7 @@ class SharedMemoryTest {
             .inTerm(1)
             .withSnapshot(snapshot(at(term(1), index(1)), "state"), unusable, at(term(1), index(1)))
             .withEntries(entry(1, LARGE_COMMAND))
-            .sharing(budget);
+            .withMemoryBudget(budget);
     assertThatThrownBy(givenPeer::follower).hasMessageContaining("session table");
     assertThat(budget.used()).isZero();
   }
@@ -145,7 +148,7 @@ class SharedMemoryTest {
       "a follower that rejects entries for lack of memory replies only when its lease promise is"
           + " durable")
   void rejectionWaitsForThePromise() {
-    var peer = given().inTerm(1).sharing(budget).follower();
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     fillsMemory(peer);
     var last = peer.lastIndex();
     peer.diskStalls();

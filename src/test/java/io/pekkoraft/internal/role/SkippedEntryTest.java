@@ -100,6 +100,7 @@ class SkippedEntryTest {
     follower.receives(append(1, P2, at(term(0), index(0)), 2, entry(1, "a"), entry(1, "b")));
     follower.receives(append(1, P2, at(term(1), index(2)), 2, SKIP_INDEX_2));
     follower.receives(new Taken(snapshot(at(term(1), index(2)), "a,b")));
+    // If the peer had kept the snapshot, committing the skip would cause a SafetyViolation.
     assertThatThrownBy(() -> follower.receives(append(1, P2, at(term(1), index(3)), 3)))
         .isInstanceOf(IllegalStateException.class)
         .isNotInstanceOf(SafetyViolation.class)

@@ -108,6 +108,9 @@ class VoteHandlerTest {
   @Nested
   @DisplayName("Pre-vote, receiver (thesis §9.6)")
   class PreVotes {
+    /** The default of {@code election-timeout.min}. */
+    private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(150);
+
     private PreVote preVote(long term, LogPosition last) {
       return new PreVote(P2, Term.of(term), last);
     }
@@ -137,11 +140,12 @@ class VoteHandlerTest {
     }
 
     @Test
-    @DisplayName("a voter refuses pre-votes while it has contact with a leader")
+    @DisplayName(
+        "a voter refuses pre-votes for the minimum election timeout after a leader's message")
     void refusesWithALeader() {
       var voter = given().inTerm(3).follower();
       voter.receives(append(3, P3, at(term(0), index(0))));
-      voter.advanceTime(Duration.ofMillis(149));
+      voter.advanceTime(MIN_ELECTION_TIMEOUT.minusMillis(1));
       voter.receives(preVote(3, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(3)).refusing(Term.of(3)));
       voter.advanceTime(Duration.ofMillis(2));
@@ -156,7 +160,7 @@ class VoteHandlerTest {
     void refusesAfterAVote() {
       var voter = given().inTerm(3).follower();
       voter.receives(requestVote(P3, 4, at(term(0), index(0))));
-      voter.advanceTime(Duration.ofMillis(149));
+      voter.advanceTime(MIN_ELECTION_TIMEOUT.minusMillis(1));
       voter.receives(preVote(4, at(term(9), index(9))));
       voter.sends(P2, preVoteReply(P1, Term.of(4)).refusing(Term.of(4)));
       voter.advanceTime(Duration.ofMillis(2));

@@ -25,7 +25,9 @@ class CatchUpWaitTest {
                 PeerId.of("p1"),
                 RaftSettings.create(kit.system()).client())
             .whenCaughtUp();
+
     kit.shutdownTestKit();
+
     assertThatThrownBy(() -> await(caughtUp)).hasCauseInstanceOf(OutcomeUnknown.class);
   }
 }

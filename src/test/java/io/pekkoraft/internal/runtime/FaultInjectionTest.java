@@ -28,8 +28,8 @@ class FaultInjectionTest {
   }
 
   @Test
-  @DisplayName("an isolated leader is replaced, and becomes a follower when it is connected again")
-  void isolatedLeader() throws Exception {
+  @DisplayName("an isolated leader is replaced, and becomes a follower when it is healed")
+  void isolatedLeaderIsReplaced() throws Exception {
     var group =
         RaftGroup.spawn(
             kit.system(), "partitioned", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);

@@ -17,7 +17,7 @@ class GroupGuardianTest {
 
   @Test
   @DisplayName("a peer does not run after StopPeer, StartPeer and StopPeer in quick succession")
-  void stopStartStop() {
+  void lastStopWins() {
     var kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
     try {
       var peers = PeerId.setOf("p1");

@@ -59,7 +59,9 @@ class GuardedSnapshotFormatTest {
     var kit = ActorTestKit.create();
     try {
       var machine = new FreezingMachine();
+
       GuardedSnapshotFormat.of(kit.system(), machine);
+
       assertThat(machine.written).containsExactly(FROZEN_STATE);
       assertThat(machine.released).containsExactly(FROZEN_STATE);
     } finally {

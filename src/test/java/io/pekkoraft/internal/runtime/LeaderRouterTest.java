@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class LeaderRouterTest {
   @Test
   @DisplayName("a router without requests in flight can be garbage-collected")
-  void isCollected() {
+  void idleRouterIsGarbageCollected() {
     var kit = ActorTestKit.create();
     try {
       var system = kit.system();

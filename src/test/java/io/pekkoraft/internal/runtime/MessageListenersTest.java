@@ -41,7 +41,7 @@ class MessageListenersTest {
 
   private static final class Recorder implements MessageListeners.Listener {
     private final Queue<Sent> sent = new ConcurrentLinkedQueue<>();
-    private final AtomicLong applied = new AtomicLong();
+    private final AtomicLong appliedEntries = new AtomicLong();
 
     @Override
     public void sent(String group, PeerId from, PeerId to, PeerMessage message) {
@@ -51,7 +51,7 @@ class MessageListenersTest {
     @Override
     public void applied(String group, PeerId leader, int entries, long nanos) {
       if (group.equals("observed")) {
-        applied.addAndGet(entries);
+        appliedEntries.addAndGet(entries);
       }
     }
   }
@@ -64,11 +64,13 @@ class MessageListenersTest {
     await(group.propose(new Add(1)));
     var recorder = new Recorder();
     var listeners = MessageListeners.get(kit.system());
+
     listeners.add(recorder);
     listeners.add(recorder); // Adding it again has no effect, so one removal is enough.
     await(group.propose(new Add(1)));
+
     var leader = await(group.admin().leader()).orElseThrow().id();
-    probe.awaitAssert(TIMEOUT, () -> assertThat(recorder.applied.get()).isPositive());
+    probe.awaitAssert(TIMEOUT, () -> assertThat(recorder.appliedEntries.get()).isPositive());
     assertThat(recorder.sent)
         .anyMatch(
             message ->
@@ -76,12 +78,14 @@ class MessageListenersTest {
                     && message.from().equals(leader)
                     && message.message() instanceof AppendEntries append
                     && append.entries().size() == 1);
+
     listeners.remove(recorder);
     await(group.propose(new Add(1)));
     // Calls to the listener that were in progress at its removal have completed by now.
-    var applied = recorder.applied.get();
+    var appliedAfterRemoval = recorder.appliedEntries.get();
     await(group.propose(new Add(1)));
-    assertThat(recorder.applied.get()).isEqualTo(applied);
+
+    assertThat(recorder.appliedEntries.get()).isEqualTo(appliedAfterRemoval);
     await(group.stop());
   }
 

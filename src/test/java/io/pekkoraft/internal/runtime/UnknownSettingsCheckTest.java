@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class UnknownSettingsCheckTest {
-  private static Config with(String settings) {
+  private static Config configWith(String settings) {
     return ConfigFactory.parseString("pekko-raft {" + settings + "}")
         .withFallback(ConfigFactory.load("in-memory.conf"));
   }
@@ -24,7 +24,7 @@ class UnknownSettingsCheckTest {
   @Test
   @DisplayName("keys that reference.conf does not define are unknown")
   void findsUnknownKeys() {
-    var config = with("heartbeat = 1s, journal.directory = data, client.timeout = 1s");
+    var config = configWith("heartbeat = 1s, journal.directory = data, client.timeout = 1s");
     assertThat(unknownKeys(config))
         .containsExactly("pekko-raft.heartbeat", "pekko-raft.journal.directory");
   }
@@ -40,7 +40,7 @@ class UnknownSettingsCheckTest {
         "journal.event-adapters.own = com.example.Adapter"
       })
   void acceptsFreeFormSections(String setting) {
-    assertThat(unknownKeys(with(setting))).isEmpty();
+    assertThat(unknownKeys(configWith(setting))).isEmpty();
   }
 
   @ParameterizedTest
@@ -61,9 +61,10 @@ class UnknownSettingsCheckTest {
   }
 
   @Test
-  @DisplayName("an actor system logs one warning for all its unknown keys and groups")
+  @DisplayName(
+      "an actor system logs one warning for all unknown keys, even if it runs several groups")
   void warnsOnce() {
-    var kit = ActorTestKit.create(with("first = 1, second = 2"));
+    var kit = ActorTestKit.create(configWith("first = 1, second = 2"));
     try {
       LoggingTestKit.warn("[pekko-raft.first, pekko-raft.second]")
           .expect(

@@ -32,7 +32,10 @@ class PekkoCommandCodecTest {
     }
   }
 
-  /** A command that Jackson can't deserialize if it has content, whose class is not stored. */
+  /**
+   * A command that Jackson can deserialize only if {@code content} is null, because the class of
+   * the content is not stored.
+   */
   record AbstractContent(Content content) implements CborSerializable {}
 
   interface Content {}
@@ -64,12 +67,18 @@ class PekkoCommandCodecTest {
   }
 
   @Test
-  @DisplayName("a command that can't be serialized or deserialized causes a RuntimeException")
-  void notSerializable() {
+  @DisplayName("encoding a command that can't be serialized throws a RuntimeException")
+  void rejectsUnserializableCommand() {
     assertThatThrownBy(() -> codec.encode(new UnboundCommand("a")))
         .isInstanceOf(RuntimeException.class);
     assertThatThrownBy(() -> codec.encode(new FailingCommand()))
         .isInstanceOf(RuntimeException.class);
+  }
+
+  @Test
+  @DisplayName(
+      "decoding a payload of an unknown class or a truncated payload throws a RuntimeException")
+  void rejectsUnreadablePayload() {
     assertThatThrownBy(() -> codec.decode(payloadWithManifest("io.pekkoraft.NotHere")))
         .isInstanceOf(RuntimeException.class);
     assertThatThrownBy(() -> codec.decode(Bytes.wrap(new byte[3])))
@@ -108,11 +117,11 @@ class PekkoCommandCodecTest {
   }
 
   private Bytes payloadWithManifest(String type) {
-    var valid = codec.encode(new SerializableCommand("a"));
+    var serializerId = codec.encode(new SerializableCommand("a")).buffer().getInt();
     var manifest = type.getBytes(StandardCharsets.UTF_8);
     return Bytes.wrap(
-        ByteBuffer.allocate(6 + manifest.length)
-            .putInt(valid.buffer().getInt())
+        ByteBuffer.allocate(Integer.BYTES + Short.BYTES + manifest.length)
+            .putInt(serializerId)
             .putShort((short) manifest.length)
             .put(manifest)
             .array());

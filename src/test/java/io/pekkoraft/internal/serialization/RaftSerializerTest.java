@@ -45,6 +45,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftSerializerTest {
   private static final PeerId P1 = PeerId.of("p1");
+  private static final Incarnation INCARNATION = Incarnation.of(-3);
+  private static final long LEASE_NANOS = 150_000_000;
   private static final Term TERM = Term.of(300);
   private static final LogPosition LAST = new LogPosition(Term.of(299), LogIndex.of(70_000));
   private static final EntryBatch BATCH =
@@ -53,8 +55,7 @@ class RaftSerializerTest {
           LogEntry.command(TERM, Bytes.wrap("hello".getBytes(StandardCharsets.UTF_8))));
 
   private static final PeerIdentity IDENTITY =
-      new PeerIdentity(
-          Incarnation.of(-3), GroupId.of(300), Configuration.of(PeerId.setOf("p1", "p2")));
+      new PeerIdentity(INCARNATION, GroupId.of(300), Configuration.of(PeerId.setOf("p1", "p2")));
   private static final SnapshotMeta META =
       new SnapshotMeta(
           LAST,
@@ -73,22 +74,23 @@ class RaftSerializerTest {
     kit.shutdownTestKit();
   }
 
+  /** One record of each type. The values are arbitrary, but the golden files contain them. */
   static List<Object> examples() {
     return List.of(
-        new StoreEvent.PeerCreated(Incarnation.of(-3)),
+        new StoreEvent.PeerCreated(INCARNATION),
         new StoreEvent.IncarnationMismatch(IDENTITY.group()),
         new StoreEvent.GroupJoined(IDENTITY.group(), IDENTITY.initialConfiguration()),
         new StoreEvent.GroupForced(PeerIdentity.forced(P1, IDENTITY, GroupId.of(301))),
         new StoreEvent.TermStarted(TERM),
         new StoreEvent.VoteCast(TERM, P1),
-        new StoreEvent.LeasePromised(150_000_000),
+        new StoreEvent.LeasePromised(LEASE_NANOS),
         new StoreEvent.EntriesAppended(LogIndex.of(70_001), BATCH),
         new StoreEvent.LogTruncated(LogIndex.of(70_001)),
         new StoreEvent.Compacted(
             IDENTITY,
             TERM,
             Optional.of(P1),
-            150_000_000,
+            LEASE_NANOS,
             META,
             new LogPosition(Term.of(299), LogIndex.of(69_000))),
         new PeerMessage.InstallSnapshot(
@@ -103,35 +105,32 @@ class RaftSerializerTest {
             TERM,
             new SnapshotAck(
                 new SnapshotTransfer(TERM, 2), 3, 70_005, 70_000, SnapshotAck.Decision.ACCEPTED),
-            Incarnation.of(-3)),
+            INCARNATION),
         new PeerMessage.DiscoverGroup(
-            P1,
-            Incarnation.of(-3),
-            IDENTITY.initialConfiguration(),
-            Optional.of(Incarnation.of(4))),
-        new PeerMessage.GroupDiscovered(P1, Incarnation.of(-3), IDENTITY.initialConfiguration()),
+            P1, INCARNATION, IDENTITY.initialConfiguration(), Optional.of(Incarnation.of(4))),
+        new PeerMessage.GroupDiscovered(P1, INCARNATION, IDENTITY.initialConfiguration()),
         new PeerMessage.OtherGroup(P1),
-        new PeerMessage.IncarnationMismatch(P1, TERM, LogIndex.of(70_002), Incarnation.of(-3)),
+        new PeerMessage.IncarnationMismatch(P1, TERM, LogIndex.of(70_002), INCARNATION),
         new PeerMessage.PreVote(P1, TERM, LAST),
-        new PeerMessage.PreVoteReply(P1, TERM, Term.of(299), true, Incarnation.of(-3)),
+        new PeerMessage.PreVoteReply(P1, TERM, Term.of(299), true, INCARNATION),
         new PeerMessage.RequestVote(P1, TERM, LAST, false),
-        new PeerMessage.VoteReply(P1, TERM, false, Incarnation.of(-3)),
+        new PeerMessage.VoteReply(P1, TERM, false, INCARNATION),
         new PeerMessage.TimeoutNow(P1, TERM),
-        new PeerMessage.Quiesce(P1, TERM, LAST, 300, 150_000_000),
-        new PeerMessage.QuiesceAck(P1, TERM, 300, Incarnation.of(-3)),
+        new PeerMessage.Quiesce(P1, TERM, LAST, 300, LEASE_NANOS),
+        new PeerMessage.QuiesceAck(P1, TERM, 300, INCARNATION),
         new PeerMessage.Wake(P1, TERM),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),
-        new PeerMessage.AppendEntries(P1, TERM, LAST, BATCH, LogIndex.of(69_999), 300, 150_000_000),
-        new PeerMessage.AppendAccepted(P1, TERM, LogIndex.of(70_002), 300, Incarnation.of(-3)),
+        new PeerMessage.AppendEntries(P1, TERM, LAST, BATCH, LogIndex.of(69_999), 300, LEASE_NANOS),
+        new PeerMessage.AppendAccepted(P1, TERM, LogIndex.of(70_002), 300, INCARNATION),
         new PeerMessage.AppendRejected(
             P1,
             TERM,
             LogIndex.of(70_000),
             new LogPosition(Term.of(2), LogIndex.of(5)),
             300,
-            Incarnation.of(-3)));
+            INCARNATION));
   }
 
   private RaftSerializer serializerOf(Object record) {
@@ -177,13 +176,19 @@ class RaftSerializerTest {
   }
 
   @Test
-  @DisplayName("malformed, truncated and unknown data causes a NotSerializableException")
-  void rejectsMalformedData() {
+  @DisplayName("an unknown manifest causes a NotSerializableException")
+  void rejectsUnknownManifest() {
     var serializer = serializerOf(new StoreEvent.TermStarted(TERM));
     assertThatThrownBy(() -> serializer.fromBinary(new byte[0], "event/unknown/9"))
         .isInstanceOf(NotSerializableException.class)
         .hasMessageContaining("event/unknown/9");
+  }
+
+  @Test
+  @DisplayName("missing or extra bytes at the end of a record cause a NotSerializableException")
+  void rejectsWrongLength() {
     for (var record : examples()) {
+      var serializer = serializerOf(record);
       var manifest = serializer.manifest(record);
       var bytes = serializer.toBinary(record);
       for (var length = 0; length < bytes.length; length++) {
@@ -197,6 +202,12 @@ class RaftSerializerTest {
       assertThatThrownBy(() -> serializer.fromBinary(tooLong, manifest), "%s, too long", manifest)
           .isInstanceOf(NotSerializableException.class);
     }
+  }
+
+  @Test
+  @DisplayName("a missing or invalid field causes a NotSerializableException")
+  void rejectsInvalidField() {
+    var serializer = serializerOf(new StoreEvent.TermStarted(TERM));
     // {}, {"term": null}, {"term": -1} and {"term": "7"}
     for (var hex : List.of("a0", "a1647465726df6", "a1647465726d20", "a1647465726d6137")) {
       assertThatThrownBy(

@@ -13,6 +13,9 @@ import org.junit.jupiter.api.Test;
  * and reorders messages.
  */
 class ExactlyOnceTest {
+  private static final int CLIENTS = 10;
+  private static final int STEPS = 1500;
+
   /** With these limits, no session expires. */
   private static final SessionLimits GENEROUS_LIMITS =
       new SessionLimits(1_000_000, 10_000, 10_000_000, 8);
@@ -25,7 +28,9 @@ class ExactlyOnceTest {
   void exactlyOnce() {
     for (var seed = 0L; seed < 15; seed++) {
       var clients = new UnreliableClients(seed, GENEROUS_LIMITS);
-      assertThatCode(() -> clients.run(10, 1500)).as("seed %s", seed).doesNotThrowAnyException();
+      assertThatCode(() -> clients.run(CLIENTS, STEPS))
+          .as("seed %s", seed)
+          .doesNotThrowAnyException();
       assertThat(clients.expiredSessions()).as("seed %s", seed).isZero();
       assertThat(clients.commandsOfRunningClients())
           .as("seed %s", seed)
@@ -33,17 +38,20 @@ class ExactlyOnceTest {
           .allSatisfy(command -> assertThat(clients.effects()).containsEntry(command, 1));
       assertThat(clients.decisions)
           .as("seed %s", seed)
-          .containsKeys(SessionDecision.Kind.ALREADY_APPLIED, SessionDecision.Kind.STALE);
+          .containsKeys(SessionDecision.Kind.ALREADY_APPLIED, SessionDecision.Kind.REPLY_DISCARDED);
     }
   }
 
   @Test
   @DisplayName("no command takes effect twice when sessions expire, and all peers agree")
   void atMostOnce() {
+    var moreClientsThanSessions = TIGHT_LIMITS.maxSessions() + 4;
     var crashes = 0L;
     for (var seed = 0L; seed < 15; seed++) {
       var clients = new UnreliableClients(seed, TIGHT_LIMITS);
-      assertThatCode(() -> clients.run(16, 1500)).as("seed %s", seed).doesNotThrowAnyException();
+      assertThatCode(() -> clients.run(moreClientsThanSessions, STEPS))
+          .as("seed %s", seed)
+          .doesNotThrowAnyException();
       crashes += clients.crashes();
       assertThat(clients.expiredSessions()).as("seed %s", seed).isPositive();
       assertThat(clients.decisions)

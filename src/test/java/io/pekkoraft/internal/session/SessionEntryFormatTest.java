@@ -12,7 +12,6 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.log.EntryBatch;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -33,8 +32,8 @@ class SessionEntryFormatTest {
     }
   }
 
-  private static List<Golden> entries() {
-    return List.of(
+  static Stream<Golden> golden() {
+    return Stream.of(
         new Golden(
             new SessionEntry.Open(SESSION, new SessionLimits(600_000, 10_000, 1 << 26, 1024), 40),
             "0000000000000007 03 00000029 01 0000000000000028 0000000000000003"
@@ -52,10 +51,6 @@ class SessionEntryFormatTest {
             "0000000000000007 06 00000011 01 000000000000002b 0000000000000003"));
   }
 
-  static Stream<Golden> golden() {
-    return entries().stream();
-  }
-
   @ParameterizedTest
   @MethodSource("golden")
   @DisplayName("the binary format is unchanged, and encoded entries can be decoded")
@@ -68,7 +63,7 @@ class SessionEntryFormatTest {
 
   @ParameterizedTest
   @MethodSource("golden")
-  @DisplayName("a malformed payload and an unknown format version are rejected")
+  @DisplayName("a payload that is truncated or has trailing bytes is rejected")
   void malformedPayload(Golden golden) {
     var entry = golden.entry().toLogEntry(TERM);
     var bytes = entry.payload().array();
@@ -81,13 +76,21 @@ class SessionEntryFormatTest {
     if (!isCommand) {
       assertRejected(entry.kind(), Arrays.copyOf(bytes, bytes.length + 1), "unexpected bytes");
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("golden")
+  @DisplayName("a payload with an unknown format version is rejected")
+  void unknownVersion(Golden golden) {
+    var entry = golden.entry().toLogEntry(TERM);
+    var bytes = entry.payload().array();
     bytes[0] = 2;
 
     assertRejected(entry.kind(), bytes, "format version 2, but this peer supports only 1");
   }
 
   @Test
-  @DisplayName("invalid values are rejected")
+  @DisplayName("an entry with an invalid session id or sequence number is rejected")
   void invalidValues() {
     assertRejected(
         LogEntry.Kind.CLOSE_SESSION,
@@ -101,6 +104,11 @@ class SessionEntryFormatTest {
         LogEntry.Kind.SESSION_COMMAND,
         payload("01 0000000000000001 0000000000000003 0000000000000002 0000000000000003"),
         "lowestUnanswered");
+  }
+
+  @Test
+  @DisplayName("a log entry of another kind can't be decoded as a session entry")
+  void otherKind() {
     assertRejected(LogEntry.Kind.COMMAND, payload("01 0000000000000001"), "not about a session");
   }
 

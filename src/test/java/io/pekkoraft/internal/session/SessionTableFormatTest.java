@@ -44,24 +44,24 @@ class SessionTableFormatTest {
         ByteBuffer.allocate(REPLY_OFFSET + 8 + 2 + 8)
             .put((byte) 1) // version
             .putLong(40) // clock
-            .putLong(1000) // limits
-            .putInt(5)
-            .putLong(300)
-            .putInt(16)
+            .putLong(1000) // expire after
+            .putInt(5) // max sessions
+            .putLong(300) // max total reply size
+            .putInt(16) // max in flight
             .putInt(2) // sessions
             .putLong(4) // id
             .putLong(20) // last used
             .putLong(1) // lowest unanswered
             .putInt(0) // replies
-            .putLong(3)
-            .putLong(40)
-            .putLong(2)
-            .putInt(2)
+            .putLong(3) // id
+            .putLong(40) // last used
+            .putLong(2) // lowest unanswered
+            .putInt(2) // replies
             .putInt(0) // offset of the reply
             .putInt(2) // size
             .put(new byte[] {7, 8})
-            .putInt(3)
-            .putInt(0);
+            .putInt(3) // offset of the reply
+            .putInt(0); // size
     assertThat(encoded()).isEqualTo(expected.array());
   }
 
@@ -72,7 +72,7 @@ class SessionTableFormatTest {
     assertThat(decoded.encode()).isEqualTo(Bytes.wrap(encoded()));
     assertThat(decoded.clock()).isEqualTo(40);
     assertThat(decoded.limits()).isEqualTo(LIMITS);
-    assertThat(decoded.replyBytes()).isEqualTo(2 * 64 + 2);
+    assertThat(decoded.replyBytes()).isEqualTo(2 * 64 + 2); // 2 replies: overhead and content
 
     var number = new SerialNumber(SessionId.of(3), 2, 2);
     assertThat(decoded.decide(number, 0).reply()).isEqualTo(Bytes.wrap(new byte[] {7, 8}));
@@ -100,7 +100,7 @@ class SessionTableFormatTest {
   }
 
   @Test
-  @DisplayName("invalid values are rejected")
+  @DisplayName("a table with an invalid value in a field is rejected")
   void invalidValues() {
     assertRejected(withByte(VERSION, (byte) 2), "format version 2, but this peer supports only 1");
     assertRejected(withLong(CLOCK, -1), "has a negative clock: -1.");
@@ -140,6 +140,10 @@ class SessionTableFormatTest {
     }
   }
 
+  /**
+   * A table with two sessions. Session 4 was last used at 20 ms and has no replies. Session 3 was
+   * last used at 40 ms and has replies for the sequence numbers 2 and 5.
+   */
   private static byte[] encoded() {
     var sessions = new SessionTable();
     var session3 = SessionId.of(3);

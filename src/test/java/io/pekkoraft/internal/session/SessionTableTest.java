@@ -4,7 +4,7 @@ import static io.pekkoraft.internal.session.SerialNumberBuilder.serial;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.ALREADY_APPLIED;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.APPLY;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.EXPIRED;
-import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.STALE;
+import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.REPLY_DISCARDED;
 import static io.pekkoraft.internal.session.SessionTable.SessionDecision.Kind.TOO_FAR_AHEAD;
 import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,7 +22,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class SessionTableTest {
+  /** A session expires after 1000 ms without use, and may have 16 commands in flight. */
   private static final SessionLimits GENEROUS_LIMITS = new SessionLimits(1000, 100, 100_000, 16);
+
+  /** The size of a cached reply such as "1/1": 64 bytes of overhead and 3 bytes of content. */
+  private static final int REPLY_BYTES = 64 + 3;
+
   private final SessionTable sessions = new SessionTable();
 
   @Test
@@ -55,15 +60,17 @@ class SessionTableTest {
 
   @Test
   @DisplayName(
-      "thesis §6.3 replies that the client has received are discarded, and late copies are stale")
+      "thesis §6.3 replies that the client has received are discarded, and late copies are not"
+          + " applied")
   void discardsReceivedReplies() {
     var a = open(1, ofMillis(0));
     send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
     send(serial(a, 2).lowestUnanswered(1), ofMillis(0));
 
     assertThat(send(serial(a, 3).lowestUnanswered(2), ofMillis(0)).kind()).isEqualTo(APPLY);
-    assertThat(sessions.replyBytes()).isEqualTo(2 * (64 + 3));
-    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(STALE);
+    assertThat(sessions.replyBytes()).isEqualTo(2 * REPLY_BYTES);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(REPLY_DISCARDED);
     assertThat(send(serial(a, 2).lowestUnanswered(1), ofMillis(0)).kind())
         .isEqualTo(ALREADY_APPLIED);
   }
@@ -74,7 +81,8 @@ class SessionTableTest {
     var a = open(1, ofMillis(0));
     sessions.keepAlive(new KeepAlive(a, 6, 0));
 
-    assertThat(send(serial(a, 5).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(STALE);
+    assertThat(send(serial(a, 5).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(REPLY_DISCARDED);
     assertThat(send(serial(a, 6).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
   }
 
@@ -170,7 +178,7 @@ class SessionTableTest {
     send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
 
     assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isFalse();
-    assertThat(sessions.replyBytes()).isEqualTo(2 * 67);
+    assertThat(sessions.replyBytes()).isEqualTo(2 * REPLY_BYTES);
   }
 
   @Test
@@ -238,17 +246,27 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("invalid serial numbers are rejected")
-  void serialNumbers() {
-    var a = SessionId.of(1);
+  @DisplayName("a session id below 1 is rejected")
+  void invalidSessionId() {
     assertThatThrownBy(() -> SessionId.of(0)).isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  @DisplayName("invalid serial numbers are rejected")
+  void invalidSerialNumbers() {
+    var a = SessionId.of(1);
 
     for (var invalid : new long[][] {{0, 1}, {1, 0}, {1, 2}, {-1, -1}, {Long.MAX_VALUE, 1}}) {
       assertThatThrownBy(
               () -> new SerialNumber(a, invalid[0], invalid[1]), "%s %s", invalid[0], invalid[1])
           .isInstanceOf(IllegalArgumentException.class);
     }
-    assertThat(new SerialNumber(a, 7, 7)).hasToString("1/7");
+  }
+
+  @Test
+  @DisplayName("a serial number is printed as its session id and its sequence number")
+  void serialNumberAsText() {
+    assertThat(new SerialNumber(SessionId.of(1), 7, 7)).hasToString("1/7");
   }
 
   @Test
@@ -286,7 +304,7 @@ class SessionTableTest {
     return session;
   }
 
-  /** Applies a command, unless the table refuses it. The reply is the command's serial number. */
+  /** Applies a command if the table decides APPLY. The reply is the command's serial number. */
   private SessionDecision send(SerialNumber number, Duration timestamp) {
     var decision = sessions.decide(number, timestamp.toMillis());
     if (decision.kind() == APPLY) {

@@ -22,6 +22,9 @@ import java.util.TreeMap;
  * simple reference model, and all three must agree.
  */
 final class UnreliableClients {
+  private static final int REPLY_OVERHEAD_BYTES = 64;
+  private static final int MAX_MESSAGES_IN_FLIGHT = 500;
+
   private final Random random;
   private final SessionLimits limits;
   private final List<Client> clients = new ArrayList<>();
@@ -36,7 +39,7 @@ final class UnreliableClients {
   private SessionTable secondTable = new SessionTable();
 
   private long index;
-  private long time;
+  private long nowMillis;
   private long modelClock;
   private long requestCount;
 
@@ -49,12 +52,14 @@ final class UnreliableClients {
 
   private static final class SessionModel {
     final TreeMap<Long, Bytes> replies = new TreeMap<>();
-    long lowest = 1;
+    long lowestUnanswered = 1;
     long lastUsed;
     long lastRequest;
 
-    long bytes() {
-      return replies.tailMap(lowest).values().stream().mapToLong(reply -> 64 + reply.size()).sum();
+    long replyBytes() {
+      return replies.tailMap(lowestUnanswered).values().stream()
+          .mapToLong(reply -> REPLY_OVERHEAD_BYTES + reply.size())
+          .sum();
     }
   }
 
@@ -73,6 +78,7 @@ final class UnreliableClients {
       return lowest;
     }
 
+    /** Sends all unanswered commands, or requests a session if the client has none. */
     void send(boolean newCommand) {
       if (crashed || sessionExpired) {
         return;
@@ -122,8 +128,9 @@ final class UnreliableClients {
       client.send(true);
       client.crashed |= random.nextInt(400) == 0;
       deliver(random.nextInt(4));
-      time += random.nextInt(3);
+      nowMillis += random.nextInt(3);
     }
+    // The clients stop sending new commands, and resend the unanswered ones.
     for (var round = 0; round < 60; round++) {
       clients.forEach(client -> client.send(false));
       deliver(network.size());
@@ -140,7 +147,7 @@ final class UnreliableClients {
         compareTables();
       }
     }
-    while (network.size() > 500) {
+    while (network.size() > MAX_MESSAGES_IN_FLIGHT) {
       network.remove(random.nextInt(network.size()));
     }
   }
@@ -185,7 +192,7 @@ final class UnreliableClients {
     secondTable.applied(number, reply);
     var session = model.get(number.session());
     session.replies.put(number.sequence(), reply);
-    if (session.bytes() > limits.maxTotalReplyBytes()) {
+    if (session.replyBytes() > limits.maxTotalReplyBytes()) {
       model.remove(number.session());
     }
     expireExcessInModel();
@@ -199,14 +206,14 @@ final class UnreliableClients {
       return SessionDecision.Kind.EXPIRED;
     }
     touchInModel(number.session());
-    session.lowest = Math.max(session.lowest, number.lowestUnanswered());
-    if (number.sequence() < session.lowest) {
-      return SessionDecision.Kind.STALE;
+    session.lowestUnanswered = Math.max(session.lowestUnanswered, number.lowestUnanswered());
+    if (number.sequence() < session.lowestUnanswered) {
+      return SessionDecision.Kind.REPLY_DISCARDED;
     }
     if (session.replies.containsKey(number.sequence())) {
       return SessionDecision.Kind.ALREADY_APPLIED;
     }
-    return number.sequence() >= session.lowest + limits.maxInFlight()
+    return number.sequence() >= session.lowestUnanswered + limits.maxInFlight()
         ? SessionDecision.Kind.TOO_FAR_AHEAD
         : SessionDecision.Kind.APPLY;
   }
@@ -223,7 +230,7 @@ final class UnreliableClients {
 
   private void expireExcessInModel() {
     while (model.size() > limits.maxSessions()
-        || model.values().stream().mapToLong(SessionModel::bytes).sum()
+        || model.values().stream().mapToLong(SessionModel::replyBytes).sum()
             > limits.maxTotalReplyBytes()) {
       var leastRecentlyUsed =
           model.values().stream()
@@ -235,7 +242,7 @@ final class UnreliableClients {
 
   /** The timestamp of a leader, whose clock may be wrong by up to 20 ms. */
   private long timestampMillis() {
-    return time + random.nextInt(41) - 20;
+    return nowMillis + random.nextInt(41) - 20;
   }
 
   private void compareTables() {

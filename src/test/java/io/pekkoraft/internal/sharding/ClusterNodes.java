@@ -80,7 +80,7 @@ final class ClusterNodes implements AutoCloseable {
   private final Path directory;
   private final String settings;
   private final Map<String, ActorSystem<Void>> systems = new LinkedHashMap<>();
-  private final Map<String, AtomicInteger> decided = new ConcurrentHashMap<>();
+  private final Map<String, AtomicInteger> decidedDeposits = new ConcurrentHashMap<>();
   private final Map<String, Address> addresses = new LinkedHashMap<>();
 
   /**
@@ -163,13 +163,13 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /** How often the command handler has run for a deposit on this node. */
-  int decided(String id) {
-    return decided.computeIfAbsent(id, absent -> new AtomicInteger()).get();
+  int decidedDeposits(String id) {
+    return decidedDeposits.computeIfAbsent(id, absent -> new AtomicInteger()).get();
   }
 
   CompletionStage<Done> init(String id) {
     var system = system(id);
-    var count = decided.computeIfAbsent(id, absent -> new AtomicInteger());
+    var count = decidedDeposits.computeIfAbsent(id, absent -> new AtomicInteger());
     return RaftSharding.get(system)
         .init(
             Entity.of(Account.KEY, context -> new Account(count::incrementAndGet)),

@@ -113,7 +113,7 @@ class CommandOrderTest {
           entity.<Done>ask(replyTo -> new Add(number, replyTo), TIMEOUT).toCompletableFuture());
     }
 
-    void requireOrder() throws Exception {
+    void requireAllHandledInOrder() throws Exception {
       for (var reply : replies) {
         assertThat(await(reply)).isEqualTo(Done.done());
       }
@@ -144,7 +144,7 @@ class CommandOrderTest {
       }
 
       for (var sender : senders) {
-        sender.requireOrder();
+        sender.requireAllHandledInOrder();
       }
     }
   }

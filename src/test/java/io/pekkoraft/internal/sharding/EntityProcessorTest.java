@@ -40,6 +40,12 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EntityProcessorTest {
   private static final int MAX_COMMAND_BYTES = 100_000;
+  private static final int MAX_IN_FLIGHT = 10;
+  private static final int MAX_WAITING = 3;
+  private static final int MAX_RETRIES = 5;
+
+  /** The timeout of a command that has already expired when it is delivered. */
+  private static final Duration EXPIRED = Duration.ofNanos(-1);
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
   private final Serialization serialization = SerializationExtension.get(kit.system());
@@ -76,9 +82,9 @@ class EntityProcessorTest {
         group,
         () -> new WriterEpoch(++writerEpochs),
         ShardingSettings.create(kit.system())
-            .withMaxInFlight(10)
-            .withMaxWaiting(3)
-            .withMaxRetries(5),
+            .withMaxInFlight(MAX_IN_FLIGHT)
+            .withMaxWaiting(MAX_WAITING)
+            .withMaxRetries(MAX_RETRIES),
         MAX_COMMAND_BYTES);
   }
 
@@ -112,20 +118,20 @@ class EntityProcessorTest {
     var returned = new ArrayList<CommandDelivery>();
     deposit(processor, 1);
     group.answerAll(); // The state is loaded, and one deposit has completed.
-    for (var i = 0; i < 12; i++) {
-      deposit(processor, 1); // Ten commands have been decided, and two wait.
+    for (var i = 0; i < MAX_IN_FLIGHT + 2; i++) {
+      deposit(processor, 1); // The last two commands wait; all others are decided.
     }
 
     processor.stopDeciding(returned::add);
     assertThat(returned).hasSize(2);
     assertThat(processor.isStoppedAndIdle()).isFalse();
-    assertThat(processor.isReleased()).isFalse();
+    assertThat(processor.hasFinishedCommandsBeforeStop()).isFalse();
 
     group.answerAll();
-    assertThat(processor.isReleased()).isTrue();
+    assertThat(processor.hasFinishedCommandsBeforeStop()).isTrue();
     assertThat(returned).hasSize(2);
     assertThat(processor.isStoppedAndIdle()).isTrue();
-    assertThat(replies.getAllReceived()).hasSize(11);
+    assertThat(replies.getAllReceived()).hasSize(1 + MAX_IN_FLIGHT);
   }
 
   @Test
@@ -153,8 +159,10 @@ class EntityProcessorTest {
   void decidesAgainAfterLeaderChange() {
     var returned = new ArrayList<CommandDelivery>();
     processor.stopDeciding(returned::add);
+
     deposit(processor, 1);
     group.answerAll();
+
     assertThat(returned).isEmpty();
     assertThat(replies.receiveMessage().getValue()).isEqualTo(new Balance(1, 1));
   }
@@ -164,12 +172,15 @@ class EntityProcessorTest {
   void decidesAhead() {
     deposit(processor, 1);
     deposit(processor, 2);
+
     group.answerNext(); // Answers the request that loads the entity.
     assertThat(group.requests()).hasSize(2);
     assertThat(repliedBalances()).isEmpty();
+
     assertThat(group.answerNext())
         .isEqualTo(new Persisted(new EntityVersion(1, new WriterEpoch(1))));
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
+
     assertThat(group.answerNext())
         .isEqualTo(new Persisted(new EntityVersion(2, new WriterEpoch(1))));
     assertThat(repliedBalances()).containsExactly(new Balance(3, 2));
@@ -181,11 +192,13 @@ class EntityProcessorTest {
   void readsWait() {
     deposit(processor, 1);
     group.answerNext();
+
     deliver(processor, new Get(replies.getRef()));
     assertThat(group.requests()).hasSize(2);
     var read = group.requests().remove(1);
     read.answered(group.apply(read.command()));
     assertThat(repliedBalances()).isEmpty();
+
     group.answerNext();
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
@@ -199,24 +212,28 @@ class EntityProcessorTest {
     deposit(other, 10);
     group.answerNext();
     group.answerNext(); // Both processors have seen the empty state.
+
     deposit(processor, 2);
     group.answerNext(); // Commits the first write of this processor.
     assertThat(group.answerNext())
         .isInstanceOf(Mismatch.class); // The other processor's write is now outdated.
     group.answerAll();
+
     assertThat(repliedBalances())
         .containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
     assertThat(failureTypes()).isEmpty();
   }
 
   @Test
-  @DisplayName("a read does not see an entity that was deleted after this processor had created it")
+  @DisplayName("a read does not see an entity that was deleted after the processor had created it")
   void readAfterDelete() {
     deposit(processor, 1);
     group.answerAll();
     group.apply(new GroupCommand.Delete("a", group.version("a")));
+
     deliver(processor, new Get(replies.getRef()));
     group.answerAll();
+
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(0, 0));
   }
 
@@ -230,9 +247,11 @@ class EntityProcessorTest {
     group.answerNext();
     group.requests().remove(0); // The first write is lost with its leader.
     var late = group.requests().remove(0);
+
     var other = newProcessor();
     deposit(other, 10);
     group.answerAll();
+
     assertThat(group.version("a").number()).isEqualTo(1);
     assertThat(((Write) late.command()).base().number()).isEqualTo(1);
     assertThat(group.apply(late.command())).isInstanceOf(Mismatch.class);
@@ -246,9 +265,11 @@ class EntityProcessorTest {
     deposit(processor, 1);
     deposit(processor, 2);
     group.answerNext();
+
     group.failNext(new OutcomeUnknown("the leader left"));
     assertThat(failureTypes())
         .isEmpty(); // The reply to the second write may still show the outcome.
+
     group.answerAll();
     assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
     assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
@@ -260,10 +281,12 @@ class EntityProcessorTest {
     deposit(processor, 1);
     deposit(processor, 2);
     group.answerNext();
+
     var first = group.requests().remove(0);
     group.apply(first.command());
-    first.failed(new OutcomeUnknown("no answer in time"));
+    first.failed(new OutcomeUnknown("no reply in time"));
     group.answerAll();
+
     assertThat(failureTypes()).isEmpty();
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
   }
@@ -276,8 +299,10 @@ class EntityProcessorTest {
     group.answerAll();
     deliver(processor, new Get(replies.getRef()));
     deposit(processor, 2);
+
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
+
     assertThat(repliedBalances())
         .containsExactly(new Balance(1, 1), new Balance(1, 1), new Balance(3, 2));
   }
@@ -289,9 +314,11 @@ class EntityProcessorTest {
     group.answerAll();
     deliver(processor, new Get(replies.getRef()));
     deliver(processor, new Get(replies.getRef()));
+
     group.failNext(new NotLeader(Optional.empty()));
     group.answerNext();
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
+
     group.answerAll();
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
@@ -302,14 +329,16 @@ class EntityProcessorTest {
     deposit(processor, 1);
     group.answerNext();
     deliver(processor, new Get(replies.getRef()));
+
     group.failNext(new OutcomeUnknown("the leader left"));
     group.answerAll();
+
     assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
     assertThat(repliedBalances()).containsExactly(new Balance(0, 0));
   }
 
   @Test
-  @DisplayName("without a leader, commands wait until their timeout, in order")
+  @DisplayName("without a leader, commands wait and keep their order")
   void waitsForALeader() {
     deposit(processor, 1);
     group.failNext(new NotLeader(Optional.empty())); // Fails the request that loads the entity.
@@ -317,11 +346,20 @@ class EntityProcessorTest {
     deposit(processor, 2);
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
+
     assertThat(failureTypes()).isEmpty();
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
+  }
 
-    processor.deliver(delivery(new Deposit(4, replies.getRef()), Duration.ofNanos(-1)));
+  @Test
+  @DisplayName("without a leader, an expired command fails with NotLeader and is not retried")
+  void expiredWithoutALeader() {
+    deposit(processor, 1);
+    group.answerAll();
+
+    processor.deliver(delivery(new Deposit(4, replies.getRef()), EXPIRED));
     group.failNext(new NotLeader(Optional.empty()));
+
     assertThat(failureTypes()).containsExactly(NotLeader.class);
     assertThat(group.requests()).isEmpty();
   }
@@ -336,10 +374,19 @@ class EntityProcessorTest {
     deliver(processor, new Get(replies.getRef()));
     group.failNext(new OutcomeUnknown("no reply"));
     group.answerAll();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
 
-    processor.deliver(delivery(new Get(replies.getRef()), Duration.ofNanos(-1)));
+    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+  }
+
+  @Test
+  @DisplayName("if a read gets no reply and its command has expired, the failure is NotLeader")
+  void unansweredReadOfExpiredCommand() {
+    deposit(processor, 1);
+    group.answerAll();
+
+    processor.deliver(delivery(new Get(replies.getRef()), EXPIRED));
     group.failNext(new OutcomeUnknown("no reply"));
+
     assertThat(failureTypes()).containsExactly(NotLeader.class);
   }
 
@@ -347,8 +394,10 @@ class EntityProcessorTest {
   @DisplayName("if a reply function throws after the commit, the command counts as executed")
   void replyThatThrows() {
     useReplyThatThrows(List.of(new Changed(1, 0)));
+
     deposit(processor, 1);
     group.answerAll();
+
     assertThat(failureTypes()).containsExactly(ResultLost.class);
   }
 
@@ -356,8 +405,10 @@ class EntityProcessorTest {
   @DisplayName("if the reply function of a command without events throws, the command fails")
   void replyOfAReadThatThrows() {
     useReplyThatThrows(List.of());
+
     deposit(processor, 1);
     group.answerAll();
+
     assertThat(failureTypes()).containsExactly(CommandFailed.class);
   }
 
@@ -379,10 +430,12 @@ class EntityProcessorTest {
   @DisplayName("a command that was cancelled at its timeout is never decided")
   void cancelled() {
     deposit(processor, 1);
-    var late = delivery(new Deposit(2, replies.getRef()), Duration.ofSeconds(5));
-    processor.deliver(late);
-    assertThat(late.cancel()).containsInstanceOf(NotLeader.class);
-    assertThat(late.cancel()).as("cancelled again").containsInstanceOf(NotLeader.class);
+    var delivery = delivery(new Deposit(2, replies.getRef()), Duration.ofSeconds(5));
+    processor.deliver(delivery);
+
+    assertThat(delivery.cancel()).containsInstanceOf(NotLeader.class);
+    assertThat(delivery.cancel()).as("cancelled again").containsInstanceOf(NotLeader.class);
+
     group.answerAll();
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
   }
@@ -390,10 +443,12 @@ class EntityProcessorTest {
   @Test
   @DisplayName("a decided command can't be cancelled: its outcome is unknown")
   void cancelledTooLate() {
-    var late = delivery(new Deposit(2, replies.getRef()), Duration.ofSeconds(5));
-    processor.deliver(late);
+    var delivery = delivery(new Deposit(2, replies.getRef()), Duration.ofSeconds(5));
+    processor.deliver(delivery);
     group.answerNext();
-    assertThat(late.cancel()).isEmpty();
+
+    assertThat(delivery.cancel()).isEmpty();
+
     group.answerAll();
     assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
   }
@@ -403,6 +458,7 @@ class EntityProcessorTest {
       "a command that conflicts with another writer at each attempt is refused after max-retries")
   void maxRetries() {
     deposit(processor, 1);
+
     for (var i = 0; i < 100 && !group.requests().isEmpty(); i++) {
       if (group.requests().get(0).command() instanceof Write) {
         var version = group.version("a");
@@ -411,6 +467,7 @@ class EntityProcessorTest {
       }
       group.answerNext();
     }
+
     assertThat(group.requests()).isEmpty();
     assertThat(failureTypes()).containsExactly(Overloaded.class);
   }
@@ -420,10 +477,13 @@ class EntityProcessorTest {
   void earlierCommandsRefused() {
     deposit(processor, 1);
     group.answerAll();
-    for (var i = 0; i < 7; i++) {
+    var refusals = MAX_RETRIES + 1;
+    var commands = refusals + 1; // Only the last command is not refused.
+    for (var i = 0; i < commands; i++) {
       deposit(processor, 1);
     }
-    for (var left = 7; left > 1; left--) {
+
+    for (var left = commands; left > 1; left--) {
       group.failNext(
           new CommandRefused(CommandRefused.Reason.TOO_LARGE, "The command has 9 bytes."));
       for (var i = 0; i < left; i++) {
@@ -431,26 +491,30 @@ class EntityProcessorTest {
       }
     }
     group.answerNext();
-    assertThat(failureTypes()).hasSize(6).containsOnly(CommandRefused.class);
+
+    assertThat(failureTypes()).hasSize(refusals).containsOnly(CommandRefused.class);
     assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(2, 2));
   }
 
   @Test
   @DisplayName("commands beyond max-waiting are refused")
   void maxWaiting() {
-    for (var i = 0; i < 4; i++) {
+    for (var i = 0; i < MAX_WAITING + 1; i++) {
       deposit(processor, 1);
     }
+
     assertThat(failureTypes()).containsExactly(Overloaded.class);
   }
 
   @Test
   @DisplayName("if the group is overloaded, all waiting commands fail")
   void overloadedGroup() {
-    for (var i = 0; i < 3; i++) {
+    for (var i = 0; i < MAX_WAITING; i++) {
       deposit(processor, 1);
     }
+
     group.failNext(new Overloaded("The log is full."));
+
     assertThat(failureTypes())
         .containsExactly(Overloaded.class, Overloaded.class, Overloaded.class);
     assertThat(processor.isIdle()).isTrue();
@@ -461,7 +525,9 @@ class EntityProcessorTest {
   void tooLarge() {
     deposit(processor, 1);
     group.answerNext();
+
     group.failNext(new CommandRefused(CommandRefused.Reason.TOO_LARGE, "The command has 9 bytes."));
+
     assertThat(((Status.Failure) failures.receiveMessage()).cause())
         .isInstanceOf(CommandRefused.class)
         .hasMessageContainingAll("entity a", "9 bytes", "Nothing was changed");

@@ -95,13 +95,13 @@ class EntityRegionTest {
 
   /**
    * Reports that another peer leads, and waits until the region names that leader in its refusal of
-   * a probe command.
+   * a command from another node.
    */
   private void learnLeader(long term, PeerId leader) throws Exception {
     reportLeader(term, leader);
     var reported = Optional.<PeerId>empty();
     for (var tries = 0; tries < 10_000 && !reported.equals(Optional.of(leader)); tries++) {
-      arriveFromOtherNode("probe", STREAM_OPENING);
+      arriveFromOtherNode("to be refused", STREAM_OPENING);
       reported = ((NotLeader) nextFailure()).leader();
     }
     assertThat(reported).contains(leader);
@@ -138,7 +138,7 @@ class EntityRegionTest {
    * This node must not lead the group.
    */
   private void requireNothingSent() throws InterruptedException {
-    arriveFromOtherNode("probe", STREAM_OPENING);
+    arriveFromOtherNode("to be refused", STREAM_OPENING);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
     assertThat(router.sent()).isEmpty();
   }
@@ -158,6 +158,7 @@ class EntityRegionTest {
     becomeLeader(1);
     route("here", Duration.ofSeconds(10));
     requireDecidedHere("here");
+
     reportLeader(2, R3);
     finishLeaderChange();
     route("there", Duration.ofSeconds(10));
@@ -169,9 +170,11 @@ class EntityRegionTest {
   void leaderUnawareOfElection() throws Exception {
     learnLeader(1, R2);
     route("a", Duration.ofSeconds(10));
+
     router.next().refused(null);
     var other = router.next();
     assertThat(other.to()).isEqualTo(R3);
+
     other.refused(R2);
     assertThat(router.next().to()).isEqualTo(R2);
   }
@@ -182,7 +185,9 @@ class EntityRegionTest {
     learnLeader(1, R2);
     route("a", Duration.ofSeconds(10));
     router.disconnect(R3);
+
     router.next().refused(R3);
+
     assertThat(router.next().to()).isEqualTo(R2);
   }
 
@@ -195,10 +200,12 @@ class EntityRegionTest {
     for (var i = 0; i < 5; i++) {
       route("c" + i, Duration.ofSeconds(20));
     }
+
     router.reconnect(R2, R3);
     var first = router.next();
     assertThat(first.command()).isEqualTo("c0");
     requireNothingSent();
+
     var leader = first.to().equals(R2) ? R3 : R2;
     first.refused(leader);
     for (var i = 0; i < 5; i++) {
@@ -217,7 +224,9 @@ class EntityRegionTest {
       route("c" + i, Duration.ofSeconds(20));
     }
     var first = router.next();
+
     first.handled();
+
     for (var i = 1; i < 5; i++) {
       var next = router.next();
       assertThat(next.to()).isEqualTo(first.to());
@@ -237,17 +246,20 @@ class EntityRegionTest {
     }
     var old = List.of(router.next(), router.next(), router.next(), router.next());
     assertThat(old).allMatch(one -> one.to().equals(R2) && !one.stream().isFirstCommand());
+
     learnLeader(2, R3);
     route("c5", Duration.ofSeconds(20));
     old.get(0).handled();
     old.get(2).refused(R3);
     old.get(1).refused(R3);
     requireNothingSent();
+
     old.get(3).refused(R3);
     var first = router.next();
     assertThat(first.command()).isEqualTo("c2");
     assertThat(first.stream().isFirstCommand()).isTrue();
     requireNothingSent();
+
     first.handled();
     for (var i = 3; i < 6; i++) {
       var next = router.next();
@@ -282,9 +294,11 @@ class EntityRegionTest {
 
     old.forEach(command -> command.refused(R3));
     router.next().handled();
+
     for (var i = 1; i < count; i++) {
       assertThat(router.next().command()).isEqualTo(i);
     }
+    // A scan for each refusal would check about count * count / 2 commands.
     assertThat(clockReads.get()).as("checks of commands").isLessThan(count * count / 4);
   }
 
@@ -300,8 +314,10 @@ class EntityRegionTest {
     learnLeader(3, R2); // The first leader leads again.
     route("b", "b", Duration.ofSeconds(20));
     router.next().handled();
+
     old.refused(null);
     route("c2", Duration.ofSeconds(20));
+
     assertThat(router.next().command()).isEqualTo("c1");
     assertThat(router.next().command()).isEqualTo("c2");
   }
@@ -314,11 +330,13 @@ class EntityRegionTest {
     router.next().handled();
     route("c1", Duration.ofSeconds(20));
     var first = router.next();
+
     router.setHasCapacity(false);
     for (var i = 2; i < 5; i++) {
       route("c" + i, Duration.ofSeconds(20));
     }
     requireNothingSent();
+
     router.setHasCapacity(true);
     first.handled();
     for (var i = 2; i < 5; i++) {
@@ -334,9 +352,11 @@ class EntityRegionTest {
     learnLeader(1, R2);
     route("c0", Duration.ofSeconds(20));
     router.next().handled();
+
     router.failNext();
     route("c1", Duration.ofSeconds(20));
     route("c2", Duration.ofSeconds(20));
+
     var first = router.next();
     assertThat(first.command()).isEqualTo("c1");
     first.handled();
@@ -351,12 +371,14 @@ class EntityRegionTest {
     var old = router.next();
     learnLeader(2, R3);
     route("new", Duration.ofSeconds(20));
+
     for (var i = 0; i < 2; i++) {
       route("b", i, Duration.ofSeconds(20));
       var other = router.next();
       assertThat(other.command()).isEqualTo(i);
       other.handled();
     }
+
     old.handled();
     assertThat(router.next().command()).isEqualTo("new");
   }
@@ -367,6 +389,7 @@ class EntityRegionTest {
     becomeLeader(1);
     route("old", Duration.ofSeconds(20));
     var old = ((GroupProcessor.Deliver) processor.receiveMessage()).delivery();
+
     reportLeader(2, R3);
     assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
     route("new", Duration.ofSeconds(20));
@@ -375,6 +398,7 @@ class EntityRegionTest {
     requireNothingSent();
     region.tell(new EntityRegion.Route(old));
     requireNothingSent();
+
     region.tell(new EntityRegion.Released(0, "a"));
     var first = router.next();
     assertThat(first.command()).isEqualTo("old");
@@ -392,10 +416,12 @@ class EntityRegionTest {
     requireDecidedHere("c1");
     arriveFromOtherNode("c2", STREAM_CONTINUATION);
     requireDecidedHere("c2");
+
     reportLeader(2, R3);
     finishLeaderChange();
     reportLeader(3, R1);
     assertThat(processor.receiveMessage()).isEqualTo(new GroupProcessor.LeadershipGained(R1));
+
     arriveFromOtherNode("c3", STREAM_CONTINUATION);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
     arriveFromOtherNode("c3", new CommandStream(8, true));
@@ -408,7 +434,9 @@ class EntityRegionTest {
   void hintToLocalPeer() throws Exception {
     learnLeader(1, R2);
     route("a", Duration.ofSeconds(10));
+
     router.next().refused(R1);
+
     assertThat(router.next().to()).isEqualTo(R2);
   }
 
@@ -417,6 +445,7 @@ class EntityRegionTest {
       "a leader on another node gets the commands, even if this node's peer has the same id")
   void sameIdElsewhere() throws Exception {
     router.reconnect(R1);
+
     for (var i = 0; i < 2; i++) {
       route("c" + i, Duration.ofSeconds(10));
       var next = router.next();
@@ -429,9 +458,11 @@ class EntityRegionTest {
   @DisplayName("a peer that has failed no longer counts as leader")
   void localPeerFails() throws Exception {
     becomeLeader(1);
+
     var failed = new PeerFailed(prefix(regionCount) + 0, R1, "its disk", Optional.empty());
     kit.system().eventStream().tell(new EventStream.Publish<>(failed));
     finishLeaderChange();
+
     route("a", Duration.ofSeconds(10));
     assertThat(router.next().to()).isIn(R2, R3);
   }
@@ -442,7 +473,9 @@ class EntityRegionTest {
     spawnRegion();
     route("late", Duration.ofNanos(-1));
     route("in time", Duration.ofSeconds(20));
+
     region.tell(new EntityRegion.Started(Optional.empty()));
+
     assertThat(router.next().command()).isEqualTo("in time");
   }
 
@@ -450,28 +483,36 @@ class EntityRegionTest {
   @DisplayName("when the number of groups differs, waiting and later commands fail")
   void groupCountMismatch() throws Exception {
     spawnRegion();
-    var refused =
+    var mismatch =
         new GroupCountMismatchException(
             "Show", 2, ShardingSettings.create(kit.system()).withGroups(4));
     route("waiting", Duration.ofSeconds(20));
-    region.tell(new EntityRegion.Started(Optional.of(refused)));
+
+    region.tell(new EntityRegion.Started(Optional.of(mismatch)));
     route("later", Duration.ofSeconds(20));
-    assertThat(nextFailure()).isEqualTo(refused);
-    assertThat(nextFailure()).isEqualTo(refused);
+
+    assertThat(nextFailure()).isEqualTo(mismatch);
+    assertThat(nextFailure()).isEqualTo(mismatch);
     assertThat(router.sent()).isEmpty();
   }
 
   @Test
-  @DisplayName(
-      "a command that times out fails with NotLeader if it was not sent, and with OutcomeUnknown if"
-          + " it was")
-  void timeouts() throws Exception {
+  @DisplayName("a command that times out before it is sent fails with NotLeader")
+  void timeoutBeforeSending() throws Exception {
     router.disconnect(R2, R3);
+
     route("never", Duration.ofMillis(1));
+
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
-    router.reconnect(R2, R3);
+  }
+
+  @Test
+  @DisplayName("a command that times out after it was sent fails with OutcomeUnknown")
+  void timeoutAfterSending() throws Exception {
     route("lost", Duration.ofSeconds(10));
+
     router.next().reply().completeExceptionally(new TimeoutException());
+
     assertThat(nextFailure()).isInstanceOf(OutcomeUnknown.class);
   }
 
@@ -483,6 +524,7 @@ class EntityRegionTest {
     becomeLeader(1);
     arriveFromOtherNode("x", STREAM_OPENING);
     requireDecidedHere("x");
+
     reportLeader(2, R3);
     finishLeaderChange();
     arriveFromOtherNode("y", STREAM_CONTINUATION);

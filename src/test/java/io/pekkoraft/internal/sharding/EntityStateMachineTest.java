@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 class EntityStateMachineTest {
   private static final byte[] EVENT = {1, 2, 3};
+  private static final int MAX_DIGEST_BYTES = 1 << 20;
 
   private final EntityStateMachine machine = new EntityStateMachine();
 
@@ -65,7 +66,7 @@ class EntityStateMachineTest {
   }
 
   @Test
-  @DisplayName("the writes of a batch are applied in order, and a refused one affects no other")
+  @DisplayName("the writes of a batch are applied in order, and a refused write affects no others")
   void appliesBatch() {
     var epoch = new WriterEpoch(1);
     var first = new Persist("a", EntityVersion.NONE, epoch, List.of(EVENT));
@@ -95,7 +96,7 @@ class EntityStateMachineTest {
 
   @Test
   @DisplayName("§7 a snapshot contains all entities and the number of groups")
-  void snapshot() throws IOException {
+  void snapshotContainsWholeTable() throws IOException {
     var table = apply(machine.emptyState(), new InitGroupCount(4));
     for (var id : List.of("a", "b", "c")) {
       table = persist(table, id, new byte[] {(byte) id.charAt(0)});
@@ -111,42 +112,54 @@ class EntityStateMachineTest {
   @DisplayName(
       "a table restored from a snapshot has the same digest, and a different event changes the"
           + " digest")
-  void digest() throws IOException {
+  void digestDependsOnlyOnContent() throws IOException {
     var digests = new ArrayList<OptionalLong>();
     for (var event : List.of(EVENT, new byte[] {1, 2, 4})) {
       var table = persist(persist(machine.emptyState(), "a", event), "b", EVENT);
       var format = new EntityTableFormat();
-      digests.add(format.digest(table, 1 << 20));
-      assertThat(format.digest(restored(table), 1 << 20)).isEqualTo(format.digest(table, 1 << 20));
+      digests.add(format.digest(table, MAX_DIGEST_BYTES));
+      assertThat(format.digest(restored(table), MAX_DIGEST_BYTES))
+          .isEqualTo(format.digest(table, MAX_DIGEST_BYTES));
     }
     assertThat(digests).doesNotHaveDuplicates();
   }
 
   @Test
-  @DisplayName(
-      "an operator's replacement or deletion is only applied to the version that was exported")
-  void repairs() {
+  @DisplayName("a replacement or deletion that is based on an outdated version is refused")
+  void refusesOutdatedRepairs() {
     var table = persist(machine.emptyState(), "a", EVENT);
-    var state = new byte[] {7};
-    var outdatedReplace =
-        new Replace("a", EntityVersion.NONE, new WriterEpoch(9), state, List.of());
+    var replace =
+        new Replace("a", EntityVersion.NONE, new WriterEpoch(9), new byte[] {7}, List.of());
+    var delete = new Delete("a", EntityVersion.NONE);
+
     var context = new CommandContext(LogIndex.of(1), Term.of(1));
     var handler = machine.commandHandler();
-    assertThat(handler.handle(context, table, outdatedReplace).result())
-        .isInstanceOf(Mismatch.class);
+    assertThat(handler.handle(context, table, replace).result()).isInstanceOf(Mismatch.class);
+    assertThat(handler.handle(context, table, delete).result()).isInstanceOf(Mismatch.class);
+  }
 
-    var setAside = new SetAside("a", table.find("a").version(), "unreadable");
-    table = handler.handle(context, table, setAside).newState().orElseThrow();
+  @Test
+  @DisplayName("an entity that is set aside becomes available again when its state is replaced")
+  void replacementMakesEntityAvailable() {
+    var table = persist(machine.emptyState(), "a", EVENT);
+    table = apply(table, new SetAside("a", table.find("a").version(), "unreadable"));
     assertThat(machine.unavailableParts(table)).containsOnlyKeys("a");
+
+    var state = new byte[] {7};
     var replace = new Replace("a", table.find("a").version(), new WriterEpoch(9), state, List.of());
-    table = handler.handle(context, table, replace).newState().orElseThrow();
+    table = apply(table, replace);
+
     assertThat(machine.unavailableParts(table)).isEmpty();
     assertThat(load(table, "a").state()).isEqualTo(state);
-    var outdatedDelete = new Delete("a", EntityVersion.NONE);
-    assertThat(handler.handle(context, table, outdatedDelete).result())
-        .isInstanceOf(Mismatch.class);
-    var delete = new Delete("a", table.find("a").version());
-    table = handler.handle(context, table, delete).newState().orElseThrow();
+  }
+
+  @Test
+  @DisplayName("a deletion that is based on the current version removes the entity completely")
+  void deletesEntity() {
+    var table = persist(machine.emptyState(), "a", EVENT);
+
+    table = apply(table, new Delete("a", table.find("a").version()));
+
     assertThat(table).isEqualTo(machine.emptyState());
   }
 }

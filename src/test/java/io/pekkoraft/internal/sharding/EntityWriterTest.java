@@ -65,7 +65,7 @@ class EntityWriterTest {
 
   @Test
   @DisplayName("a small state is written instead of the events")
-  void smallState() {
+  void writesSmallStateInsteadOfEvents() {
     var write = (Replace) write(EVENT, new Balance(1, 1));
     assertThat(payloadCodec.decode(write.state())).isEqualTo(new Balance(1, 1));
     assertThat(write.events()).isEmpty();
@@ -74,7 +74,7 @@ class EntityWriterTest {
   @Test
   @DisplayName(
       "a large state is written once the events since the last written state add up to its size")
-  void largeState() {
+  void writesLargeStateOnceEventsReachItsSize() {
     var state = Text.ofSize(2_000);
     var eventBytes = 0;
     Write write;
@@ -90,7 +90,7 @@ class EntityWriterTest {
   @Test
   @DisplayName(
       "a large state is written at once if the events that were loaded already exceed its size")
-  void loadedEvents() {
+  void countsLoadedEvents() {
     var events = List.of(new byte[3_000]);
     writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));
     assertThat(write(EVENT, Text.ofSize(2_000))).isInstanceOf(Replace.class);
@@ -98,9 +98,10 @@ class EntityWriterTest {
 
   @Test
   @DisplayName("a very large state is serialized only for a few of the commands")
-  void rarelySerialized() {
+  void rarelySerializesVeryLargeState() {
     var state = Text.ofSize(10 * EntityWriter.BYTES_PER_COMMAND);
     write(EVENT, state);
+    // The size of the state uses up the serialization budget of the next 10 commands.
     for (var i = 0; i < 10; i++) {
       assertThat(write(EVENT, new UnserializableEvent()))
           .as("the state is not serialized")
@@ -112,14 +113,15 @@ class EntityWriterTest {
 
   @Test
   @DisplayName("a state that can't be serialized is refused")
-  void unserializableState() {
+  void refusesUnserializableState() {
     assertThatThrownBy(() -> write(EVENT, new UnserializableEvent()))
         .isInstanceOf(ApplicationFailure.class);
   }
 
   @Test
   @DisplayName("an event that can't be serialized is refused, even while only states are written")
-  void unserializableEvent() {
+  void refusesUnserializableEvent() {
+    // The second attempt shows that the check is not skipped after a failure.
     for (var attempt = 1; attempt <= 2; attempt++) {
       assertThatThrownBy(() -> write(new UnserializableEvent(), new Balance(1, 1)))
           .isInstanceOf(ApplicationFailure.class);
@@ -129,7 +131,7 @@ class EntityWriterTest {
   @Test
   @DisplayName(
       "if a state exceeds max-command-size, only commands that make it smaller are accepted")
-  void tooLargeState() {
+  void oversizedStateMayOnlyShrink() {
     var state = Text.ofSize(MAX_COMMAND_BYTES);
     for (var growth : List.of(0, 1)) {
       assertThatThrownBy(() -> write(EVENT, state, Text.ofSize(MAX_COMMAND_BYTES + growth)))
@@ -144,8 +146,9 @@ class EntityWriterTest {
 
   @Test
   @DisplayName("the largest state that is accepted fits into a command")
-  void largestState() {
+  void largestStateFitsIntoCommand() {
     var maxCommandBytes = 1000;
+    // Each "ä" takes two bytes in UTF-8, so the id has more bytes than characters.
     writer = new EntityWriter("ä".repeat(100), payloadCodec, maxCommandBytes);
     var events = List.of(new byte[maxCommandBytes]);
     writer.reset(new EntityLoaded(EntityVersion.NONE, new byte[0], events, ""));

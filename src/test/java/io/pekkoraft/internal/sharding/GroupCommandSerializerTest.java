@@ -89,12 +89,12 @@ class GroupCommandSerializerTest {
     var bytes =
         HexFormat.of()
             .parseHex(
-                "00000002c384"
-                    + "0000000000000102fffffffffffffffe"
-                    + "0000000000000007"
-                    + "00000002"
-                    + "000000020102"
-                    + "00000000");
+                "00000002c384" // entity id
+                    + "0000000000000102fffffffffffffffe" // base version
+                    + "0000000000000007" // writer epoch
+                    + "00000002" // number of events
+                    + "000000020102" // first event
+                    + "00000000"); // second event, which is empty
     var serializer = serializer(PERSIST);
     assertThat(serializer.identifier()).isEqualTo(47003);
     assertThat(serializer.manifest(PERSIST)).isEqualTo("persist/1");

@@ -8,12 +8,15 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class GroupRouteTest {
+  /** The same value as the private limit in {@link GroupRoute}. */
+  private static final int MAX_ACCEPTED_STREAMS = 1000;
+
   private final GroupRoute route = new GroupRoute(0, null, Optional.empty());
 
   @Test
   @DisplayName("if other nodes open too many command streams, the oldest one is no longer accepted")
-  void tooManyStreams() {
-    for (var id = 1; id <= 1001; id++) {
+  void dropsOldestStream() {
+    for (var id = 1; id <= MAX_ACCEPTED_STREAMS + 1; id++) {
       assertThat(route.admit(new CommandStream(id, true))).isTrue();
     }
     assertThat(route.admit(new CommandStream(1, false))).isFalse();
@@ -31,6 +34,16 @@ class GroupRouteTest {
     assertThat(route.isChangingLeader()).isTrue();
     route.commandsReturned(Set.of("b"));
     assertThat(route.isChangingLeader()).isFalse();
+  }
+
+  @Test
+  @DisplayName(
+      "only the entities that the processor reported last are busy, until it releases them")
+  void entitiesAreBusyUntilReleased() {
+    route.leadershipLost();
+    route.leadershipLost();
+    route.commandsReturned(Set.of("a"));
+    route.commandsReturned(Set.of("b"));
     assertThat(route.isBusy("a")).isFalse();
     assertThat(route.isBusy("b")).isTrue();
     route.released("b");

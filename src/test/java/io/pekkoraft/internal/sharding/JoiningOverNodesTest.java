@@ -25,9 +25,10 @@ class JoiningOverNodesTest {
       """
           + ConnectedNodes.OVER_ARTERY; // Artery's test mode lets the test cut all connections.
 
-  /** The names of Pekko's throttle modes. */
+  /** The name of Pekko's throttle mode that drops all messages. */
   private static final String DISCONNECTED = "Blackhole$";
 
+  /** The name of Pekko's throttle mode that delivers all messages. */
   private static final String CONNECTED = "Unthrottled$";
 
   @TempDir private Path directory;
@@ -41,7 +42,7 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName(
-      "of two crashed nodes, one can rejoin while the other is away, and the other one later")
+      "two crashed nodes can rejoin one at a time, the first while the second is still unreachable")
   void rejoins() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
@@ -63,7 +64,7 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName("a restarted node starts its peers even if the oldest node has crashed meanwhile")
-  void coordinatorLost() throws Exception {
+  void startsPeersAfterCoordinatorCrash() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
       nodes.kill("n3");
@@ -77,11 +78,11 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName("a node with the disk of a crashed node can join under another address")
-  void otherAddress() throws Exception {
+  void joinsUnderAnotherAddress() throws Exception {
     try (var nodes = startThree()) {
       nodes.depositInEachAccount("n1", 1);
       nodes.kill("n3");
-      awaitUnreachable(nodes, "n1", 1); // A disk is used by one node at a time.
+      awaitUnreachableCount(nodes, "n1", 1); // Only one node may use a disk at a time.
       nodes.start("elsewhere", directory.resolve("n3"));
       await(nodes.init("elsewhere"));
       assertThat(nodes.address("elsewhere")).isNotEqualTo(nodes.address("n3"));
@@ -93,7 +94,7 @@ class JoiningOverNodesTest {
 
   @Test
   @DisplayName("a node with an empty disk can join while the node that it replaces is unreachable")
-  void emptyDisk() throws Exception {
+  void joinsWithEmptyDisk() throws Exception {
     try (var nodes = startThree()) {
       nodes.kill("n3");
       nodes.start("empty");
@@ -131,7 +132,7 @@ class JoiningOverNodesTest {
   void notDownedWithoutJoiningNode() throws Exception {
     try (var nodes = startThree()) {
       setNetwork(nodes, "n3", DISCONNECTED);
-      awaitUnreachable(nodes, "n1", 1);
+      awaitUnreachableCount(nodes, "n1", 1);
       nodes.depositInEachAccount("n1", 1);
       // Keeps n3 disconnected for longer than down-unreachable-after.
       var begin = System.nanoTime();
@@ -140,7 +141,7 @@ class JoiningOverNodesTest {
       }
 
       setNetwork(nodes, "n3", CONNECTED);
-      awaitUnreachable(nodes, "n1", 0);
+      awaitUnreachableCount(nodes, "n1", 0);
       nodes.depositInEachAccount("n3", 2);
       assertThat(nodes.system("n3").getWhenTerminated().toCompletableFuture()).isNotDone();
       assertThat(Cluster.get(nodes.system("n1")).state().getMembers())
@@ -149,7 +150,7 @@ class JoiningOverNodesTest {
     }
   }
 
-  private static void awaitUnreachable(ClusterNodes nodes, String node, int count)
+  private static void awaitUnreachableCount(ClusterNodes nodes, String node, int count)
       throws Exception {
     var cluster = Cluster.get(nodes.system(node));
     awaitValue(() -> cluster.state().getUnreachable(), unreachable -> unreachable.size() == count);

@@ -110,8 +110,8 @@ class LinearizableEntitiesTest {
   }
 
   /**
-   * Sends one operation after the other. An operation with an unknown outcome may take effect
-   * later, so the client then continues under another name.
+   * Sends one operation after the other. After a failed operation, the client continues under
+   * another name, because an operation with an unknown outcome may still take effect later.
    *
    * @return the number of operations with a result
    */
@@ -143,13 +143,13 @@ class LinearizableEntitiesTest {
               return 0;
             })
         .thenCompose(
-            done ->
-                runClient(done == 1 ? client : client + "'", random, operationsLeft - 1)
-                    .thenApply(others -> others + done));
+            results ->
+                runClient(results == 1 ? client : client + "'", random, operationsLeft - 1)
+                    .thenApply(laterResults -> laterResults + results));
   }
 
   @Test
-  @DisplayName("each entity is linearizable while leaders are disconnected and restarted")
+  @DisplayName("each entity is linearizable while leaders are isolated and restarted")
   void linearizable() throws Exception {
     kit.system().eventStream().tell(new EventStream.Subscribe<>(RoleChanged.class, roles.getRef()));
     sharding
@@ -160,8 +160,8 @@ class LinearizableEntitiesTest {
         .toCompletableFuture()
         .get(20, TimeUnit.SECONDS);
     var group = sharding.groups(KEY).get(0);
-    var done = 0;
-    var leader = leaderAfter(Term.ZERO);
+    var operationsWithResult = 0;
+    var leader = awaitLeaderAfter(Term.ZERO);
     for (var round = 0;
         round < MIN_ROUNDS || (hasNoUnknownOutcome() && round < MAX_ROUNDS);
         round++) {
@@ -178,14 +178,15 @@ class LinearizableEntitiesTest {
       } else {
         group.admin().restartPeer(leader.peer()).toCompletableFuture().get(40, TimeUnit.SECONDS);
       }
-      var newLeader = leaderAfter(leader.term());
+      var newLeader = awaitLeaderAfter(leader.term());
       FaultInjection.get(kit.system()).heal("Account-0", leader.peer());
       for (var client : clients) {
-        done += client.get(60, TimeUnit.SECONDS);
+        operationsWithResult += client.get(60, TimeUnit.SECONDS);
       }
       leader = newLeader;
     }
-    assertThat(done).isGreaterThan(MIN_ROUNDS * CLIENTS * OPERATIONS_PER_CLIENT / 2);
+    assertThat(operationsWithResult)
+        .isGreaterThan(MIN_ROUNDS * CLIENTS * OPERATIONS_PER_CLIENT / 2);
     Linearizability.of(new AccountModel())
         .perKey(Operation.class, Operation::account)
         .requireLinearizable(history);
@@ -201,7 +202,7 @@ class LinearizableEntitiesTest {
   }
 
   /** Waits for a leader in a newer term than {@code before}. */
-  private RoleChanged leaderAfter(Term before) {
+  private RoleChanged awaitLeaderAfter(Term before) {
     while (true) {
       var changed = roles.receiveMessage(Duration.ofSeconds(20));
       if (changed.role() == RaftStatus.Role.LEADER && changed.term().isNewerThan(before)) {

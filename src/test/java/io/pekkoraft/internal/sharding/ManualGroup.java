@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * A fake Raft group for entity processors. It queues their requests, and applies and answers a
- * request only when the test calls for it.
+ * request only when the test calls {@link #answerNext} or {@link #answerAll}.
  */
 final class ManualGroup implements EntityProcessor.GroupClient {
   private final EntityStateMachine machine = new EntityStateMachine();

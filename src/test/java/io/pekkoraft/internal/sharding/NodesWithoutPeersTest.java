@@ -28,14 +28,14 @@ class NodesWithoutPeersTest {
 
   /**
    * Makes a deposit in at least one account of each group, and requires that each of these accounts
-   * then has received {@code changes} deposits.
+   * then has received {@code deposits} deposits.
    */
-  private static void depositInEachGroup(ClusterNodes nodes, String node, long changes)
+  private static void depositInEachGroup(ClusterNodes nodes, String node, long deposits)
       throws Exception {
     for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
       var account = nodes.account(node, "e" + i);
       assertThat(await(account.<Balance>askWithStatus(replyTo -> new Deposit(1, replyTo), TIMEOUT)))
-          .isEqualTo(new Balance(changes, changes));
+          .isEqualTo(new Balance(deposits, deposits));
     }
   }
 
@@ -46,8 +46,10 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node without a store sends commands, is ready, and needs no disk")
-  void withoutStore() throws Exception {
+  @DisplayName(
+      "a node without a store sends commands without using a disk, and is ready only while the"
+          + " groups are available")
+  void servesWhileGroupsAreAvailable() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.startWithoutStore("web");
@@ -59,7 +61,7 @@ class NodesWithoutPeersTest {
       nodes.initAll();
       depositInEachGroup(nodes, "web", 1);
       assertThat(directory.resolve("web")).doesNotExist();
-      assertThat(nodes.decided("web")).isZero();
+      assertThat(nodes.decidedDeposits("web")).isZero();
 
       // After a graceful stop of a node, no command fails.
       nodes.stop("n1");
@@ -77,7 +79,7 @@ class NodesWithoutPeersTest {
   @DisplayName(
       "a node without a store still reaches entities after all other nodes have restarted with"
           + " empty disks")
-  void emptiedStores() throws Exception {
+  void reachesEntitiesAfterAllDisksAreEmptied() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.startWithoutStore("web");

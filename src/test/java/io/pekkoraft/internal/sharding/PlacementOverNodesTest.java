@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PlacementOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 8;
+  private static final int TOTAL_REPLICAS = GROUPS * 3; // Each group has three replicas.
   private static final String SETTINGS =
       "pekko-raft.sharding { groups = 8, warm-up = 500ms, lost-after = 2s,"
           + " move-interval = 0s,"
@@ -58,7 +59,7 @@ class PlacementOverNodesTest {
     return awaitValue(() -> placement(nodes, node), condition);
   }
 
-  private static SortedMap<String, Integer> replicas(PlacementStatus placement) {
+  private static SortedMap<String, Integer> replicasByNode(PlacementStatus placement) {
     var replicas = new TreeMap<String, Integer>();
     placement
         .stores()
@@ -75,7 +76,7 @@ class PlacementOverNodesTest {
     return leaders.getSum() == GROUPS && leaders.getMax() - leaders.getMin() <= 1;
   }
 
-  private static int peersOn(ClusterNodes nodes, String node) throws Exception {
+  private static int peerCountOn(ClusterNodes nodes, String node) throws Exception {
     return await(LocalPeerStatus.ask(nodes.system(node), TIMEOUT)).size();
   }
 
@@ -98,8 +99,10 @@ class PlacementOverNodesTest {
               nodes,
               "n4",
               status ->
-                  replicas(status).size() == 6 && status.balanced() && hasEvenLeaders(status));
-      assertThat(replicas(grown).values()).containsOnly(GROUPS / 2);
+                  replicasByNode(status).size() == 6
+                      && status.balanced()
+                      && hasEvenLeaders(status));
+      assertThat(replicasByNode(grown).values()).containsOnly(TOTAL_REPLICAS / 6);
 
       for (var id : List.of("n1", "n2", "n3")) {
         await(RaftSharding.get(nodes.system("n5")).placement().drain(id));
@@ -112,7 +115,7 @@ class PlacementOverNodesTest {
                   == 3);
       nodes.depositInEachAccount("n1", 3);
       for (var id : List.of("n1", "n2", "n3")) {
-        awaitUntil(() -> peersOn(nodes, id) == 0);
+        awaitUntil(() -> peerCountOn(nodes, id) == 0);
         nodes.stop(id);
       }
       nodes.depositInEachAccount("n4", 4);
@@ -131,7 +134,7 @@ class PlacementOverNodesTest {
   @Test
   @DisplayName(
       "the replicas of a lost store are recreated on other stores, and the store can rejoin later")
-  void lostStore() throws Exception {
+  void recreatesReplicasOfLostStore() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
       nodes.start("n4");
@@ -143,8 +146,9 @@ class PlacementOverNodesTest {
           awaitPlacement(
               nodes,
               "n2",
-              status -> status.moves().isEmpty() && replicas(status).getOrDefault("n1", 0) == 0);
-      assertThat(replicas(repaired)).containsEntry("n2", GROUPS).containsEntry("n4", GROUPS);
+              status ->
+                  status.moves().isEmpty() && replicasByNode(status).getOrDefault("n1", 0) == 0);
+      assertThat(replicasByNode(repaired)).containsEntry("n2", GROUPS).containsEntry("n4", GROUPS);
       nodes.kill("n3");
       nodes.depositInEachAccount("n2", 2);
 
@@ -155,14 +159,16 @@ class PlacementOverNodesTest {
       awaitPlacement(
           nodes,
           "n2",
-          status -> status.balanced() && replicas(status).getOrDefault("n1", 0) == GROUPS * 3 / 4);
+          status ->
+              status.balanced()
+                  && replicasByNode(status).getOrDefault("n1", 0) == TOTAL_REPLICAS / 4);
       nodes.depositInEachAccount("n1", 3);
     }
   }
 
   @Test
   @DisplayName("a new entity type becomes available even if a node is lost during group formation")
-  void lostAtTheFirstStart() throws Exception {
+  void survivesNodeLossDuringGroupFormation() throws Exception {
     var settings = "pekko-raft.election-timeout { min = 300ms, max = 400ms }\n" + SETTINGS;
     try (var nodes = new ClusterNodes(directory, settings)) {
       nodes.startThree();
@@ -182,7 +188,7 @@ class PlacementOverNodesTest {
                 ShardingSettings.create(system),
                 RaftSettings.create(system));
       }
-      awaitPlacement(nodes, "n1", status -> replicas(status).getOrDefault("n4", 0) > 0);
+      awaitPlacement(nodes, "n1", status -> replicasByNode(status).getOrDefault("n4", 0) > 0);
       nodes.kill("n4");
       await(RaftSharding.get(nodes.system("n1")).placement().resume());
       for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
@@ -191,13 +197,13 @@ class PlacementOverNodesTest {
                 .entityRefFor(key, "e" + i)
                 .<Balance>askWithStatus(replyTo -> new Deposit(1, replyTo), TIMEOUT));
       }
-      awaitPlacement(nodes, "n1", status -> replicas(status).getOrDefault("n4", 0) == 0);
+      awaitPlacement(nodes, "n1", status -> replicasByNode(status).getOrDefault("n4", 0) == 0);
     }
   }
 
   @Test
   @DisplayName("the status shows a pause of the placement at once")
-  void paused() throws Exception {
+  void statusShowsPause() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n1");
       nodes.initAll();
@@ -235,7 +241,7 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName("a peer that has failed does not count as a leader")
-  void failedLeader() throws Exception {
+  void failedPeerIsNoLeader() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n1");
       nodes.initAll();
@@ -248,7 +254,7 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName("a node with the data of another cluster is refused, and the others continue")
-  void otherCluster() throws Exception {
+  void refusesDataOfOtherCluster() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       var others = List.of("n4", "n5", "n6");
       others.forEach(nodes::start);
@@ -262,13 +268,14 @@ class PlacementOverNodesTest {
       nodes.start("n4");
       nodes.init("n4"); // init may succeed before the other nodes have refused n4.
       awaitValue(
-          () -> problems(nodes, "n4"), problems -> problems.contains("two separate clusters"));
+          () -> readinessProblems(nodes, "n4"),
+          problems -> problems.contains("two separate clusters"));
       nodes.depositInEachAccount("n1", 1);
-      assertThat(replicas(placement(nodes, "n1"))).containsOnlyKeys("n1", "n2", "n3");
+      assertThat(replicasByNode(placement(nodes, "n1"))).containsOnlyKeys("n1", "n2", "n3");
     }
   }
 
-  private static String problems(ClusterNodes nodes, String node) throws Exception {
+  private static String readinessProblems(ClusterNodes nodes, String node) throws Exception {
     return await(Health.get(nodes.system(node)).ready()).problems().toString();
   }
 
@@ -276,7 +283,7 @@ class PlacementOverNodesTest {
   @DisplayName(
       "a node with the data of a one-node cluster is refused, and other nodes can still work and"
           + " join")
-  void otherClusterOfOneNode() throws Exception {
+  void refusesDataOfOneNodeCluster() throws Exception {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n4");
       nodes.initAll();
@@ -288,13 +295,14 @@ class PlacementOverNodesTest {
       nodes.awaitUp("n4"); // Once n4 is up, its groups work at once.
       nodes.init("n4");
       awaitValue(
-          () -> problems(nodes, "n4"), problems -> problems.contains("two separate clusters"));
+          () -> readinessProblems(nodes, "n4"),
+          problems -> problems.contains("two separate clusters"));
 
       nodes.start("n5");
       await(nodes.init("n5"));
       nodes.depositInEachAccount("n5", 1);
       for (var id : List.of("n1", "n2", "n3", "n5")) {
-        assertThat(problems(nodes, id)).isEqualTo("[]");
+        assertThat(readinessProblems(nodes, id)).isEqualTo("[]");
       }
     }
   }
@@ -320,7 +328,7 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName("a copy of a data directory that is in use is refused")
-  void copiedStore() throws Exception {
+  void refusesCopiedStore() throws Exception {
     try (var nodes = new ClusterNodes(directory, SETTINGS)) {
       nodes.startThree();
       nodes.initAll();
@@ -331,7 +339,7 @@ class PlacementOverNodesTest {
       }
       nodes.start("n4", copy);
       assertThatThrownBy(() -> await(nodes.init("n4"))).hasMessageContaining("copy of the other");
-      assertThat(peersOn(nodes, "n4")).isZero();
+      assertThat(peerCountOn(nodes, "n4")).isZero();
       nodes.depositInEachAccount("n2", 1);
     }
   }

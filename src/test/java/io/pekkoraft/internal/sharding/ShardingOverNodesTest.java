@@ -93,7 +93,7 @@ class ShardingOverNodesTest {
       var outcomes = new ArrayList<CompletableFuture<Outcome>>();
       var stopping = CompletableFuture.runAsync(() -> {});
       for (var round = 0; round < 60 || !stopping.isDone(); round++) {
-        for (var i = 0; i < 8; i++) {
+        for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
           outcomes.add(deposit(nodes.account(i % 2 == 0 ? "n2" : "n3", "e" + i)));
         }
         outcomes.get(outcomes.size() - 1).get(40, TimeUnit.SECONDS);
@@ -106,7 +106,7 @@ class ShardingOverNodesTest {
         assertThat(outcome.get(40, TimeUnit.SECONDS)).isEqualTo(Outcome.DONE);
       }
       var sum = 0L;
-      for (var i = 0; i < 8; i++) {
+      for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
         sum += balance(nodes.account("n3", "e" + i)).amount();
       }
       assertThat(sum).isEqualTo(outcomes.size());
@@ -138,11 +138,12 @@ class ShardingOverNodesTest {
 
   private static void awaitEvenLeaders(ClusterNodes nodes) throws Exception {
     awaitValue(
-        () -> leaders(nodes), leaders -> List.copyOf(leaders.values()).equals(List.of(2, 2, 2)));
+        () -> leaderCounts(nodes),
+        leaders -> List.copyOf(leaders.values()).equals(List.of(2, 2, 2)));
   }
 
   /** The number of groups that each peer leads. */
-  private static Map<PeerId, Integer> leaders(ClusterNodes nodes) throws Exception {
+  private static Map<PeerId, Integer> leaderCounts(ClusterNodes nodes) throws Exception {
     var sharding = RaftSharding.get(nodes.system("n2"));
     var leaders = new TreeMap<PeerId, Integer>();
     for (var group = 0; group < 6; group++) {
@@ -155,7 +156,7 @@ class ShardingOverNodesTest {
   @Test
   @DisplayName(
       "a command that can't be sent to the leader's node is refused, and later commands succeed")
-  void notSerializable() throws Exception {
+  void refusesUnserializableCommand() throws Exception {
     try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       assertThat(deposit(nodes.account("n1", "a")).get(40, TimeUnit.SECONDS))
           .isEqualTo(Outcome.DONE);
@@ -175,7 +176,7 @@ class ShardingOverNodesTest {
 
   @Test
   @DisplayName("all commands of a burst of 8000 from one node succeed")
-  void burst() throws Exception {
+  void handlesBurst() throws Exception {
     try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       assertThat(deposit(nodes.account("n1", "a")).get(40, TimeUnit.SECONDS))
           .isEqualTo(Outcome.DONE);
@@ -192,9 +193,9 @@ class ShardingOverNodesTest {
 
   @Test
   @DisplayName("while no leader can be elected, each sender learns that its command had no effect")
-  void noLeader() throws Exception {
+  void refusesCommandsWithoutLeader() throws Exception {
     try (var nodes = startThreeNodes(FOUR_GROUPS)) {
-      for (var i = 0; i < 8; i++) {
+      for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
         assertThat(deposit(nodes.account("n1", "e" + i)).get(40, TimeUnit.SECONDS))
             .isEqualTo(Outcome.DONE);
       }
@@ -209,24 +210,25 @@ class ShardingOverNodesTest {
       for (var id : List.of("n2", "n3")) {
         awaitUntil(() -> node.uidOf(nodes.address(id)).isEmpty());
       }
-      var outcomes = new ArrayList<CompletionStage<Throwable>>();
+      var failures = new ArrayList<CompletionStage<Throwable>>();
       for (var i = 0; i < 100; i++) {
-        outcomes.add(
+        failures.add(
             nodes
-                .account("n1", "e" + i % 8)
+                .account("n1", "e" + i % ClusterNodes.ACCOUNTS)
                 .<Balance>askWithStatus(
                     replyTo -> new Deposit(1, replyTo), Duration.ofMillis(500 + i))
                 .handle((balance, failure) -> failure));
       }
-      for (var outcome : outcomes) {
-        assertThat(await(outcome)).isInstanceOf(RaftException.NotLeader.class);
+      for (var failure : failures) {
+        assertThat(await(failure)).isInstanceOf(RaftException.NotLeader.class);
       }
     }
   }
 
   @Test
   @DisplayName(
-      "with writes from all nodes and one node killed and restarted, each event is applied once")
+      "with writes from all nodes and one node killed and restarted, each deposit takes effect at"
+          + " most once")
   void writesFromAllNodes() throws Exception {
     try (var nodes = startThreeNodes(FOUR_GROUPS)) {
       var outcomes = new ArrayList<CompletableFuture<Outcome>>();
@@ -240,19 +242,22 @@ class ShardingOverNodesTest {
       }
       assertThat(count(outcomes, Outcome.DONE)).isEqualTo(30);
       // Commands from all nodes are decided on one node, whose peer leads the group.
-      assertThat(NODE_IDS.stream().filter(id -> nodes.decided(id) > 0)).hasSize(1);
-      assertThat(NODE_IDS.stream().mapToInt(nodes::decided).sum()).isEqualTo(30);
+      assertThat(NODE_IDS.stream().filter(id -> nodes.decidedDeposits(id) > 0)).hasSize(1);
+      assertThat(NODE_IDS.stream().mapToInt(nodes::decidedDeposits).sum()).isEqualTo(30);
       for (var id : NODE_IDS) {
         requireBalanceMatchesOutcomes(balance(nodes.account(id, "a")), outcomes);
       }
+
       nodes.kill("n1");
-      // Until the failure is detected, the outcome of commands may be unknown.
+      // Until the crash is detected, the outcome of commands may be unknown. The loop therefore
+      // runs until five deposits have succeeded in addition to the first 30.
       for (var i = 0; i < 10 || count(outcomes, Outcome.DONE) < 35; i++) {
         assertThat(i).as("deposits after the crash").isLessThan(100);
         outcomes.add(deposit(nodes.account(i % 2 == 0 ? "n2" : "n3", "a")));
         outcomes.get(outcomes.size() - 1).get(40, TimeUnit.SECONDS);
       }
       requireBalanceMatchesOutcomes(balance(nodes.account("n2", "a")), outcomes);
+
       nodes.start("n1");
       await(nodes.init("n1"));
       requireBalanceMatchesOutcomes(balance(nodes.account("n1", "a")), outcomes);

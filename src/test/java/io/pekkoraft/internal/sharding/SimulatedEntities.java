@@ -170,10 +170,10 @@ public final class SimulatedEntities {
     }
 
     /**
-     * Whether this command must take effect before {@code other}: it was answered before {@code
-     * other} was sent, or the same node sent it first and neither command is large. A read is
-     * exempt from the second rule if the outcome of {@code other} is unknown, because the read may
-     * be decided again and then see the change that {@code other} made.
+     * Whether this command must take effect before {@code other}: this command was answered before
+     * {@code other} was sent, or the same node sent this command first and neither is large. A read
+     * is exempt from the second rule if the outcome of {@code other} is unknown, because the read
+     * may be decided again and then see the change that {@code other} made.
      */
     private boolean mustPrecede(Request other) {
       var isInOrder =
@@ -349,7 +349,7 @@ public final class SimulatedEntities {
   }
 
   private void chaos() {
-    sendRequests(cluster.time().plus(CHAOS_DURATION));
+    sendRequestsUntil(cluster.time().plus(CHAOS_DURATION));
     // Chaos.run proposes commands of its own. InitGroupCount is used for them, because it affects
     // no entity.
     Chaos.run(cluster, CHAOS_DURATION, number -> new InitGroupCount(number + 1));
@@ -359,7 +359,7 @@ public final class SimulatedEntities {
       requireReplies();
     }
     cluster.runFor(TIMEOUT);
-    check();
+    checkAllEntities();
   }
 
   private void transfer() {
@@ -372,13 +372,13 @@ public final class SimulatedEntities {
     for (var i = 0; i < TRANSFERS; i++) {
       cluster.lastLeader().ifPresent(leader -> cluster.admin().transfer(leader, Optional.empty()));
       for (var burst = 0; burst < 10; burst++) {
-        nodes.values().forEach(this::ask);
+        nodes.values().forEach(this::sendRandomRequest);
         cluster.runFor(Duration.ofMillis(random.nextInt(1, 10)));
       }
     }
     cluster.await(
         "replies to all commands", TIMEOUT, () -> requests.stream().allMatch(Request::isDone));
-    check();
+    checkAllEntities();
   }
 
   private void start(PeerProcess process) {
@@ -388,21 +388,21 @@ public final class SimulatedEntities {
     nodes.put(process.peer(), new EntityNode(process));
   }
 
-  private void sendRequests(Duration end) {
+  private void sendRequestsUntil(Duration end) {
     cluster.later(
         Duration.ofMillis(random.nextInt(1, 200)),
         () -> {
           if (cluster.time().compareTo(end) < 0) {
             var node = nodes.get(peers.get(random.nextInt(peers.size())));
             for (var left = random.nextInt(1, 4); left > 0; left--) {
-              ask(node);
+              sendRandomRequest(node);
             }
-            sendRequests(end);
+            sendRequestsUntil(end);
           }
         });
   }
 
-  private void ask(EntityNode node) {
+  private void sendRandomRequest(EntityNode node) {
     node.ask("e" + random.nextInt(ENTITIES), random.nextInt(3) == 0);
   }
 
@@ -419,11 +419,14 @@ public final class SimulatedEntities {
   /**
    * Requires that the changes of each entity have one order that is consistent with all replies.
    */
-  private void check() {
-    requests.stream().collect(groupingBy(request -> request.entity)).values().forEach(this::check);
+  private void checkAllEntities() {
+    requests.stream()
+        .collect(groupingBy(request -> request.entity))
+        .values()
+        .forEach(this::checkEntity);
   }
 
-  private void check(List<Request> all) {
+  private void checkEntity(List<Request> all) {
     var changes =
         all.stream()
             .map(request -> request.seenChanges)

@@ -89,7 +89,7 @@ class UnreadableEntityTest {
               AddUnreadable.class,
               (cart, add) ->
                   Effect().persist(new AddedUnreadable()).thenReply(add.replyTo(), Cart::count))
-          .onCommand(Count.class, (cart, get) -> Effect().reply(get.replyTo(), cart.count()))
+          .onCommand(Count.class, (cart, count) -> Effect().reply(count.replyTo(), cart.count()))
           .build();
     }
 
@@ -163,18 +163,26 @@ class UnreadableEntityTest {
     awaitValue(() -> await(sharding.setAside(key)).keySet(), new TreeSet<>(ids)::equals);
   }
 
-  @Test
-  @DisplayName(
-      "an entity that can't be loaded is set aside until it is repaired or new code is deployed")
-  void setsAside() throws Exception {
-    var key = startEntityType("Aside");
+  /**
+   * Starts an entity type, stores an event for entity x with the new version of the application,
+   * and then switches to the old version, which can't load x. The entity "other" has one name.
+   */
+  private EntityTypeKey<Command> startWithUnreadableEntity(String name) throws Exception {
+    isNewVersion = true;
+    var key = startEntityType(name);
     // The first command makes the state large, so the second one is stored as an event.
     assertThat(add(key, "x", "x".repeat(2 * EntityWriter.BYTES_PER_COMMAND))).isEqualTo(1);
     assertThat(add(key, "x", "new")).isEqualTo(2);
     assertThat(add(key, "other", "Sanditon")).isEqualTo(1);
-
-    // The node runs older code.
     isNewVersion = false;
+    return key;
+  }
+
+  @Test
+  @DisplayName("an entity that can't be loaded is set aside until the new version is deployed")
+  void setsAsideUntilNewVersionIsDeployed() throws Exception {
+    var key = startWithUnreadableEntity("Aside");
+
     assertThatThrownBy(() -> ask(key, "x", Count::new))
         .hasCauseInstanceOf(CommandRefused.class)
         .hasMessageContaining("Entity x can't be loaded")
@@ -188,16 +196,24 @@ class UnreadableEntityTest {
                 assertThat(peer.diagnostics())
                     .hasAtLeastOneElementOfType(Diagnostic.PartUnavailable.class));
 
-    // New code is deployed.
     isNewVersion = true;
-    assertThat(ask(key, "x", Count::new)).as("with new code").isEqualTo(2);
+    assertThat(ask(key, "x", Count::new)).as("with the new version").isEqualTo(2);
     awaitSetAside(key, List.of());
 
+    // The entity is refused again after a rollback to the old version.
     assertThat(add(key, "other", "Emma")).isEqualTo(3);
     isNewVersion = false;
     assertThatThrownBy(() -> ask(key, "x", Count::new)).hasCauseInstanceOf(CommandRefused.class);
+  }
 
-    // An operator removes the last event, and later deletes the entity.
+  @Test
+  @DisplayName("an operator can repair an entity that is set aside, and then delete it")
+  void operatorRepairsAndDeletes() throws Exception {
+    var key = startWithUnreadableEntity("Repaired");
+    assertThatThrownBy(() -> ask(key, "x", Count::new)).hasCauseInstanceOf(CommandRefused.class);
+    awaitSetAside(key, List.of("x"));
+
+    // The operator removes the event that the old version can't handle.
     var exported = await(sharding.serializedEntity(key, "x"));
     assertThatThrownBy(() -> sharding.replaceEntity(key, exported))
         .hasMessageContaining("the replacement can't be loaded");
@@ -208,10 +224,12 @@ class UnreadableEntityTest {
             new SerializedEntity("x", exported.version(), exported.state(), withoutLastEvent, "")));
     assertThat(ask(key, "x", Count::new)).as("without the last event").isEqualTo(1);
     awaitSetAside(key, List.of());
+
+    // A deletion has to be based on the version after the repair.
     assertThatThrownBy(() -> await(sharding.deleteEntity(key, exported)))
         .hasMessageContaining("has changed since");
     await(sharding.deleteEntity(key, await(sharding.serializedEntity(key, "x"))));
-    assertThat(add(key, "other", "Emma")).isEqualTo(4);
+    assertThat(add(key, "other", "Emma")).isEqualTo(2);
     assertThat(ask(key, "x", Count::new)).as("deleted").isZero();
   }
 }

@@ -49,26 +49,41 @@ class SnapshotReceiverTest {
   }
 
   @Test
-  @DisplayName(
-      "the reply to a chunk after a gap has the expected offset, and duplicates are not written")
-  void gapsAndDuplicates() {
+  @DisplayName("the reply to a chunk after a gap has the offset of the next expected byte")
+  void gap() {
     openedAt(0);
     receiver.onChunk(chunk(0, 0, 10));
 
     assertThat(receiver.onChunk(chunk(0, 20, 10)))
         .isEqualTo(new Step.Reply(reply(inRound(0).accepted(10).written(0), Decision.GAP)));
+  }
+
+  @Test
+  @DisplayName("a duplicate of a chunk is acknowledged, but not written again")
+  void duplicate() {
+    openedAt(0);
+    receiver.onChunk(chunk(0, 0, 10));
+
     assertThat(receiver.onChunk(chunk(0, 0, 10)))
         .isEqualTo(new Step.Reply(reply(inRound(0).accepted(10).written(0), Decision.ACCEPTED)));
   }
 
   @Test
-  @DisplayName("chunks of an earlier transfer or round, and damaged chunks, are ignored")
-  void ignores() {
+  @DisplayName("chunks of an earlier transfer or round are ignored")
+  void ignoresOutdatedChunks() {
     openedAt(0);
     receiver.onChunk(chunk(2, 0, 10));
+
     assertThat(receiver.onChunk(chunk(1, 10, 10))).isInstanceOf(Step.Ignore.class);
     assertThat(receiver.onChunk(probe(transfer(Term.of(4), 0), 9))).isInstanceOf(Step.Ignore.class);
     assertThat(receiver.onChunk(probe(transfer(Term.of(3), 7), 9))).isInstanceOf(Step.Ignore.class);
+  }
+
+  @Test
+  @DisplayName("a chunk that has a wrong checksum or exceeds the snapshot's length is ignored")
+  void ignoresInvalidChunks() {
+    openedAt(0);
+    receiver.onChunk(chunk(2, 0, 10));
 
     var damaged =
         new SnapshotChunk(
@@ -112,8 +127,7 @@ class SnapshotReceiverTest {
   }
 
   @Test
-  @DisplayName(
-      "a snapshot is complete when all of it is written, and acknowledged when it is installed")
+  @DisplayName("a completely written snapshot is reported as installed only after its installation")
   void completes() {
     openedAt(30);
     receiver.onChunk(chunk(0, 30, 10));

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Test;
 
 class SnapshotSenderTest {
   private static final SnapshotTransfer TRANSFER = transfer(Term.of(4), 1);
+
+  /** Sends 100 bytes in chunks of 10 bytes, with a window of 30 bytes and a timeout of 2 ticks. */
   private final SnapshotSender sender =
       new SnapshotSender(TRANSFER, meta(9, content(100)), new SnapshotTransferLimits(10, 30, 2));
 
@@ -144,7 +146,7 @@ class SnapshotSenderTest {
   }
 
   @Test
-  @DisplayName("limits that would prevent all sending are rejected")
+  @DisplayName("a window that is smaller than one chunk is rejected")
   void invalidLimits() {
     assertThatThrownBy(() -> new SnapshotTransferLimits(10, 9, 1))
         .isInstanceOf(IllegalArgumentException.class);

@@ -50,7 +50,7 @@ class TransferOverBadNetworkTest {
     private SnapshotReceiver receiver = new SnapshotReceiver(new AtomicLong()::incrementAndGet);
     private SnapshotMeta fileMeta;
     private ByteArrayOutputStream file = new ByteArrayOutputStream();
-    private byte[] installed;
+    private byte[] installedContent;
     private SnapshotMeta installedMeta;
     private long transfers;
     private long messages;
@@ -84,11 +84,12 @@ class TransferOverBadNetworkTest {
         injectFault();
         step(faultPercent);
       }
+      // Without further faults, the transfer must complete.
       for (var step = 0; !sender.isInstalled(); step++) {
         assertThat(step).as("steps, %s", description).isLessThan(20_000);
         step(0);
       }
-      assertThat(installed).as(description).isEqualTo(content);
+      assertThat(installedContent).as(description).isEqualTo(content);
       assertThat(messages).as("messages, %s", description).isLessThan(8_000);
     }
 
@@ -97,7 +98,7 @@ class TransferOverBadNetworkTest {
         return;
       }
       switch (random.nextInt(150)) {
-        case 0 -> crash();
+        case 0 -> crashFollower();
         case 1 -> beginTransfer();
         case 2 -> {
           takeSnapshot();
@@ -108,7 +109,8 @@ class TransferOverBadNetworkTest {
       }
     }
 
-    private void crash() {
+    /** Restarts the follower, whose file keeps only a random number of its first blocks. */
+    private void crashFollower() {
       receiver = new SnapshotReceiver(new AtomicLong()::incrementAndGet);
       diskJobs.clear();
       var wholeBlockBytes = file.size() / BLOCK_BYTES * BLOCK_BYTES;
@@ -201,7 +203,7 @@ class TransferOverBadNetworkTest {
         assertThat(Checksum.of(Bytes.wrap(file.toByteArray())))
             .as(description)
             .isEqualTo(fileMeta.checksum());
-        installed = file.toByteArray();
+        installedContent = file.toByteArray();
         installedMeta = fileMeta;
         fileMeta = null;
         receiver.installed(commit.attempt()).ifPresent(this::send);

@@ -17,7 +17,7 @@ class MemoryBudgetTest {
 
   private final MemoryBudget budget = new MemoryBudget(100 * MIB);
 
-  /** The peers that were asked to compact their logs. */
+  /** The peers that were asked to free memory. */
   private final List<String> asked = new ArrayList<>();
 
   private MemoryBudget.Account open(String name) {
@@ -42,8 +42,8 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "when more than half of the budget is used, the largest logs are compacted, but only as many"
-          + " as needed")
+      "when more than half of the budget is used, the peers that hold the most are asked to free"
+          + " memory, but only as many as needed")
   void asksTheLargest() {
     var small = open("small");
     var large = open("large");
@@ -66,7 +66,7 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "a peer that stops while it is asked to compact does not prevent others from being asked"
+      "a peer that stops while it is asked to free memory does not prevent others from being asked"
           + " later")
   void stopsWhileAsked() throws InterruptedException {
     var large = open("large");
@@ -104,8 +104,8 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "if the largest log can't be compacted, the next largest is compacted, and the largest is"
-          + " retried later")
+      "if the peer that holds the most memory can't free it, the next peer is asked before the"
+          + " first is asked again")
   void asksInTurn() {
     var stuck = open("stuck");
     var other = open("other");
@@ -126,8 +126,8 @@ class MemoryBudgetTest {
 
   @Test
   @DisplayName(
-      "if a large log can't be compacted, small logs are compacted so that commands are still"
-          + " accepted")
+      "if a peer can't free its large share of the budget, peers with small shares are asked, so"
+          + " that commands are still accepted")
   void asksSmallPeersIfLargeOneCannotFree() {
     var stuck = open("stuck");
     var small = IntStream.range(0, 8).mapToObj(i -> open("small")).toList();
@@ -149,7 +149,8 @@ class MemoryBudgetTest {
   }
 
   @Test
-  @DisplayName("memory that can't be freed does not cause compactions with each write")
+  @DisplayName(
+      "memory that can't be freed raises the usage at which peers are asked to free memory")
   void unfreeableMemoryRaisesThreshold() {
     var stuck = open("stuck");
     var other = open("other");
@@ -181,8 +182,8 @@ class MemoryBudgetTest {
   }
 
   @Test
-  @DisplayName("a refused command also causes compactions")
-  void refusalRequestsCompaction() {
+  @DisplayName("when commands are refused, a peer is asked to free memory, but only once")
+  void refusalAsksToFreeMemory() {
     var one = open("one");
     one.setUsedBytes(100 * MIB);
     one.finishedFreeing();

@@ -97,12 +97,12 @@ class RaftStoreTest {
   }
 
   /** An event with one entry for each of the terms, beginning at the index {@code first}. */
-  private static EntriesAppended entries(long first, long... terms) {
+  private static EntriesAppended entries(LogIndex first, long... terms) {
     var entries =
         Arrays.stream(terms)
             .mapToObj(term -> LogEntry.command(Term.of(term), Bytes.wrap(new byte[] {1})))
             .toList();
-    return new EntriesAppended(LogIndex.of(first), EntryBatch.pack(entries));
+    return new EntriesAppended(first, EntryBatch.pack(entries));
   }
 
   @Test
@@ -124,8 +124,12 @@ class RaftStoreTest {
   @DisplayName("confirmed events are recovered after a restart")
   void recoversConfirmedEvents() {
     expectRecovered();
-    write(1, new VoteCast(Term.of(1), P2), entries(1, 1, 1, 1));
-    write(2, new TermStarted(Term.of(2)), new LogTruncated(LogIndex.of(2)), entries(2, 2));
+    write(1, new VoteCast(Term.of(1), P2), entries(LogIndex.of(1), 1, 1, 1));
+    write(
+        2,
+        new TermStarted(Term.of(2)),
+        new LogTruncated(LogIndex.of(2)),
+        entries(LogIndex.of(2), 2));
     peer.expectMessage(new Stored(1));
     peer.expectMessage(new Stored(2));
     kit.stop(parent);
@@ -142,19 +146,19 @@ class RaftStoreTest {
   @DisplayName("a batch of entries is one event")
   void batchIsOneEvent() {
     expectRecovered();
-    write(1, entries(1, 1, 1, 1));
+    write(1, entries(LogIndex.of(1), 1, 1, 1));
     peer.expectMessage(new Stored(1));
-    journal.expectNextPersisted(persistenceId, entries(1, 1, 1, 1));
+    journal.expectNextPersisted(persistenceId, entries(LogIndex.of(1), 1, 1, 1));
     journal.expectNothingPersisted(persistenceId);
   }
 
   @Test
   @DisplayName("a write that would leave a gap in the log is not persisted and stops the store")
-  void refusesAGap() {
+  void gapStopsStore() {
     expectRecovered();
-    write(1, entries(1, 1));
+    write(1, entries(LogIndex.of(1), 1));
     peer.expectMessage(new Stored(1));
-    write(2, entries(3, 1));
+    write(2, entries(LogIndex.of(3), 1));
     expectFailure();
 
     start();
@@ -162,8 +166,8 @@ class RaftStoreTest {
   }
 
   @Test
-  @DisplayName("a decreasing term and a second vote in a term are not persisted and stop the store")
-  void refusesInvalidEvents() {
+  @DisplayName("a second vote in a term is not persisted and stops the store")
+  void secondVoteStopsStore() {
     expectRecovered();
     write(1, new VoteCast(Term.of(2), P2));
     peer.expectMessage(new Stored(1));
@@ -171,8 +175,16 @@ class RaftStoreTest {
     expectFailure();
 
     start();
+    assertThat(expectRecovered().votedFor()).contains(P2);
+  }
+
+  @Test
+  @DisplayName("a decreasing term is not persisted and stops the store")
+  void decreasingTermStopsStore() {
     expectRecovered();
-    write(1, new TermStarted(Term.of(1)));
+    write(1, new VoteCast(Term.of(2), P2));
+    peer.expectMessage(new Stored(1));
+    write(2, new TermStarted(Term.of(1)));
     expectFailure();
 
     start();
@@ -184,7 +196,7 @@ class RaftStoreTest {
   void failedWrite() {
     expectRecovered();
     journal.failNextPersisted(persistenceId);
-    write(1, entries(1, 1));
+    write(1, entries(LogIndex.of(1), 1));
     expectFailure();
 
     peer.expectNoMessage();
@@ -195,7 +207,7 @@ class RaftStoreTest {
   void rejectedWrite() {
     expectRecovered();
     journal.rejectNextPersisted(persistenceId);
-    write(1, entries(1, 1));
+    write(1, entries(LogIndex.of(1), 1));
     expectFailure();
 
     peer.expectNoMessage();
@@ -206,7 +218,7 @@ class RaftStoreTest {
   void missingBeginning() {
     expectRecovered();
     kit.stop(parent);
-    journal.persistForRecovery(persistenceId, List.of(entries(5, 1)));
+    journal.persistForRecovery(persistenceId, List.of(entries(LogIndex.of(5), 1)));
     start();
     expectFailure();
   }
@@ -215,7 +227,7 @@ class RaftStoreTest {
     return compactedKeeping(0, snapshotIndex);
   }
 
-  /** A compaction that keeps the last {@code entries} entries that the snapshot covers. */
+  /** A compaction that keeps the last {@code entries} entries that the snapshot includes. */
   private static Compacted compactedKeeping(int entries, LogIndex snapshotIndex) {
     var meta = new SnapshotMeta(new LogPosition(Term.of(1), snapshotIndex), Bytes.EMPTY, 0, 0);
     var identity = new PeerIdentity(Incarnation.of(7), GroupId.of(8), Configuration.NONE);
@@ -247,12 +259,12 @@ class RaftStoreTest {
   void deletesCompactedEvents() {
     expectRecovered();
     write(1, new VoteCast(Term.of(1), P2));
-    write(2, entries(1, 1));
-    write(3, entries(2, 1));
-    write(4, entries(3, 1));
+    write(2, entries(LogIndex.of(1), 1));
+    write(3, entries(LogIndex.of(2), 1));
+    write(4, entries(LogIndex.of(3), 1));
     write(5, compacted(LogIndex.of(2)));
     awaitEventsInJournal(2);
-    write(6, entries(4, 1));
+    write(6, entries(LogIndex.of(4), 1));
     expectStored(6);
     kit.stop(parent);
     start();
@@ -268,8 +280,8 @@ class RaftStoreTest {
   @DisplayName("§7 an event is kept as long as the log has one of its entries")
   void keepsEventsOfTheLog() {
     expectRecovered();
-    write(1, entries(1, 1));
-    write(2, entries(2, 1, 1));
+    write(1, entries(LogIndex.of(1), 1));
+    write(2, entries(LogIndex.of(2), 1, 1));
     write(3, compactedKeeping(1, LogIndex.of(3)));
     awaitEventsInJournal(2);
     expectStored(3);
@@ -286,10 +298,10 @@ class RaftStoreTest {
       "§7 if a leader's snapshot ends beyond the log, the log continues after the snapshot")
   void snapshotBeyondEndOfLog() {
     expectRecovered();
-    write(1, entries(1, 1));
+    write(1, entries(LogIndex.of(1), 1));
     write(2, compacted(LogIndex.of(9)));
     awaitEventsInJournal(1);
-    write(3, entries(10, 1));
+    write(3, entries(LogIndex.of(10), 1));
     expectStored(3);
     kit.stop(parent);
     start();
@@ -304,8 +316,8 @@ class RaftStoreTest {
       "§7 a failed deletion does not stop the store, and the next deletion includes its events")
   void failedDeletion() {
     expectRecovered();
-    write(1, entries(1, 1));
-    write(2, entries(2, 1));
+    write(1, entries(LogIndex.of(1), 1));
+    write(2, entries(LogIndex.of(2), 1));
     journal.failNextDelete(persistenceId);
     LoggingTestKit.warn("Could not delete the events")
         .expect(

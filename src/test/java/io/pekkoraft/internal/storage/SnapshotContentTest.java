@@ -21,6 +21,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class SnapshotContentTest {
+  private static final int VERSION_OFFSET = 0;
+
+  /** The offset of the highest byte of the session table's size. */
+  private static final int SESSIONS_SIZE_OFFSET = 1;
+
   private static final Bytes SESSIONS = Bytes.wrap(new byte[] {7, 8, 9});
 
   private static final SnapshotFormat<Object> FORMAT =
@@ -55,7 +60,7 @@ class SnapshotContentTest {
 
   @Test
   @DisplayName("truncated content is an error, wherever it ends")
-  void endsTooEarly() throws IOException {
+  void rejectsTruncatedContent() throws IOException {
     var whole = validContent();
     for (var length = 0; length < whole.length; length++) {
       var truncated = new ByteArrayInputStream(Arrays.copyOf(whole, length));
@@ -69,7 +74,7 @@ class SnapshotContentTest {
   @DisplayName("the error for an unknown format version names that version")
   void unknownVersion() throws IOException {
     var newer = validContent();
-    newer[0] = 2;
+    newer[VERSION_OFFSET] = 2;
     assertThatThrownBy(() -> SnapshotContent.read(FORMAT, new ByteArrayInputStream(newer)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("version 2");
@@ -80,7 +85,7 @@ class SnapshotContentTest {
   void invalidSize() throws IOException {
     for (var highestByte : new byte[] {(byte) 0x7f, (byte) 0xff}) {
       var invalid = validContent();
-      invalid[1] = highestByte;
+      invalid[SESSIONS_SIZE_OFFSET] = highestByte;
       assertThatThrownBy(() -> SnapshotContent.read(FORMAT, new ByteArrayInputStream(invalid)))
           .isInstanceOf(IOException.class);
     }

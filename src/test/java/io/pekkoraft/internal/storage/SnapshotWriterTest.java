@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotWriterTest {
   private static final Attempt ATTEMPT = new Attempt(7);
+  private static final long SYNC_BYTES = 1024;
 
   @TempDir Path directory;
   private final TestInbox<SelfMessage> peer = TestInbox.create();
@@ -86,7 +87,7 @@ class SnapshotWriterTest {
 
   @BeforeEach
   void open() {
-    store = FileSnapshotStore.open(directory, 1024, WriteThrottle.Pause.NONE);
+    store = FileSnapshotStore.open(directory, SYNC_BYTES, WriteThrottle.Pause.NONE);
     writer =
         BehaviorTestKit.create(
             SnapshotWriter.create("kv/p1", () -> store, format, cancellationFlag, peer.getRef()));
@@ -113,6 +114,11 @@ class SnapshotWriterTest {
     var content = new ByteArrayOutputStream();
     SnapshotContent.write(takeRequest(1, state).state(), new TextFormat(), content);
     return content.toByteArray();
+  }
+
+  /** Content whose first byte is the unknown format version 99. */
+  private static byte[] contentWithUnknownVersion() {
+    return new byte[] {99, 1, 2, 3, 4, 5};
   }
 
   private static SnapshotMeta meta(long index, byte[] content) {
@@ -150,7 +156,7 @@ class SnapshotWriterTest {
   @Test
   @DisplayName("the error for a snapshot that can't be loaded names the snapshot and the cause")
   void loadErrorNamesSnapshot() {
-    var content = new byte[] {99, 1, 2, 3, 4, 5};
+    var content = contentWithUnknownVersion();
     var meta = meta(9, content);
     try (var receiving = store.receive(meta)) {
       receiving.append(0, Bytes.wrap(content));
@@ -175,7 +181,7 @@ class SnapshotWriterTest {
   }
 
   @Test
-  @DisplayName("a snapshot that can be written but not read back is refused and deleted")
+  @DisplayName("a snapshot that can be written but not read back is deleted and reported")
   void deletesUnreadableSnapshot() throws IOException {
     takeSnapshot(4, "before");
     writer.run(takeRequest(5, "unreadable"));
@@ -202,12 +208,14 @@ class SnapshotWriterTest {
   void toleratesFailedRelease() {
     format.isReleasable = false;
 
-    takeSnapshot(5, "state");
+    writer.run(takeRequest(5, "state"));
+
+    assertThat(peer.receiveMessage()).isInstanceOf(Taken.class);
   }
 
   @Test
   @DisplayName("a snapshot from a leader is loaded when it is complete")
-  void receives() throws IOException {
+  void loadsReceivedSnapshot() throws IOException {
     var content = content("from a leader");
     var meta = meta(9, content);
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta));
@@ -226,7 +234,7 @@ class SnapshotWriterTest {
   @DisplayName("a received snapshot is rejected if its checksum differs from the announced one")
   void rejectsWrongChecksum() throws IOException {
     var content = content("from a leader");
-    var meta = meta(9, content("from a lEader"));
+    var meta = meta(9, content("from a LEADER")); // The size is equal, but the checksum differs.
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta));
     writer.run(new SnapshotWriter.Append(ATTEMPT, 0, Bytes.wrap(content)));
     peer.getAllReceived();
@@ -237,9 +245,9 @@ class SnapshotWriterTest {
   }
 
   @Test
-  @DisplayName("a complete snapshot that can't be decoded is reported with the reason")
+  @DisplayName("a received snapshot that can't be loaded is reported with the reason")
   void unknownVersion() {
-    var content = new byte[] {99, 1, 2, 3, 4, 5};
+    var content = contentWithUnknownVersion();
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta(9, content)));
     writer.run(new SnapshotWriter.Append(ATTEMPT, 0, Bytes.wrap(content)));
     peer.getAllReceived();
@@ -250,10 +258,10 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName(
-      "a complete snapshot that can't be decoded is deleted, so that repeated transfers do not fill"
+      "a received snapshot that can't be loaded is deleted, so that repeated transfers do not fill"
           + " the disk")
   void unknownVersionIsDeleted() throws IOException {
-    var content = new byte[] {99, 1, 2, 3, 4, 5};
+    var content = contentWithUnknownVersion();
     var before = takeSnapshot(5, "before");
     writer.run(new SnapshotWriter.Open(ATTEMPT, meta(9, content)));
     writer.run(new SnapshotWriter.Append(ATTEMPT, 0, Bytes.wrap(content)));
@@ -293,7 +301,7 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName("a new snapshot at the same position as a retained one is not deleted")
-  void keepsAnotherAtThatPosition() throws IOException {
+  void keepsNewSnapshotAtRetainedPosition() throws IOException {
     var before = takeSnapshot(5, "before");
     takeSnapshot(5, "replacement");
     writer.run(new SnapshotWriter.Retain(List.of(before.id())));
@@ -303,7 +311,7 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName("once the peer has stopped, a snapshot is aborted and leaves no file")
-  void cancelled() throws IOException {
+  void abortsSnapshotAfterPeerStops() throws IOException {
     cancellationFlag.cancel();
     writer.run(takeRequest(5, "state"));
 
@@ -313,7 +321,7 @@ class SnapshotWriterTest {
 
   @Test
   @DisplayName(
-      "a directory that can't be opened is reported like a failed write, and opened again later")
+      "if the directory can't be opened, the snapshot fails and the next snapshot tries again")
   void retriesOpeningDirectory() {
     var attempts = new AtomicInteger();
     var retryingWriter =

@@ -26,7 +26,7 @@ class StagedEventsTest {
         LogIndex.of(first), EntryBatch.pack(Collections.nCopies(count, ENTRY)));
   }
 
-  private static List<StoreEvent> merged(StoreEvent... events) {
+  private static List<StoreEvent> stageAndTakeAll(StoreEvent... events) {
     var staged = new StagedEvents();
     for (var event : events) {
       staged.add(event);
@@ -39,7 +39,7 @@ class StagedEventsTest {
   @Test
   @DisplayName("consecutive entries are merged into one event")
   void mergesEntries() {
-    assertThat(merged(appended(1, 2), appended(3, 1), appended(4, 3)))
+    assertThat(stageAndTakeAll(appended(1, 2), appended(3, 1), appended(4, 3)))
         .containsExactly(appended(1, 6));
   }
 
@@ -47,9 +47,11 @@ class StagedEventsTest {
   @DisplayName(
       "a vote replaces a TermStarted event of the same term only if it follows that event directly")
   void mergesTheVote() {
-    assertThat(merged(new TermStarted(Term.of(2)), new VoteCast(Term.of(2), P1)))
+    assertThat(stageAndTakeAll(new TermStarted(Term.of(2)), new VoteCast(Term.of(2), P1)))
         .containsExactly(new VoteCast(Term.of(2), P1));
-    assertThat(merged(new TermStarted(Term.of(2)), appended(1, 1), new VoteCast(Term.of(2), P1)))
+    assertThat(
+            stageAndTakeAll(
+                new TermStarted(Term.of(2)), appended(1, 1), new VoteCast(Term.of(2), P1)))
         .containsExactly(new TermStarted(Term.of(2)), appended(1, 1), new VoteCast(Term.of(2), P1));
   }
 
@@ -57,7 +59,7 @@ class StagedEventsTest {
   @DisplayName("events that are not merged keep their order")
   void keepsTheOrder() {
     assertThat(
-            merged(
+            stageAndTakeAll(
                 appended(1, 2),
                 new LogTruncated(LogIndex.of(2)),
                 appended(2, 1),
@@ -73,7 +75,7 @@ class StagedEventsTest {
 
   @Test
   @DisplayName(
-      "a write has at most the given number of bytes, unless its first batch alone is larger")
+      "a write has at most the given number of bytes, unless its first event alone is larger")
   void boundedWrites() {
     var staged = new StagedEvents();
     for (var first = 1; first <= 5; first++) {
@@ -91,13 +93,13 @@ class StagedEventsTest {
   }
 
   @Test
-  @DisplayName("entries on disk do not count as durable if a waiting truncation removes them")
+  @DisplayName("a staged truncation lowers the last index only if it removes entries from the log")
   void lastIndexAfterTruncations() {
-    var events = new StagedEvents();
-    assertThat(events.lastIndexAfterTruncations(LogIndex.of(64))).isEqualTo(LogIndex.of(64));
+    var staged = new StagedEvents();
+    assertThat(staged.lastIndexAfterTruncations(LogIndex.of(64))).isEqualTo(LogIndex.of(64));
 
-    events.add(new StoreEvent.LogTruncated(LogIndex.of(61)));
-    assertThat(events.lastIndexAfterTruncations(LogIndex.of(64))).isEqualTo(LogIndex.of(60));
-    assertThat(events.lastIndexAfterTruncations(LogIndex.of(5))).isEqualTo(LogIndex.of(5));
+    staged.add(new LogTruncated(LogIndex.of(61)));
+    assertThat(staged.lastIndexAfterTruncations(LogIndex.of(64))).isEqualTo(LogIndex.of(60));
+    assertThat(staged.lastIndexAfterTruncations(LogIndex.of(5))).isEqualTo(LogIndex.of(5));
   }
 }

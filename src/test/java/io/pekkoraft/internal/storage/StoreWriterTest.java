@@ -11,10 +11,16 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Each test starts with a log on disk that ends at index 5. */
+/**
+ * Each test starts with a log on disk that ends at index 5. Store events are numbered from 1, and a
+ * write and its confirmation carry the number of the write's last event.
+ */
 class StoreWriterTest {
+  private static final long MAX_WRITE_BYTES = 1000;
+
   private final TestInbox<RaftStore.Write> store = TestInbox.create();
-  private final StoreWriter writer = new StoreWriter(store.getRef(), 1000, LogIndex.of(5), () -> 0);
+  private final StoreWriter writer =
+      new StoreWriter(store.getRef(), MAX_WRITE_BYTES, LogIndex.of(5), () -> 0);
 
   @Test
   @DisplayName("events that are staged during a write are sent when that write is confirmed")
@@ -34,11 +40,11 @@ class StoreWriterTest {
   @Test
   @DisplayName("an event is durable when its write is confirmed")
   void durableAfterConfirmation() {
-    assertThat(writer.isDurable(writer.lastStaged())).isTrue();
+    assertThat(writer.isDurable(writer.lastStagedEvent())).isTrue();
 
     writer.stage(appended(6, 2));
     writer.flush();
-    assertThat(writer.lastStaged()).isEqualTo(1);
+    assertThat(writer.lastStagedEvent()).isEqualTo(1);
     assertThat(writer.isDurable(1)).isFalse();
     assertThat(writer.durableIndex()).isEqualTo(LogIndex.of(5));
 

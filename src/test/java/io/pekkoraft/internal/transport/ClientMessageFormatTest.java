@@ -126,7 +126,8 @@ class ClientMessageFormatTest {
             .collect(Collectors.toSet());
     var coveredTypes =
         requests().map(request -> request.getClass().getSimpleName()).collect(Collectors.toSet());
-    coveredTypes.addAll(Set.of("PrepareToStop", "Inspect"));
+    var localOnlyTypes = Set.of("PrepareToStop", "Inspect");
+    coveredTypes.addAll(localOnlyTypes);
     assertThat(coveredTypes).isEqualTo(allTypes);
   }
 
@@ -138,8 +139,8 @@ class ClientMessageFormatTest {
   }
 
   @Test
-  @DisplayName("each reply can be read back")
-  void repliesRoundTrip() throws IOException {
+  @DisplayName("the value of each successful StatusReply can be read back")
+  void statusRepliesRoundTrip() throws IOException {
     for (var value :
         List.of(
             "result",
@@ -152,6 +153,11 @@ class ClientMessageFormatTest {
       var read = (StatusReply<?>) format.readReply(format.writeReply(StatusReply.success(value)));
       assertThat(read.getValue()).isEqualTo(value);
     }
+  }
+
+  @Test
+  @DisplayName("a RaftStatus and an Explanation can be read back")
+  void raftStatusAndExplanationRoundTrip() throws IOException {
     var followers =
         new TreeMap<>(
             Map.of(
@@ -242,11 +248,16 @@ class ClientMessageFormatTest {
   }
 
   @Test
-  @DisplayName("a command that can't be serialized is rejected, and so are malformed bytes")
-  void rejectsUnserializableAndMalformed() {
+  @DisplayName("a command that can't be serialized is rejected")
+  void rejectsUnserializableCommand() {
     assertThatThrownBy(
             () -> format.write(new ClientMessage.Propose<>(new Command<Long>() {}, ignoreRef())))
         .isInstanceOf(RuntimeException.class);
+  }
+
+  @Test
+  @DisplayName("malformed bytes are rejected when they are read as a request")
+  void rejectsMalformedRequest() {
     for (var bytes : List.of(new byte[0], new byte[] {1}, new byte[] {3, 'a', 'b', 'c', 1, 2})) {
       assertThatThrownBy(() -> format.readRequest(bytes, ignoreRef()))
           .isInstanceOf(IOException.class);

@@ -26,14 +26,15 @@ class ConnectionLogFilterTest {
   @Test
   @DisplayName("if a connection fails every second, there is one warning a minute")
   void warnsOnceAMinute() {
-    var now = new AtomicLong(Long.MAX_VALUE - 5);
+    var now = new AtomicLong(Long.MAX_VALUE - 5); // Overflows, as System.nanoTime may.
     var rateLimiter = new RateLimiter(now::get);
+    var minutes = 10;
     var warnings = 0;
-    for (var attempt = 0; attempt < 600; attempt++) {
+    for (var second = 0; second < minutes * 60; second++) {
       warnings += rateLimiter.allowsWarning() ? 1 : 0;
       now.addAndGet(Duration.ofSeconds(1).toNanos());
     }
-    assertThat(warnings).isEqualTo(10);
+    assertThat(warnings).isEqualTo(minutes);
   }
 
   @Test

@@ -22,6 +22,9 @@ class HeartbeatCoalescerTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
 
+  /** A maximum size that the messages of a test never reach. */
+  private static final int AMPLE_MAX_BYTES = 10_000;
+
   private final List<Sent> sent = new ArrayList<>();
   private final List<Runnable> timers = new ArrayList<>();
 
@@ -46,7 +49,7 @@ class HeartbeatCoalescerTest {
   @Test
   @DisplayName("messages to the same node are sent together when that node's timer fires")
   void coalescesByNode() {
-    var heartbeatCoalescer = coalescer(10_000);
+    var heartbeatCoalescer = coalescer(AMPLE_MAX_BYTES);
     heartbeatCoalescer.add(NODE_2, delivery("a", 1));
     heartbeatCoalescer.add(NODE_3, delivery("a", 2));
     heartbeatCoalescer.add(NODE_2, delivery("b", 3));
@@ -64,9 +67,9 @@ class HeartbeatCoalescerTest {
   }
 
   @Test
-  @DisplayName("no timer runs while no message waits, and no message is sent twice")
+  @DisplayName("after a timer has sent the waiting messages, no timer runs until the next message")
   void noTimerWhileEmpty() {
-    var heartbeatCoalescer = coalescer(10_000);
+    var heartbeatCoalescer = coalescer(AMPLE_MAX_BYTES);
     assertThat(timers).isEmpty();
     heartbeatCoalescer.add(NODE_2, delivery("a", 1));
     fireTimers();
@@ -81,9 +84,9 @@ class HeartbeatCoalescerTest {
   }
 
   @Test
-  @DisplayName("a single heartbeat is sent as an ordinary message")
-  void singleHeartbeatIsNotWrapped() {
-    coalescer(10_000).add(NODE_2, delivery("a", 1));
+  @DisplayName("a message that waits alone is sent without a CoalescedMessages wrapper")
+  void singleMessageIsNotWrapped() {
+    coalescer(AMPLE_MAX_BYTES).add(NODE_2, delivery("a", 1));
     fireTimers();
     assertThat(sent).containsExactly(new Sent(NODE_2, delivery("a", 1), 0));
   }
@@ -105,7 +108,7 @@ class HeartbeatCoalescerTest {
 
   @Test
   @DisplayName(
-      "messages that exceed the maximum size are sent in several parts, without further delay")
+      "waiting messages are sent at once if the next message would exceed the maximum size")
   void splitsAtMaximumSize() {
     var deliveryBytes = HeartbeatCoalescer.maxSize(delivery("0", 1));
     var heartbeatCoalescer = coalescer(3 * deliveryBytes);

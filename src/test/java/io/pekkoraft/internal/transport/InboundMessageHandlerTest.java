@@ -46,6 +46,13 @@ class InboundMessageHandlerTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
+  private static final long REQUESTER_UID = 77;
+  private static final long UID_BEFORE_RESTART = 4711;
+
+  // The content of a request selects what testService does.
+  private static final byte SUCCEEDS = 1;
+  private static final byte FAILS = 2;
+  private static final byte DECLINES = 3;
 
   private final ConnectedNodes nodes =
       new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.unreachable-after = 10s", "p1", "p2", "p3");
@@ -91,6 +98,7 @@ class InboundMessageHandlerTest {
     unlistedNodes.close();
   }
 
+  /** A peer message. The tests use its term to tell which message was delivered. */
   private static Envelope envelopeFrom(PeerId from, long term) {
     return new Envelope(GroupId.of(1), new TimeoutNow(from, Term.of(term)));
   }
@@ -139,7 +147,7 @@ class InboundMessageHandlerTest {
 
   @Test
   @DisplayName("an announced peer is not added unless newcomers are accepted")
-  void newcomerRefused() throws Exception {
+  void ignoresAnnouncementOfNewcomer() throws Exception {
     var p9 = PeerId.of("p9");
     var unlisted = unlistedNodes.address("p2").toString();
     var before = receiver.counters().unknownSenders();
@@ -156,9 +164,9 @@ class InboundMessageHandlerTest {
       "a request that arrives several times is delivered once, and its duplicates are counted")
   void deliversDuplicateRequestOnce() throws Exception {
     deliveredRequests.clear();
-    var late = receiver.counters().late();
+    var lateBefore = receiver.counters().late();
     var system = nodes.system("p3");
-    var third = RaftNode.get(system);
+    var requester = RaftNode.get(system);
     var format = new ClientMessageFormat(SerializationExtension.get(system));
     var content = format.write(new ClientMessage.Propose<>(new Add(1), system.ignoreRef()));
     for (var number : List.of(1L, 1L, 2L, 1L, 2L)) {
@@ -166,28 +174,35 @@ class InboundMessageHandlerTest {
           system,
           receiver,
           new ClientRequest(
-              third.address().toString(), new RequestId(77, number), "kv", P1, 1000, content));
+              requester.address().toString(),
+              new RequestId(REQUESTER_UID, number),
+              "kv",
+              P1,
+              1000,
+              content));
     }
     // This message arrives last, because it uses the same connection.
-    third.send(receiver.address(), "kv", P1, envelopeFrom(P3, 7));
+    requester.send(receiver.address(), "kv", P1, envelopeFrom(P3, 7));
     assertThat(nextDeliveredTerm()).isEqualTo(Term.of(7));
     assertThat(deliveredRequests).hasSize(2);
-    assertThat(receiver.counters().late() - late).isGreaterThanOrEqualTo(3);
+    assertThat(receiver.counters().late() - lateBefore).isGreaterThanOrEqualTo(3);
   }
 
   @Test
   @DisplayName("a reply to a request from before a restart is dropped")
-  void replyAfterARestart() throws Exception {
-    var late = receiver.counters().late();
+  void dropsReplyToRequestFromBeforeRestart() throws Exception {
+    var lateBefore = receiver.counters().late();
     var format = new ClientMessageFormat(SerializationExtension.get(nodes.system("p2")));
     var wrong = format.writeReply(StatusReply.success("wrong"));
     for (var number = 1L; number < 5; number++) {
-      var id = new RequestId(4711, number);
+      var id = new RequestId(UID_BEFORE_RESTART, number);
       tell(nodes.system("p2"), receiver, new Reply(sender.address().toString(), id, wrong));
     }
     sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 8));
     assertThat(nextDeliveredTerm()).isEqualTo(Term.of(8));
-    assertThat(receiver.counters().late() - late).isGreaterThanOrEqualTo(4);
+    assertThat(receiver.counters().late() - lateBefore).isGreaterThanOrEqualTo(4);
+
+    // The receiver still handles requests.
     var reply =
         sender
             .ask(
@@ -204,43 +219,46 @@ class InboundMessageHandlerTest {
   @DisplayName("the requester gets the reply of a service, or its error")
   void returnsReplyOfService() throws Exception {
     receiver.serve("test-service", InboundMessageHandlerTest::testService);
-    assertThat(call(sender, "test-service", 1).getValue()).isEqualTo(P1);
-    assertThat(call(sender, "test-service", 2).getError())
+    assertThat(call(sender, "test-service", SUCCEEDS).getValue()).isEqualTo(P1);
+    assertThat(call(sender, "test-service", FAILS).getError())
         .isInstanceOf(RaftException.Overloaded.class)
         .hasMessage("The service is full.");
   }
 
   @Test
-  @DisplayName(
-      "a request fails with NotLeader if the service is unknown or does not know the request")
-  void unknownService() throws Exception {
+  @DisplayName("a request fails with NotLeader if the service is unknown or declines the request")
+  void unknownOrDecliningServiceGivesNotLeader() throws Exception {
     receiver.serve("test-service", InboundMessageHandlerTest::testService);
     var before = receiver.counters().unknownReceivers();
-    assertThat(call(sender, "test-service", 3).getError())
+    assertThat(call(sender, "test-service", DECLINES).getError())
         .isInstanceOf(RaftException.NotLeader.class);
-    assertThat(call(sender, "unknown-service", 1).getError())
+    assertThat(call(sender, "unknown-service", SUCCEEDS).getError())
         .isInstanceOf(RaftException.NotLeader.class);
     assertThat(receiver.counters().unknownReceivers() - before).isEqualTo(2);
   }
 
   @Test
   @DisplayName("a service gets no request from an unlisted node")
-  void serviceForUnlistedNode() throws Exception {
+  void dropsServiceRequestOfUnlistedNode() throws Exception {
     receiver.serve("test-service", InboundMessageHandlerTest::testService);
     var unknownSenders = receiver.counters().unknownSenders();
     assertThat(
             RaftNode.get(unlistedNodes.system("p2"))
-                .call(receiver.address(), "test-service", new byte[] {1}, Duration.ofSeconds(1)))
+                .call(
+                    receiver.address(),
+                    "test-service",
+                    new byte[] {SUCCEEDS},
+                    Duration.ofSeconds(1)))
         .failsWithin(Duration.ofSeconds(10));
     awaitUntil(() -> receiver.counters().unknownSenders() > unknownSenders);
   }
 
-  /** Succeeds for the request 1, fails for the request 2, and does not know any other request. */
+  /** A service that succeeds, fails or declines, depending on the first byte of the request. */
   private static Optional<CompletionStage<StatusReply<PeerId>>> testService(
       byte[] content, Duration timeout) {
     return switch (content[0]) {
-      case 1 -> Optional.of(CompletableFuture.completedStage(StatusReply.success(P1)));
-      case 2 ->
+      case SUCCEEDS -> Optional.of(CompletableFuture.completedStage(StatusReply.success(P1)));
+      case FAILS ->
           Optional.of(
               CompletableFuture.completedStage(
                   StatusReply.error(new RaftException.Overloaded("The service is full."))));
@@ -248,9 +266,9 @@ class InboundMessageHandlerTest {
     };
   }
 
-  private StatusReply<?> call(RaftNode from, String service, int content) throws Exception {
+  private StatusReply<?> call(RaftNode from, String service, byte content) throws Exception {
     return (StatusReply<?>)
-        from.call(receiver.address(), service, new byte[] {(byte) content}, Duration.ofSeconds(10))
+        from.call(receiver.address(), service, new byte[] {content}, Duration.ofSeconds(10))
             .get(10, TimeUnit.SECONDS);
   }
 

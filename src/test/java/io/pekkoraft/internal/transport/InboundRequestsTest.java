@@ -37,13 +37,15 @@ import org.junit.jupiter.api.TestInstance;
 class InboundRequestsTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final int MAX_REQUESTS = 2;
+  private static final long OWN_UID = 7;
+  private static final long REQUESTER_UID = 77;
 
   private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
   private final ExtendedActorSystem system = (ExtendedActorSystem) kit.system().classicSystem();
   private final Address requester = system.provider().rootPath().address();
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
-  private final NodeTransport nodeTransport = new ArteryTransport(system, requester, 7);
+  private final NodeTransport nodeTransport = new ArteryTransport(system, requester, OWN_UID);
   private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
 
   /** The replies of the service, which the test completes. */
@@ -93,7 +95,11 @@ class InboundRequestsTest {
     inboundRequests.onRequest(
         requester,
         new ServiceRequest(
-            requester.toString(), new RequestId(77, number), "service", 5_000, new byte[0]));
+            requester.toString(),
+            new RequestId(REQUESTER_UID, number),
+            "service",
+            5_000,
+            new byte[0]));
   }
 
   private StatusReply<?> awaitReply(long number) throws Exception {
@@ -128,13 +134,15 @@ class InboundRequestsTest {
     var halfOfLimit = new byte[InboundRequests.MAX_UNSENT_BYTES / 2];
     for (var number = 1; number <= 10; number++) {
       inboundRequests.onReplyNotSent(
-          requester, new Reply(requester.toString(), new RequestId(77, number), halfOfLimit));
+          requester,
+          new Reply(requester.toString(), new RequestId(REQUESTER_UID, number), halfOfLimit));
     }
-    assertThat(timers.all()).hasSize(2);
+    assertThat(timers.all()).hasSize(2); // One resend timer for each reply that is kept.
 
+    // Resending a reply makes room for another reply.
     timers.all().get(0).task().run();
     inboundRequests.onReplyNotSent(
-        requester, new Reply(requester.toString(), new RequestId(77, 11), halfOfLimit));
+        requester, new Reply(requester.toString(), new RequestId(REQUESTER_UID, 11), halfOfLimit));
     assertThat(timers.all()).hasSize(3);
   }
 
@@ -150,8 +158,8 @@ class InboundRequestsTest {
           node,
           new ServiceRequest(node.toString(), new RequestId(port, 1), "service", 5, new byte[0]));
     }
-    // A recognized duplicate would get no reply. This one counts as new, and is refused because
-    // MAX_REQUESTS requests are in flight.
+    // A recognized duplicate would get no reply. The repeated request 1 counts as new, and is
+    // refused because MAX_REQUESTS requests are in flight.
     call(inboundRequests, 1);
     assertThat(awaitReply(1).getError()).isInstanceOf(Overloaded.class);
   }

@@ -41,7 +41,7 @@ final class ManualScheduler implements Scheduler {
   }
 
   @Override
-  public Cancellable run(Duration delay, Runnable task) {
+  public Cancellable scheduleOnce(Duration delay, Runnable task) {
     var timer = new Timer(delay, task);
     all.add(timer);
     return timer;

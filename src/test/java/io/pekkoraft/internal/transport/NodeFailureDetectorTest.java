@@ -25,6 +25,8 @@ class NodeFailureDetectorTest {
   private static final Address NODE = new Address("pekko", "nodes", "127.0.0.1", 7401);
   private static final Address SELF = new Address("pekko", "nodes", "127.0.0.1", 7402);
   private static final PeerId P9 = PeerId.of("p9");
+  private static final long NODE_UID = 7;
+  private static final long SELF_UID = 1;
 
   private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
   private final List<NodeEvent> events = new ArrayList<>();
@@ -44,12 +46,12 @@ class NodeFailureDetectorTest {
     // Pings are sent every 100 ms, and a node counts as unreachable after 400 ms of silence.
     var settings = NodeSettings.of(ConfigFactory.load());
     return new NodeFailureDetector(
-        new ArteryTransport(system, SELF, 1), new PeerAddresses(), settings, () -> nowNanos);
+        new ArteryTransport(system, SELF, SELF_UID), new PeerAddresses(), settings, () -> nowNanos);
   }
 
   @Test
-  @DisplayName("many peers are announced in batches of 20, and a new peer is announced first")
-  void announcesPeersInTurn() {
+  @DisplayName("many peers are announced in rotation, 20 with each ping")
+  void announcesPeersInRotation() {
     var nodeFailureDetector = nodeFailureDetector();
     for (var i = 0; i < 1000; i++) {
       nodeFailureDetector.announce("kv-" + i, P9);
@@ -61,6 +63,16 @@ class NodeFailureDetectorTest {
       next.forEach(announcement -> groups.add(announcement.group()));
     }
     assertThat(groups).hasSize(1000);
+  }
+
+  @Test
+  @DisplayName("a new peer is announced before the peers that are already in the rotation")
+  void announcesNewPeerFirst() {
+    var nodeFailureDetector = nodeFailureDetector();
+    for (var i = 0; i < 1000; i++) {
+      nodeFailureDetector.announce("kv-" + i, P9);
+    }
+    nodeFailureDetector.nextAnnouncements();
 
     nodeFailureDetector.announce("new", P9);
     assertThat(nodeFailureDetector.nextAnnouncements())
@@ -85,12 +97,12 @@ class NodeFailureDetectorTest {
     var nodeFailureDetector = nodeFailureDetector();
     nodeFailureDetector.subscribe(events::add);
     nodeFailureDetector.tick();
-    nodeFailureDetector.onPong(NODE, new Pong(NODE.toString(), 7, nowNanos));
+    nodeFailureDetector.onPong(NODE, new Pong(NODE.toString(), NODE_UID, nowNanos));
 
     advanceMillis(600);
-    assertThat(nodeFailureDetector.uidOf(NODE)).contains(7L);
+    assertThat(nodeFailureDetector.uidOf(NODE)).contains(NODE_UID);
     nodeFailureDetector.tick();
-    assertThat(events).containsExactly(new NodeEvent.Reachable(NODE, 7));
+    assertThat(events).containsExactly(new NodeEvent.Reachable(NODE, NODE_UID));
 
     // Without a pause, 400 ms of silence make the node unreachable.
     for (var i = 0; i < 4; i++) {

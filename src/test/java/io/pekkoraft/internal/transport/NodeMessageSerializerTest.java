@@ -84,6 +84,7 @@ class NodeMessageSerializerTest {
     return new Envelope(GroupId.of(300), message);
   }
 
+  /** A heartbeat with {@code number} as its terms, indexes and round. */
   private static PeerMessage heartbeat(PeerId from, long number) {
     return new AppendEntries(
         from,
@@ -95,6 +96,7 @@ class NodeMessageSerializerTest {
         0);
   }
 
+  /** An acknowledgement with {@code number} as its term, match index, round and incarnation. */
   private static PeerMessage acknowledgement(PeerId from, long number) {
     return new AppendAccepted(
         from, Term.of(number), LogIndex.of(number), number, Incarnation.of(number));
@@ -142,9 +144,9 @@ class NodeMessageSerializerTest {
     var coalesced = new ByteArrayOutputStream();
     out = new DataOutputStream(coalesced);
     out.writeUTF(FROM);
-    out.writeInt(1);
+    out.writeInt(1); // The number of deliveries.
     writeDeliveryHeader(out);
-    out.writeInt(1);
+    out.writeInt(1); // The size of the content, in bytes.
     out.write(CBOR_NULL);
     for (var bytes :
         Map.of("peer-delivery/1", alone, "coalesced-messages/1", coalesced).entrySet()) {
@@ -160,7 +162,7 @@ class NodeMessageSerializerTest {
     out.writeUTF("kv");
     out.writeUTF("p1");
     out.writeUTF("p2");
-    out.writeLong(300);
+    out.writeLong(300); // The group id.
     out.writeUTF("timeout-now/1");
   }
 
@@ -185,8 +187,8 @@ class NodeMessageSerializerTest {
     var manifest = serializer().manifest(message);
     var bytes = serializer().toBinary(message);
     var hasContent = message instanceof NodeMessage.NodeRequest || message instanceof Reply;
-    var content = hasContent ? CONTENT.length : 0;
-    for (var size = 0; size < bytes.length - content; size++) {
+    var contentBytes = hasContent ? CONTENT.length : 0;
+    for (var size = 0; size < bytes.length - contentBytes; size++) {
       var part = Arrays.copyOf(bytes, size);
       assertThatThrownBy(
               () -> serializer().fromBinary(part, manifest),

@@ -48,6 +48,7 @@ class NodeTransportFaultsTest {
   private static final Term THROWS_EXCEPTION = Term.of(1);
   private static final Term THROWS_ASSERTION_ERROR = Term.of(2);
   private static final Term THROWS_LINKAGE_ERROR = Term.of(3);
+  private static final long REQUESTER_UID = 77;
 
   private final ConnectedNodes nodes =
       new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.accept-newcomers = on", "p1", "p2");
@@ -114,7 +115,7 @@ class NodeTransportFaultsTest {
   @Test
   @DisplayName(
       "a failure in a handler affects only its message, alone or coalesced, and is counted")
-  void failingHandler() throws Exception {
+  void handlerFailureAffectsOnlyItsMessage() throws Exception {
     tell(delivery(THROWS_EXCEPTION));
     tell(delivery(THROWS_LINKAGE_ERROR));
     sendAndAssertDelivered(4);
@@ -125,13 +126,18 @@ class NodeTransportFaultsTest {
     assertThat(deliveredTerms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(5));
     sendAndAssertDelivered(6);
     assertThat(receiver.counters()).returns(4L, NodeCounters::failed);
+  }
+
+  @Test
+  @DisplayName("later messages are delivered after a handler has thrown an AssertionError")
+  void deliversMessagesAfterAssertionError() throws Exception {
     tell(delivery(THROWS_ASSERTION_ERROR));
     sendAndAssertDelivered(7);
   }
 
   @Test
   @DisplayName("unknown messages and announcements with invalid addresses are counted")
-  void unknownMessages() throws Exception {
+  void countsInvalidMessages() throws Exception {
     tell("not a node message");
     tell(new PeerAnnouncement("no address", "kv", PeerId.of("p9")));
     // An address without host would mean the receiver itself.
@@ -145,7 +151,7 @@ class NodeTransportFaultsTest {
 
   @Test
   @DisplayName("the receiver clamps the timeout of a request to the range from 1 ms to 1 day")
-  void invalidTimeout() throws Exception {
+  void clampsRequestTimeout() throws Exception {
     receiver.serve(
         "timeout",
         (content, timeout) -> {
@@ -156,12 +162,22 @@ class NodeTransportFaultsTest {
     var content =
         format.write(new ClientMessage.Propose<>(new Add(1), nodes.system("p2").ignoreRef()));
     var number = 0;
-    for (var forged : List.of(Long.MAX_VALUE, Long.MIN_VALUE, 0L)) {
+    for (var timeoutMillis : List.of(Long.MAX_VALUE, Long.MIN_VALUE, 0L)) {
       tell(
-          new ClientRequest(senderAddress, new RequestId(77, ++number), "kv", P1, forged, content));
+          new ClientRequest(
+              senderAddress,
+              new RequestId(REQUESTER_UID, ++number),
+              "kv",
+              P1,
+              timeoutMillis,
+              content));
       tell(
           new ServiceRequest(
-              senderAddress, new RequestId(77, ++number), "timeout", forged, content));
+              senderAddress,
+              new RequestId(REQUESTER_UID, ++number),
+              "timeout",
+              timeoutMillis,
+              content));
     }
     sendAndAssertDelivered(4);
     var minTimeout = Duration.ofMillis(1);
@@ -171,8 +187,8 @@ class NodeTransportFaultsTest {
   }
 
   @Test
-  @DisplayName("if a service throws, the requester gets OutcomeUnknown")
-  void failingService() throws Exception {
+  @DisplayName("if a service throws or its future fails, the requester gets OutcomeUnknown")
+  void failingServiceGivesOutcomeUnknown() throws Exception {
     receiver.serve(
         "throws",
         (content, timeout) -> {
@@ -194,7 +210,7 @@ class NodeTransportFaultsTest {
 
   @Test
   @DisplayName("a listener or PeerLocator that throws does not stop the failure detector")
-  void failingListenerAndLocator() throws Exception {
+  void failureDetectorSurvivesThrowingCallbacks() throws Exception {
     try (var freshNodes = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
       var observer = RaftNode.get(freshNodes.system("p1"));
       var events = new LinkedBlockingQueue<NodeEvent>();

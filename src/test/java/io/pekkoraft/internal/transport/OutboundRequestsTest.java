@@ -40,6 +40,9 @@ class OutboundRequestsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final int CBOR_NULL = 0xf6;
 
+  /** The reply of a node on which the requested peer does not run. */
+  private static final byte[] EMPTY_REPLY = new byte[0];
+
   private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
@@ -79,9 +82,13 @@ class OutboundRequestsTest {
         TIMEOUT);
   }
 
-  private boolean replyTo(OutboundRequests outboundRequests, long number, byte[] content) {
+  /** Delivers the reply to a request, and returns whether that request was in flight. */
+  private boolean deliverReply(
+      OutboundRequests outboundRequests, long requestNumber, byte[] content) {
     return outboundRequests.onReply(
-        NODE, new Reply(NODE.toString(), new RequestId(UID, number), content), malformed::add);
+        NODE,
+        new Reply(NODE.toString(), new RequestId(UID, requestNumber), content),
+        malformed::add);
   }
 
   /** The error in the {@code StatusReply} with which the future has completed normally. */
@@ -110,7 +117,7 @@ class OutboundRequestsTest {
         outboundRequests(
             (delay, task) -> {
               task.run();
-              return timers.run(delay, task);
+              return timers.scheduleOnce(delay, task);
             });
     assertThat(failureOf(propose(outboundRequests))).isInstanceOf(TimeoutException.class);
     assertThat(outboundRequests.size()).isZero();
@@ -125,8 +132,8 @@ class OutboundRequestsTest {
     requests[0] =
         outboundRequests(
             (delay, task) -> {
-              replyTo(requests[0], 1, format.writeReply(StatusReply.success("y")));
-              return timers.run(delay, task);
+              deliverReply(requests[0], 1, format.writeReply(StatusReply.success("y")));
+              return timers.scheduleOnce(delay, task);
             });
     var reply = propose(requests[0]);
     assertThat(((StatusReply<?>) reply.get()).getValue()).isEqualTo("y");
@@ -147,7 +154,7 @@ class OutboundRequestsTest {
 
     timers.all().get(0).task().run();
     assertThat(failureOf(timedOut)).isInstanceOf(TimeoutException.class);
-    assertThat(replyTo(outboundRequests, 2, new byte[0])).isTrue();
+    assertThat(deliverReply(outboundRequests, 2, EMPTY_REPLY)).isTrue();
     assertThat(errorOf(answered)).isInstanceOf(NotLeader.class);
     cancelled.cancel(false);
     outboundRequests.failRequestsTo(NODE, outboundRequests.latestRequestNumber());
@@ -156,7 +163,7 @@ class OutboundRequestsTest {
     assertThat(outboundRequests.size()).isZero();
     assertThat(timers.all()).hasSize(4).allMatch(ManualScheduler.Timer::isCancelled);
     for (var number = 1L; number <= 4; number++) {
-      assertThat(replyTo(outboundRequests, number, new byte[0])).isFalse();
+      assertThat(deliverReply(outboundRequests, number, EMPTY_REPLY)).isFalse();
     }
     assertThat(malformed).isEmpty();
   }
@@ -177,11 +184,11 @@ class OutboundRequestsTest {
 
     assertThat(errorOf(propose(outboundRequests)))
         .isInstanceOf(Overloaded.class)
-        .hasMessageContaining(SendQueueLimits.ORDINARY);
+        .hasMessageContaining(SendQueueLimits.ORDINARY_SETTING);
     var other = new Address("pekko", "kv", "10.0.0.3", 7400);
     assertThat(outboundRequests.call(other, "any", new byte[0], TIMEOUT)).isNotDone();
 
-    replyTo(outboundRequests, 1, new byte[0]);
+    deliverReply(outboundRequests, 1, EMPTY_REPLY);
     assertThat(propose(outboundRequests)).isNotDone();
   }
 
@@ -209,14 +216,14 @@ class OutboundRequestsTest {
             replyBytes("session-id", CBOR_NULL));
     for (var content : contents) {
       var reply = propose(outboundRequests);
-      assertThat(replyTo(outboundRequests, outboundRequests.latestRequestNumber(), content))
+      assertThat(deliverReply(outboundRequests, outboundRequests.latestRequestNumber(), content))
           .isTrue();
       assertThat(errorOf(reply)).isInstanceOf(OutcomeUnknown.class);
     }
     assertThat(malformed).hasSize(contents.size());
     var result = propose(outboundRequests);
     assertThat(
-            replyTo(
+            deliverReply(
                 outboundRequests, outboundRequests.latestRequestNumber(), replyBytes("result", 1)))
         .isTrue();
     assertThat(errorOf(result)).isInstanceOf(ResultLost.class);
@@ -238,7 +245,7 @@ class OutboundRequestsTest {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var refused = askStatus(outboundRequests);
     var full = format.writeReply(StatusReply.error(new Overloaded("full")));
-    assertThat(replyTo(outboundRequests, 1, full)).isTrue();
+    assertThat(deliverReply(outboundRequests, 1, full)).isTrue();
     assertThat(failureOf(refused)).isInstanceOf(TimeoutException.class).hasMessage("full");
     assertThat(malformed).isEmpty();
   }
@@ -248,14 +255,15 @@ class OutboundRequestsTest {
   void replyOfWrongTypeFailsRequest() {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var status = askStatus(outboundRequests);
-    assertThat(replyTo(outboundRequests, 1, format.writeReply(StatusReply.success("y")))).isTrue();
+    assertThat(deliverReply(outboundRequests, 1, format.writeReply(StatusReply.success("y"))))
+        .isTrue();
     assertThat(failureOf(status)).isInstanceOf(TimeoutException.class);
     assertThat(malformed).hasSize(1);
   }
 
   @Test
-  @DisplayName("a timeout is clamped to the range from 1 ms to 1 day")
-  void clampsTimeout() {
+  @DisplayName("the timeout of a sent request is clamped to the range from 1 ms to 1 day")
+  void clampsTimeoutOfSentRequest() {
     var timers = new ManualScheduler();
     var outboundRequests = outboundRequests(timers);
     for (var timeout : List.of(Duration.ofDays(400), Duration.ZERO, Duration.ofSeconds(-5))) {
@@ -263,6 +271,11 @@ class OutboundRequestsTest {
     }
     assertThat(timers.all().stream().map(timer -> timer.delay()))
         .containsExactly(Duration.ofDays(1), Duration.ofMillis(1), Duration.ofMillis(1));
+  }
+
+  @Test
+  @DisplayName("the timeout of a received request is clamped to the range from 1 ms to 1 day")
+  void clampsTimeoutOfReceivedRequest() {
     var forged =
         new NodeMessage.ServiceRequest("", ANY_REQUEST_ID, "any", Long.MAX_VALUE, new byte[0]);
     assertThat(forged.timeout()).isEqualTo(Duration.ofDays(1));
@@ -274,21 +287,21 @@ class OutboundRequestsTest {
 
   @Test
   @DisplayName("a refusal with an unknown or missing reason means an unknown outcome")
-  void unknownReason() {
+  void unknownReasonMeansUnknownOutcome() {
     for (var type :
         List.of(
             SerializedRaftException.Type.CHANGE_REFUSED,
             SerializedRaftException.Type.COMMAND_REFUSED)) {
-      var newer =
+      var withUnknownReason =
           new SerializedRaftException(
               type, "newer message", Optional.empty(), Optional.of("NEWER_REASON"));
-      assertThat(newer.asException())
+      assertThat(withUnknownReason.asException())
           .isInstanceOf(OutcomeUnknown.class)
           .hasMessageContaining("NEWER_REASON")
           .hasMessageContaining("newer message");
-      var none =
+      var withoutReason =
           new SerializedRaftException(type, "newer message", Optional.empty(), Optional.empty());
-      assertThat(none.asException())
+      assertThat(withoutReason.asException())
           .isInstanceOf(OutcomeUnknown.class)
           .hasMessageContaining("none given");
     }

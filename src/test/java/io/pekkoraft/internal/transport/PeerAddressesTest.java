@@ -6,6 +6,7 @@ import io.pekkoraft.PeerId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -13,10 +14,13 @@ import org.junit.jupiter.api.Test;
 class PeerAddressesTest {
   private static final Address PEER_NODE = new Address("pekko", "shop", "10.0.0.1", 7400);
   private static final Address CLIENT_NODE = new Address("pekko", "shop", "10.0.0.2", 7400);
+  private static final Predicate<Address> ALL_REACHABLE = node -> true;
+  private static final Predicate<Address> NONE_REACHABLE = node -> false;
 
   private final PeerAddresses peerAddresses = new PeerAddresses();
   private Set<Address> clusterMembers = Set.of(PEER_NODE, CLIENT_NODE);
 
+  /** Locates all peers on {@code PEER_NODE}, and lists all cluster members as clients. */
   private final class ClusterLocator implements PeerLocator {
     @Override
     public Optional<Address> of(String group, PeerId peer) {
@@ -57,11 +61,20 @@ class PeerAddressesTest {
   void addsAnnouncedPeerOnce() {
     var p1 = PeerId.of("p1");
     var p9 = PeerId.of("p9");
-    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, ALL_REACHABLE))
+        .as("the group is unknown")
+        .isFalse();
+
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of(p1, PEER_NODE)));
-    assertThat(peerAddresses.recordAnnouncement("kv", p1, CLIENT_NODE, node -> false)).isFalse();
-    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true)).isTrue();
-    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> false)).isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p1, CLIENT_NODE, NONE_REACHABLE))
+        .as("the locator has a node for p1")
+        .isFalse();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, ALL_REACHABLE))
+        .as("the locator has no node for p9")
+        .isTrue();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, NONE_REACHABLE))
+        .as("p9 was added before")
+        .isFalse();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
     assertThat(peerAddresses.node(CLIENT_NODE.toString())).contains(CLIENT_NODE);
   }
@@ -72,11 +85,14 @@ class PeerAddressesTest {
   void announcedPeerCanMove() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
-    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
+    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, ALL_REACHABLE);
     assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, CLIENT_NODE::equals))
+        .as("the previous node is reachable")
         .isFalse();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
-    assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, PEER_NODE::equals)).isTrue();
+    assertThat(peerAddresses.recordAnnouncement("kv", p9, PEER_NODE, PEER_NODE::equals))
+        .as("only the new node is reachable")
+        .isTrue();
     assertThat(peerAddresses.of("kv", p9)).contains(PEER_NODE);
     assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
   }
@@ -86,9 +102,9 @@ class PeerAddressesTest {
   void forgetsSilentPeer() {
     var p9 = PeerId.of("p9");
     peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
-    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
+    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, ALL_REACHABLE);
     peerAddresses.forgetSilentPeers();
-    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, node -> true);
+    peerAddresses.recordAnnouncement("kv", p9, CLIENT_NODE, ALL_REACHABLE);
     peerAddresses.forgetSilentPeers();
     assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
 

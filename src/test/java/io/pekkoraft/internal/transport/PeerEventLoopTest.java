@@ -50,16 +50,15 @@ class PeerEventLoopTest {
   void runsTasksWhileOneBlocks() throws Exception {
     var primaryThread = loop.submit(Thread::currentThread).get();
     for (var i = 0; i < 3; i++) {
-      var threadWhileBlocked =
-          runBlocking(() -> loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get());
+      var threadWhileBlocked = runBlocking(() -> threadThatRunsNextTask());
       assertThat(threadWhileBlocked).isNotNull().isNotSameAs(primaryThread);
-      assertThat(loop.submit(() -> loop.inEventLoop() ? currentThread() : null).get())
-          .isSameAs(primaryThread);
+      assertThat(threadThatRunsNextTask()).isSameAs(primaryThread);
     }
   }
 
-  private static Thread currentThread() {
-    return Thread.currentThread();
+  /** Submits a task and returns its thread; null if the loop does not regard it as its own. */
+  private Thread threadThatRunsNextTask() throws Exception {
+    return loop.submit(() -> loop.inEventLoop() ? Thread.currentThread() : null).get();
   }
 
   @Test
@@ -122,10 +121,10 @@ class PeerEventLoopTest {
     var stopping =
         runBlocking(
             () -> {
-              var ended = group.shutdownGracefully(0, 60, TimeUnit.SECONDS);
+              var termination = group.shutdownGracefully(0, 60, TimeUnit.SECONDS);
               loop.submit(() -> {}).get();
-              assertThat(ended.isDone()).isFalse();
-              return ended;
+              assertThat(termination.isDone()).isFalse();
+              return termination;
             });
     assertThat(stopping.await(60, TimeUnit.SECONDS)).isTrue();
   }

@@ -118,7 +118,7 @@ class RaftNodeTest {
 
   @Test
   @DisplayName("a node without peers gets all replies, even if they exceed the send buffer")
-  void largeReplies() throws Exception {
+  void deliversRepliesThatExceedSendBuffer() throws Exception {
     try (var nodes = new ConnectedNodes("pekko-raft.node.accept-newcomers = on", "p1")) {
       var node1 = RaftNode.get(nodes.system("p1"));
       var peers = PeerLocator.of(nodes.addresses());
@@ -140,12 +140,12 @@ class RaftNodeTest {
                 new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),
                 Duration.ofSeconds(20)));
       }
-      var large = StatusReply.success("x".repeat(4 << 20));
+      var replyOf4MiB = StatusReply.success("x".repeat(4 << 20));
       for (var ignored : replies) {
-        pendingReplies.take().complete(large);
+        pendingReplies.take().complete(replyOf4MiB);
       }
       for (var reply : replies) {
-        assertThat(await(reply)).isEqualTo(large);
+        assertThat(await(reply)).isEqualTo(replyOf4MiB);
       }
     }
   }
@@ -156,11 +156,11 @@ class RaftNodeTest {
   void requestToDisconnectedNodeFails() throws Exception {
     try (var nodes = new ConnectedNodes("", "p1")) {
       var system = nodes.system("p1");
-      var unreachable = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
+      var disconnectedNode = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
       var reply =
           RaftNode.get(system)
               .ask(
-                  unreachable,
+                  disconnectedNode,
                   "kv",
                   P2,
                   new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),

@@ -51,15 +51,15 @@ class RequestDeduplicatorTest {
 
   @Test
   @DisplayName(
-      "if a request of the old process arrives late, requests of the restarted process still count"
+      "if the old uid is first seen after the new uid, requests with the new uid still count"
           + " as new")
-  void oldProcessArrivesSecond() {
+  void lateOldUidDoesNotReplaceNewUid() {
     var oldUid = 1;
-    var restartedUid = 2;
-    assertThat(recordIfNew(restartedUid, 1)).isTrue();
+    var newUid = 2;
+    assertThat(recordIfNew(newUid, 1)).isTrue();
     assertThat(recordIfNew(oldUid, 7)).isTrue();
-    assertThat(recordIfNew(restartedUid, 2)).isTrue();
-    assertThat(recordIfNew(restartedUid, 1)).isFalse();
+    assertThat(recordIfNew(newUid, 2)).isTrue();
+    assertThat(recordIfNew(newUid, 1)).isFalse();
     assertThat(recordIfNew(oldUid, 7)).isFalse();
   }
 
@@ -68,14 +68,15 @@ class RequestDeduplicatorTest {
   void remembersOnlyRecentUids() {
     for (var uid = 1; uid <= 1000; uid++) {
       assertThat(recordIfNew(uid, 1)).isTrue();
-      // All requests of a retired uid count as duplicates, as long as that uid is remembered.
+      // All uids before the latest two are retired. All requests of a retired uid count as
+      // duplicates, as long as that uid is remembered.
       for (var retiredUid = Math.max(1, uid - 1 - RequestDeduplicator.MAX_RETIRED_UIDS);
           retiredUid < uid - 1;
           retiredUid++) {
         assertThat(recordIfNew(retiredUid, 2)).isFalse();
       }
     }
-    assertThat(recordIfNew(1, 2)).isTrue();
+    assertThat(recordIfNew(1, 2)).as("uid 1 is forgotten").isTrue();
   }
 
   @Test

@@ -25,7 +25,7 @@ class SocketsTest {
 
   @Test
   @DisplayName("without Netty's epoll classes, the sockets of the JDK are used")
-  void withoutEpoll() throws Exception {
+  void usesJdkSocketsWithoutEpoll() throws Exception {
     var classPath =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(path -> !path.contains("epoll"))

@@ -50,6 +50,11 @@ import org.junit.jupiter.api.io.TempDir;
 class TcpTransportTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
+
+  /** The frame type of a message; any type other than {@link Hello#TYPE} would do. */
+  private static final int MESSAGE_FRAME_TYPE = 1;
+
+  private static final int UNKNOWN_FRAME_TYPE = 100;
   private static final TcpSettings SETTINGS =
       TcpSettings.of(
               ConfigFactory.parseString(
@@ -111,7 +116,7 @@ class TcpTransportTest {
     }
 
     @Override
-    public void ended(Address node) {
+    public void processEnded(Address node) {
       ended.add(node);
     }
 
@@ -130,7 +135,7 @@ class TcpTransportTest {
       }
     }
 
-    private Socket socket() throws IOException {
+    private Socket openRawConnection() throws IOException {
       return new Socket(InetAddress.getLoopbackAddress(), SETTINGS.port(address));
     }
 
@@ -160,6 +165,8 @@ class TcpTransportTest {
     n2.connect(n1);
     var entries =
         EntryBatch.of(LogEntry.noOp(Term.of(3)), LogEntry.skip(Term.of(4), LogIndex.of(1)));
+    var round = 10;
+    var leaseNanos = 11;
     var heartbeat =
         new AppendEntries(
             P1,
@@ -167,8 +174,8 @@ class TcpTransportTest {
             new LogPosition(Term.of(2), LogIndex.of(9)),
             EntryBatch.EMPTY,
             LogIndex.of(8),
-            10,
-            11);
+            round,
+            leaseNanos);
     var append =
         new AppendEntries(
             P1,
@@ -176,9 +183,9 @@ class TcpTransportTest {
             new LogPosition(Term.of(2), LogIndex.of(9)),
             entries,
             LogIndex.of(8),
-            10,
-            11);
-    var accepted = new AppendAccepted(P1, Term.of(5), LogIndex.of(9), 10, Incarnation.of(12));
+            round,
+            leaseNanos);
+    var accepted = new AppendAccepted(P1, Term.of(5), LogIndex.of(9), round, Incarnation.of(12));
     var all =
         List.of(
             delivery(n1, append),
@@ -250,32 +257,32 @@ class TcpTransportTest {
   void invalidFrameClosesConnection() throws Exception {
     n1.connect(n2);
     var hello = new Hello("pekko://nodes@127.0.0.1:1", n2.address.toString()).toBytes();
-    try (var socket = n2.socket()) {
-      n2.write(socket, 1, hello);
+    try (var socket = n2.openRawConnection()) {
+      n2.write(socket, MESSAGE_FRAME_TYPE, hello);
       n2.assertClosedAsMalformed(socket, "not a hello");
     }
-    try (var socket = n2.socket()) {
+    try (var socket = n2.openRawConnection()) {
       n2.write(socket, Hello.TYPE, new Hello("x", n1.address.toString()).toBytes());
       n2.assertClosedAsMalformed(socket, "tries to reach " + n1.address);
     }
-    try (var socket = n2.socket()) {
+    try (var socket = n2.openRawConnection()) {
       n2.write(socket, Hello.TYPE, new Hello("x", "a\nb").toBytes());
       n2.assertClosedAsMalformed(socket, "tries to reach a\\nb");
     }
-    try (var socket = n2.socket()) {
+    try (var socket = n2.openRawConnection()) {
       n2.write(socket, Hello.TYPE, new Hello("a\nb", n2.address.toString()).toBytes());
       n2.assertClosedAsMalformed(socket, "control characters");
     }
-    var ping = FrameFormat.write(1, new byte[20]);
-    try (var socket = n2.socket()) {
+    var frame = FrameFormat.write(MESSAGE_FRAME_TYPE, new byte[20]);
+    try (var socket = n2.openRawConnection()) {
       n2.write(socket, Hello.TYPE, hello);
-      var damaged = ByteBufUtil.getBytes(ping);
-      damaged[15] ^= 1;
+      var damaged = ByteBufUtil.getBytes(frame);
+      damaged[15] ^= 1; // Flips a bit of the content.
       socket.getOutputStream().write(damaged);
       n2.assertClosedAsMalformed(socket, "checksum");
     }
-    ping.release();
-    try (var socket = n2.socket()) {
+    frame.release();
+    try (var socket = n2.openRawConnection()) {
       n2.write(socket, Hello.TYPE, hello);
       var forged = new FrameFormat(serializer()).write(n1.ping(77));
       socket.getOutputStream().write(ByteBufUtil.getBytes(forged));
@@ -293,11 +300,12 @@ class TcpTransportTest {
   @Test
   @DisplayName("a message that can't be read is reported, and the next one arrives")
   void skipsUnreadableMessage() throws Exception {
-    try (var socket = n2.socket()) {
+    try (var socket = n2.openRawConnection()) {
       n2.write(
           socket, Hello.TYPE, new Hello(n1.address.toString(), n2.address.toString()).toBytes());
-      n2.write(socket, 100, new byte[1]);
-      n2.write(socket, ReplicationFrames.APPEND_ENTRIES, new byte[] {0, 9, 1});
+      n2.write(socket, UNKNOWN_FRAME_TYPE, new byte[1]);
+      var truncatedContent = new byte[] {0, 9, 1};
+      n2.write(socket, ReplicationFrames.APPEND_ENTRIES, truncatedContent);
       for (var i = 0; i < 2; i++) {
         assertThat(n2.malformed.take()).isInstanceOf(NotSerializableException.class);
       }
@@ -350,7 +358,7 @@ class TcpTransportTest {
 
   @Test
   @DisplayName("the error for a port in use names the setting port-offset")
-  void portInUse() {
+  void errorForPortInUseNamesSetting() {
     assertThatThrownBy(() -> new Node((Integer) n1.address.port().get(), ""))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("port-offset");

@@ -54,7 +54,7 @@ class UnansweredHeartbeatsTest {
   }
 
   @Test
-  @DisplayName("only the first reply to a coalesced heartbeat may wait to be coalesced")
+  @DisplayName("only the first reply to a coalesced heartbeat may be delayed for coalescing")
   void onlyFirstReplyIsDelayed() {
     unanswered.add(heartbeat("kv", 5));
     assertThat(unanswered.removeIfAnsweredBy(reply("kv", P1, TERM, 5, LAST.index()))).isTrue();

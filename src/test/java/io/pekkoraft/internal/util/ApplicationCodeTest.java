@@ -31,7 +31,7 @@ class ApplicationCodeTest {
 
   @Test
   @DisplayName("most exceptions and failed assertions count as deterministic failures")
-  void deterministic() {
+  void exceptionsAreDeterministic() {
     assertThat(failureFor(new IllegalStateException("no")).isDeterministic()).isTrue();
     assertThat(failureFor(new Exception("checked")).isDeterministic()).isTrue();
     assertThat(failureFor(new AssertionError("no")).isDeterministic()).isTrue();
@@ -39,7 +39,7 @@ class ApplicationCodeTest {
 
   @Test
   @DisplayName("errors such as a full heap are not deterministic, even if an exception wraps them")
-  void notDeterministic() {
+  void errorsAreNotDeterministic() {
     assertThat(failureFor(new OutOfMemoryError("heap")).isDeterministic()).isFalse();
     assertThat(failureFor(new NoClassDefFoundError("x/Y")).isDeterministic()).isFalse();
     assertThat(failureFor(new ExceptionInInitializerError("x")).isDeterministic()).isFalse();
@@ -50,7 +50,7 @@ class ApplicationCodeTest {
 
   @Test
   @DisplayName("a stack overflow is caught, and the message names the method that overflowed")
-  void stackOverflow() {
+  void catchesStackOverflow() {
     var failure =
         catchThrowableOfType(
             ApplicationFailure.class, () -> ApplicationCode.call(() -> recurseForever(0)));
@@ -60,8 +60,8 @@ class ApplicationCodeTest {
   }
 
   @Test
-  @DisplayName("a long message is shortened, and the cause keeps the full message")
-  void longMessage() {
+  @DisplayName("a long message is truncated, and the cause keeps the full message")
+  void truncatesLongMessage() {
     var failure = failureFor(new IllegalStateException("Unexpected in " + "x".repeat(1_000_000)));
     assertThat(failure).hasMessageContaining("IllegalStateException: Unexpected in xxx");
     assertThat(failure.getMessage()).hasSizeLessThan(2 * ApplicationFailure.MAX_MESSAGE_LENGTH);
@@ -70,14 +70,14 @@ class ApplicationCodeTest {
 
   @Test
   @DisplayName("the thread stays interrupted after an InterruptedException")
-  void interrupted() {
+  void keepsInterruptFlag() {
     assertThat(failureFor(new InterruptedException()).isDeterministic()).isFalse();
     assertThat(Thread.interrupted()).isTrue();
   }
 
   @Test
   @DisplayName("an exception whose getMessage() throws is caught")
-  void unprintable() {
+  void catchesUnprintableException() {
     var unprintable =
         new RuntimeException() {
           private static final long serialVersionUID = 1L;

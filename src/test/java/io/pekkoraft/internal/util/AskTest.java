@@ -50,19 +50,19 @@ class AskTest {
 
   @Test
   @DisplayName("a request completes with the first reply, and later replies are ignored")
-  void firstReply() throws Exception {
+  void completesWithFirstReply() throws Exception {
     assertThat(ask(kit.spawn(replyingTwice()), LONG_TIMEOUT).get()).isEqualTo("first");
   }
 
   @Test
   @DisplayName("a callback is called once, even if two replies and the timeout coincide")
-  void calledOnce() {
+  void callbackIsCalledOnce() {
     var count = 20_000;
     var calls = new AtomicIntegerArray(count);
-    var replies = new ArrayList<BiConsumer<String, Throwable>>();
+    var replyFunctions = new ArrayList<BiConsumer<String, Throwable>>();
     for (var i = 0; i < count; i++) {
       var number = i;
-      replies.add(
+      replyFunctions.add(
           Ask.in(kit.system())
               .expect(
                   Duration.ofMillis(50),
@@ -72,8 +72,8 @@ class AskTest {
     while (IntStream.range(0, count).allMatch(number -> calls.get(number) == 0)) {
       Thread.onSpinWait(); // Waits for the first timeout.
     }
-    replies.forEach(reply -> reply.accept("first", null));
-    replies.forEach(reply -> reply.accept("second", null));
+    replyFunctions.forEach(function -> function.accept("first", null));
+    replyFunctions.forEach(function -> function.accept("second", null));
     while (IntStream.range(0, count).anyMatch(number -> calls.get(number) == 0)) {
       Thread.onSpinWait(); // The timer thread may still be running a callback.
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class CausesTest {
   @Test
   @DisplayName("the root is the last cause, or the exception itself")
-  void root() {
+  void rootIsLastCause() {
     var root = new IllegalStateException("root");
     assertThat(Causes.root(new RuntimeException(new RuntimeException(root)))).isSameAs(root);
     assertThat(Causes.root(root)).isSameAs(root);
@@ -19,7 +19,7 @@ class CausesTest {
 
   @Test
   @DisplayName("only a CompletionException is unwrapped")
-  void unwrapped() {
+  void unwrapsOnlyCompletionException() {
     var original = new IllegalStateException(new RuntimeException("its cause"));
     assertThat(Causes.unwrapped(new CompletionException(original))).isSameAs(original);
     assertThat(Causes.unwrapped(original)).isSameAs(original);
@@ -28,7 +28,7 @@ class CausesTest {
 
   @Test
   @DisplayName("the search for the root ends even if the causes form a cycle")
-  void cycle() {
+  void searchEndsDespiteCycle() {
     var inner = new IllegalStateException();
     var outer = new IllegalStateException(inner);
     inner.initCause(outer);

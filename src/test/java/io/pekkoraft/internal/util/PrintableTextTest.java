@@ -13,12 +13,22 @@ class PrintableTextTest {
 
   @Test
   @DisplayName("control characters are escaped and letters are kept")
-  void escapes() {
+  void escapesControlCharacters() {
     assertThat(PrintableText.line(FORGED_LOG_LINE))
         .isEqualTo("x\\n12:00 ERROR forged line\\u001b[2J\\u009b\\u202e\\u2028");
-    assertThat(PrintableText.lines("a\nb\r\u001B")).isEqualTo("a\nb\\r\\u001b");
     assertThat(PrintableText.line("Zoë \uD83C\uDF9F \u0663")).isEqualTo("Zoë \uD83C\uDF9F \u0663");
     assertThat(PrintableText.isPrintable(FORGED_LOG_LINE)).isFalse();
+  }
+
+  @Test
+  @DisplayName("lines() keeps line feeds and escapes the other control characters")
+  void linesKeepsLineFeeds() {
+    assertThat(PrintableText.lines("a\nb\r\u001B")).isEqualTo("a\nb\\r\\u001b");
+  }
+
+  @Test
+  @DisplayName("an unpaired surrogate is escaped, and a surrogate pair is printable")
+  void escapesUnpairedSurrogate() {
     assertThat(PrintableText.line("half \uD83C")).isEqualTo("half \\ud83c");
     assertThat(PrintableText.isPrintable("half \uD83C")).isFalse();
     assertThat(PrintableText.isPrintable("whole \uD83C\uDF9F")).isTrue();
@@ -26,7 +36,7 @@ class PrintableTextTest {
 
   @Test
   @DisplayName("the error for an invalid id escapes its control characters")
-  void refusedIds() {
+  void errorForInvalidIdIsEscaped() {
     assertThatThrownBy(() -> PeerId.of("p1\nERROR"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("p1\\nERROR");

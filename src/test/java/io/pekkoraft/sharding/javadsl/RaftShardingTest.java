@@ -77,7 +77,23 @@ class RaftShardingTest {
     assertThat(balance(account)).isEqualTo(new Balance(0, 0));
     assertThat(await(deposit(account, 5))).isEqualTo(new Balance(5, 1));
     assertThat(balance(account)).isEqualTo(new Balance(5, 1));
+  }
+
+  @Test
+  @DisplayName("a command does not change other entities of the same type")
+  void entitiesAreIndependent() throws Exception {
+    var key = start("Independent", oneGroup.withGroups(2));
+    await(deposit(sharding.entityRefFor(key, "a"), 5));
+
     assertThat(balance(sharding.entityRefFor(key, "b"))).isEqualTo(new Balance(0, 0));
+  }
+
+  @Test
+  @DisplayName("an error reply fails the future of askWithStatus, and the entity is unchanged")
+  void errorReply() throws Exception {
+    var account = sharding.entityRefFor(start("Overdrawn", oneGroup.withGroups(2)), "a");
+    await(deposit(account, 5));
+
     assertThatThrownBy(
             () ->
                 await(account.<Balance>askWithStatus(replyTo -> new Withdraw(6, replyTo), TIMEOUT)))
@@ -86,7 +102,8 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("only direct callbacks run on the dispatcher of the peers")
+  @DisplayName(
+      "callbacks run on the client dispatcher, and direct callbacks on the peers' dispatcher")
   void directCallbacks() throws Exception {
     var account = sharding.entityRefFor(start("Direct", oneGroup), "a");
     assertThat(callbackThread(() -> deposit(account, 1))).contains("pekko-raft.client-dispatcher");
@@ -142,20 +159,20 @@ class RaftShardingTest {
 
   @Test
   @DisplayName(
-      "an id with a control character or an unpaired surrogate is refused, and the error does not"
+      "an id with a control character or an unpaired surrogate is rejected, and the error does not"
           + " contain the id")
-  void refusesUnprintableIds() throws Exception {
+  void rejectsUnprintableIds() throws Exception {
     var key = start("Printable", oneGroup);
     for (var id : List.of("a\nINFO forged", "\u001b[2J", "\u0000", "a\u0085b", "Ann \uD83D")) {
       assertThatThrownBy(() -> sharding.entityRefFor(key, id))
           .isInstanceOf(IllegalArgumentException.class)
-          .satisfies(refusal -> assertThat(refusal.getMessage()).doesNotContain(id));
+          .satisfies(error -> assertThat(error.getMessage()).doesNotContain(id));
     }
   }
 
   @Test
-  @DisplayName("an id may have 1000 characters; a longer one is refused with its length")
-  void refusesLongIds() throws Exception {
+  @DisplayName("an id may have 1000 characters; the error for a longer id names its length")
+  void rejectsLongIds() throws Exception {
     var key = start("Long", oneGroup);
     assertThat(await(deposit(sharding.entityRefFor(key, "\u20ac".repeat(1000)), 5)))
         .isEqualTo(new Balance(5, 1));
@@ -211,8 +228,8 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("an entity type is refused before it is started, or with another class of commands")
-  void refusesUnknownTypes() throws Exception {
+  @DisplayName("using an entity type before it is started fails with an error that names init")
+  void typeNotStarted() {
     for (var call :
         List.<ThrowingCallable>of(
             () -> sharding.entityRefFor(Account.KEY, "a"),
@@ -222,6 +239,11 @@ class RaftShardingTest {
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("init");
     }
+  }
+
+  @Test
+  @DisplayName("a key with the name of a started type but another class of commands is rejected")
+  void rejectsOtherCommandClass() throws Exception {
     start("Taken", oneGroup);
     assertThatThrownBy(
             () -> sharding.entityRefFor(EntityTypeKey.create(String.class, "Taken"), "a"))
@@ -252,12 +274,15 @@ class RaftShardingTest {
           + " state")
   void leaderChanges() throws Exception {
     var key = start("Chaos", oneGroup.withGroups(2).withMaxActiveEntities(3));
+    var rounds = 12;
+    var depositsPerRound = 200;
+    var entities = 8;
     var outcomes = new Outcomes();
     var replies = new ArrayList<CompletionStage<?>>();
 
-    for (var round = 0; round < 12; round++) {
-      for (var i = 0; i < 200; i++) {
-        replies.add(depositOne(key, "e" + i % 8, outcomes));
+    for (var round = 0; round < rounds; round++) {
+      for (var i = 0; i < depositsPerRound; i++) {
+        replies.add(depositOne(key, "e" + i % entities, outcomes));
       }
       for (var group : sharding.groups(key)) {
         var leader = await(group.admin().leader());
@@ -275,7 +300,7 @@ class RaftShardingTest {
       await(reply);
     }
 
-    for (var i = 0; i < 8; i++) {
+    for (var i = 0; i < entities; i++) {
       var id = "e" + i;
       var balance = balance(sharding.entityRefFor(key, id));
       long acknowledged = count(outcomes.acknowledged, id);
@@ -286,7 +311,7 @@ class RaftShardingTest {
     }
     assertThat(outcomes.acknowledged.values().stream().mapToInt(AtomicInteger::get).sum())
         .as("acknowledged deposits")
-        .isGreaterThan(12 * 200 / 2);
+        .isGreaterThan(rounds * depositsPerRound / 2);
   }
 
   /** Numbers of deposits by entity id. */

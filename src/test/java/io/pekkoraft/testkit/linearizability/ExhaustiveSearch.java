@@ -29,7 +29,7 @@ record ExhaustiveSearch(List<Operation> remaining, PMap<String, Integer> state, 
   }
 
   private boolean canCompleteAfter(Operation operation) {
-    var next = after(state, operation);
+    var next = stateAfter(state, operation);
     var others = new ArrayList<>(remaining);
     others.remove(operation);
     return next != null && new ExhaustiveSearch(others, next, until).canComplete();
@@ -39,7 +39,7 @@ record ExhaustiveSearch(List<Operation> remaining, PMap<String, Integer> state, 
    * The state after the operation, or null if the operation gives a result in {@code state} that
    * differs from the recorded result.
    */
-  static PMap<String, Integer> after(PMap<String, Integer> state, Operation operation) {
+  static PMap<String, Integer> stateAfter(PMap<String, Integer> state, Operation operation) {
     var effect = new Registers().handle(state, (OnKey) operation.request());
     return operation.result().filter(result -> !result.equals(effect.result())).isPresent()
         ? null

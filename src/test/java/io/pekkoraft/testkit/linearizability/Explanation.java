@@ -15,7 +15,7 @@ final class Explanation<S> {
     this.prefix = prefix;
   }
 
-  String of(Object key) {
+  String textFor(Object key) {
     var lines = new StringJoiner("\n  ");
     lines.add(
         "key " + key + ": " + prefix.length() + " operations were linearized, but not this one:");

@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 public final class History {
   private final List<Call> calls = new ArrayList<>();
-  private long events;
+  private long lastPosition;
 
   /**
    * Records that a request is sent.
@@ -30,7 +30,7 @@ public final class History {
    * @param request a {@link io.pekkoraft.Command} or a {@link io.pekkoraft.Query}
    */
   public synchronized Call called(Object client, Object request) {
-    var call = new Call(new Operation(client, request, ++events, NEVER, Optional.empty()));
+    var call = new Call(new Operation(client, request, ++lastPosition, NEVER, Optional.empty()));
     calls.add(call);
     return call;
   }
@@ -66,7 +66,7 @@ public final class History {
                 operation.client(),
                 operation.request(),
                 operation.called(),
-                ++events,
+                ++lastPosition,
                 Optional.of(result));
       }
     }

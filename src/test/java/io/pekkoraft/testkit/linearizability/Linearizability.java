@@ -28,21 +28,21 @@ import java.util.function.Function;
  * whose results depend on neither.
  */
 public final class Linearizability {
-  private static final long DEFAULT_STEPS = 1_000_000;
+  private static final long DEFAULT_MAX_STEPS = 1_000_000;
 
   private final StateMachine<?> machine;
-  private final Function<Object, ?> key;
+  private final Function<Object, ?> keyOf;
   private final long maxSteps;
 
-  private Linearizability(StateMachine<?> machine, Function<Object, ?> key, long maxSteps) {
+  private Linearizability(StateMachine<?> machine, Function<Object, ?> keyOf, long maxSteps) {
     this.machine = machine;
-    this.key = key;
+    this.keyOf = keyOf;
     this.maxSteps = maxSteps;
   }
 
   /** A check with this state machine as the specification. */
   public static Linearizability of(StateMachine<?> machine) {
-    return new Linearizability(machine, request -> "all", DEFAULT_STEPS);
+    return new Linearizability(machine, request -> "all", DEFAULT_MAX_STEPS);
   }
 
   /**
@@ -62,7 +62,7 @@ public final class Linearizability {
    * reaches the limit, its verdict is {@link Verdict.Undecided}.
    */
   public Linearizability maxSteps(long steps) {
-    return new Linearizability(machine, key, steps);
+    return new Linearizability(machine, keyOf, steps);
   }
 
   /**
@@ -96,7 +96,7 @@ public final class Linearizability {
         continue;
       }
       var firstUnexplained = search.furthest().pending().first();
-      var explanation = new Explanation<>(model, search.furthest()).of(part.getKey());
+      var explanation = new Explanation<>(model, search.furthest()).textFor(part.getKey());
       if (search.exhausted()) {
         return new Verdict.NotLinearizable(part.getKey(), firstUnexplained, explanation, steps);
       }
@@ -111,7 +111,9 @@ public final class Linearizability {
   private Map<Object, List<Operation>> byKey(History history) {
     var parts = new LinkedHashMap<Object, List<Operation>>();
     for (var operation : history.operations()) {
-      parts.computeIfAbsent(key.apply(operation.request()), k -> new ArrayList<>()).add(operation);
+      parts
+          .computeIfAbsent(keyOf.apply(operation.request()), k -> new ArrayList<>())
+          .add(operation);
     }
     return parts;
   }

@@ -17,6 +17,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class LinearizabilityTest {
+  private static final int SMALL_HISTORIES = 10_000;
+  private static final double FEW_LOST_REPLIES = 0.05;
+  private static final double NO_FAULTS = 0;
   private static final Linearizability REGISTERS =
       Linearizability.of(new Registers()).perKey(OnKey.class, OnKey::key);
 
@@ -217,12 +220,25 @@ class LinearizabilityTest {
   @DisplayName("on small histories, the verdict is the same as after trying every order")
   void sameAsExhaustiveSearch() {
     var linearizable = 0;
-    for (var seed = 0; seed < 10_000; seed++) {
-      var load = new Load(4 + seed % 5, 2 + seed % 3, 1, 1 + seed % 3, 0.3, seed % 2 * 0.7);
+    for (var seed = 0; seed < SMALL_HISTORIES; seed++) {
+      var load = smallLoad(seed);
       var small = RegisterTestbed.history(load, seed);
       var expected = ExhaustiveSearch.isLinearizable(small.operations(), NEVER - 1);
       var verdict = REGISTERS.check(small);
       assertThat(verdict instanceof Linearizable).as("seed " + seed).isEqualTo(expected);
+      assertThat(expected || load.faultyFraction() > 0).as("seed " + seed).isTrue();
+      linearizable += expected ? 1 : 0;
+    }
+    assertThat(linearizable).as("both verdicts are frequent").isBetween(5_000, 9_000);
+  }
+
+  @Test
+  @DisplayName(
+      "a verdict names the first operation, in the order of returns, that no order explains")
+  void namesFirstUnexplained() {
+    for (var seed = 0; seed < SMALL_HISTORIES; seed++) {
+      var small = RegisterTestbed.history(smallLoad(seed), seed);
+      var verdict = REGISTERS.check(small);
       if (verdict instanceof NotLinearizable notLinearizable) {
         var until = notLinearizable.firstUnexplained().returned();
         assertThat(ExhaustiveSearch.isLinearizable(small.operations(), until))
@@ -232,18 +248,29 @@ class LinearizabilityTest {
             .as("seed " + seed)
             .isTrue();
       }
-      assertThat(expected || load.faultyFraction() > 0).as("seed " + seed).isTrue();
-      linearizable += expected ? 1 : 0;
     }
-    assertThat(linearizable).isBetween(5_000, 9_000);
+  }
+
+  /** A load on one key that is small enough for {@link ExhaustiveSearch}. Odd seeds have faults. */
+  private static Load smallLoad(int seed) {
+    var operations = 4 + seed % 5;
+    var clients = 2 + seed % 3;
+    var keys = 1;
+    var values = 1 + seed % 3;
+    var lostFraction = 0.3;
+    var faultyFraction = seed % 2 == 0 ? NO_FAULTS : 0.7;
+    return new Load(operations, clients, keys, values, lostFraction, faultyFraction);
   }
 
   @Test
   @DisplayName("the order that the search finds respects calls, returns and results")
   void witness() {
+    var clients = 8;
+    var keys = 1;
+    var values = 20;
+    var load = new Load(1_000, clients, keys, values, FEW_LOST_REPLIES, NO_FAULTS);
     for (var seed = 0; seed < 20; seed++) {
-      var operations =
-          RegisterTestbed.history(new Load(1_000, 8, 1, 20, 0.05, 0), seed).operations();
+      var operations = RegisterTestbed.history(load, seed).operations();
       var search = new Search<>(new Model<>(new Registers()), operations);
       search.run(1_000_000);
       assertThat(search.found()).as("seed " + seed).isTrue();
@@ -257,17 +284,24 @@ class LinearizabilityTest {
       for (var operation : order) {
         newestCall = Math.max(newestCall, operation.called());
         assertThat(operation.returned()).as("seed " + seed).isGreaterThan(newestCall);
-        state = ExhaustiveSearch.after(state, operation);
+        state = ExhaustiveSearch.stateAfter(state, operation);
         assertThat(state).as("seed " + seed).isNotNull();
       }
     }
   }
 
   @Test
-  @DisplayName("15,000 operations with hundreds of unknown outcomes are decided in few steps")
+  @DisplayName(
+      "15,000 operations with hundreds of unknown outcomes are decided in under 200,000 steps")
   void largeHistory() {
-    var verdict =
-        REGISTERS.check(RegisterTestbed.history(new Load(15_000, 20, 10, 50, 0.05, 0), 1));
+    var clients = 20;
+    var keys = 10;
+    var values = 50;
+    var load = new Load(15_000, clients, keys, values, FEW_LOST_REPLIES, NO_FAULTS);
+    var seed = 1;
+
+    var verdict = REGISTERS.check(RegisterTestbed.history(load, seed));
+
     assertThat(verdict).isInstanceOf(Linearizable.class);
     assertThat(verdict.steps()).isLessThan(200_000);
   }

@@ -47,7 +47,7 @@ final class Model<S> {
    * The state after the operation; empty if the operation fails in {@code state}, or if its result
    * differs from the recorded result.
    */
-  Optional<S> after(S state, Operation operation) {
+  Optional<S> stateAfter(S state, Operation operation) {
     return effect(state, operation.request())
         .filter(effect -> operation.result().map(effect.result()::equals).orElse(true))
         .map(effect -> effect.newState().orElse(state));

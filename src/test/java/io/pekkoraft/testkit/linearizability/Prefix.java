@@ -57,7 +57,7 @@ record Prefix<S>(
   /**
    * This prefix, extended by a pending operation that leads to the state {@code next}.
    *
-   * @param calls all operations that have returned, in the order of their calls
+   * @param calls all operations with a known result, in the order of their calls
    */
   Prefix<S> with(Operation operation, S next, List<Operation> calls) {
     var remaining = new TreeSet<>(pending);

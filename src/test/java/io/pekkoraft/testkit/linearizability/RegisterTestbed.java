@@ -17,6 +17,12 @@ import org.pcollections.PMap;
  * and some replies are lost.
  */
 final class RegisterTestbed {
+  /** On average, {@code staleState} catches up with {@code state} once in this many operations. */
+  private static final int OPERATIONS_PER_STALE_UPDATE = 4;
+
+  /** On average, one unanswered request is applied or dropped in this many steps of the clients. */
+  private static final int STEPS_PER_UNANSWERED_REQUEST = 8;
+
   private final Registers registers = new Registers();
   private final History history = new History();
   private final List<Client> clients = new ArrayList<>();
@@ -24,7 +30,7 @@ final class RegisterTestbed {
   private final Random random;
   private final Load load;
   private PMap<String, Integer> state = registers.emptyState();
-  private PMap<String, Integer> stale = state;
+  private PMap<String, Integer> staleState = state;
 
   /**
    * The size and the faults of a history.
@@ -121,7 +127,7 @@ final class RegisterTestbed {
     while (called < load.operations()) {
       var client = clients.get(random.nextInt(clients.size()));
       if (client.call == null) {
-        client.request = request("k" + random.nextInt(load.keys()));
+        client.request = randomRequest("k" + random.nextInt(load.keys()));
         client.call = history.called(client.name, client.request);
         called++;
       } else if (client.result == null && random.nextDouble() < load.lostFraction()) {
@@ -135,12 +141,12 @@ final class RegisterTestbed {
         client.call = null;
         client.result = null;
       }
-      applySomeUnanswered();
+      maybeApplyOrDropUnanswered();
     }
     return history;
   }
 
-  private OnKey request(String key) {
+  private OnKey randomRequest(String key) {
     var value = 1 + random.nextInt(load.values());
     return switch (random.nextInt(6)) {
       case 0, 1 -> new Put(key, value);
@@ -153,12 +159,12 @@ final class RegisterTestbed {
   private int takeEffect(OnKey request) {
     if (random.nextDouble() < load.faultyFraction()) {
       if (request instanceof Get) {
-        return registers.handle(stale, request).result();
+        return registers.handle(staleState, request).result();
       }
       apply(request);
     }
-    if (random.nextInt(4) == 0) {
-      stale = state;
+    if (random.nextInt(OPERATIONS_PER_STALE_UPDATE) == 0) {
+      staleState = state;
     }
     return apply(request);
   }
@@ -169,8 +175,8 @@ final class RegisterTestbed {
     return effect.result();
   }
 
-  private void applySomeUnanswered() {
-    if (!unanswered.isEmpty() && random.nextInt(8) == 0) {
+  private void maybeApplyOrDropUnanswered() {
+    if (!unanswered.isEmpty() && random.nextInt(STEPS_PER_UNANSWERED_REQUEST) == 0) {
       var request = unanswered.remove(random.nextInt(unanswered.size()));
       if (random.nextBoolean()) {
         apply(request);

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * <p>Two prefixes with the same remaining operations and the same state have the same {@link
  * Prefix.MemoKey}, and the search needs to extend only one of them (Lowe's memoization). They may
  * contain different unknown operations, however. So a prefix is dropped only if it contains all the
- * unknown operations of an earlier prefix with the same key.
+ * unknown operations of an earlier prefix with the same memo key.
  */
 final class Search<S> {
   /**
@@ -35,8 +35,8 @@ final class Search<S> {
   /** For each unknown operation, the previous one with an equal command, or null. */
   private final Map<Operation, Operation> previousEqual = new HashMap<>();
 
-  /** For each key, the sets of unknown operations with which the search has reached it. */
-  private final Map<Prefix.MemoKey<S>, List<Set<Operation>>> reached = new HashMap<>();
+  /** For each memo key, the sets of unknown operations of the prefixes visited so far. */
+  private final Map<Prefix.MemoKey<S>, List<Set<Operation>>> visited = new HashMap<>();
 
   private final PriorityQueue<Task<S>> tasks = new PriorityQueue<>();
   private Prefix<S> furthest;
@@ -74,7 +74,7 @@ final class Search<S> {
     var empty =
         new Prefix<S>(null, null, model.emptyState(), new TreeSet<>(BY_RETURN), 0, Set.of(), 0);
     this.furthest = empty.withNewPending(known);
-    reach(furthest);
+    visit(furthest);
   }
 
   /**
@@ -121,6 +121,8 @@ final class Search<S> {
   /**
    * Extends the prefix by a read whose recorded result matches the state. No other order needs to
    * be tried, because a read does not change the state.
+   *
+   * @return whether such a read is pending
    */
   private boolean extendByRead(Prefix<S> prefix) {
     return prefix.pending().stream().anyMatch(next -> next.isRead() && extendBy(next, prefix));
@@ -137,8 +139,8 @@ final class Search<S> {
 
   private boolean extendBy(Operation next, Prefix<S> prefix) {
     steps++;
-    var state = model.after(prefix.state(), next);
-    state.ifPresent(after -> reach(prefix.with(next, after, known)));
+    var state = model.stateAfter(prefix.state(), next);
+    state.ifPresent(after -> visit(prefix.with(next, after, known)));
     return state.isPresent();
   }
 
@@ -147,23 +149,24 @@ final class Search<S> {
       if (operation.called() > prefix.deadline()) {
         return;
       }
-      if (mayHappen(operation, prefix.unknown())) {
+      if (mayBeAssumed(operation, prefix.unknown())) {
         steps++;
         model
-            .after(prefix.state(), operation)
+            .stateAfter(prefix.state(), operation)
             .filter(state -> !state.equals(prefix.state()))
-            .ifPresent(state -> reach(prefix.withUnknown(operation, state)));
+            .ifPresent(state -> visit(prefix.withUnknown(operation, state)));
       }
     }
   }
 
-  private boolean mayHappen(Operation operation, Set<Operation> happened) {
+  private boolean mayBeAssumed(Operation operation, Set<Operation> assumed) {
     var previous = previousEqual.get(operation);
-    return !happened.contains(operation) && (previous == null || happened.contains(previous));
+    return !assumed.contains(operation) && (previous == null || assumed.contains(previous));
   }
 
-  private void reach(Prefix<S> prefix) {
-    var assumed = reached.computeIfAbsent(prefix.memoKey(), key -> new ArrayList<>(1));
+  /** Queues the prefix for extension, unless a prefix visited earlier makes it redundant. */
+  private void visit(Prefix<S> prefix) {
+    var assumed = visited.computeIfAbsent(prefix.memoKey(), key -> new ArrayList<>(1));
     steps += assumed.size();
     if (assumed.stream().anyMatch(prefix.unknown()::containsAll)) {
       return;

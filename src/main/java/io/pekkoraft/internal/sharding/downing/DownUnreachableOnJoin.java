@@ -108,7 +108,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
 
   /**
    * Checks the cluster members periodically and acts on the decisions of {@link DowningDecider}. It
-   * also stops this node when the others have downed it.
+   * also stops this node when another member has quarantined this node, usually after downing it.
    */
   static final class DowningActor extends AbstractBehavior<DowningActor.Message> {
     private static final int POLLS_PER_TIMEOUT = 10;
@@ -120,7 +120,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
     private final Duration timeout;
 
     /** The cluster role of the nodes with a store; empty if all nodes have a store. */
-    private final String role;
+    private final String storeRole;
 
     private String lastWarning = "";
     private long lastWarningNanos;
@@ -141,7 +141,8 @@ public final class DownUnreachableOnJoin extends DowningProvider {
       this.downingDecider =
           new DowningDecider(cluster.selfUniqueAddress(), timeout.toNanos(), needsCoordinator);
       this.timeout = timeout;
-      this.role = context.getSystem().settings().config().getString("pekko-raft.sharding.role");
+      this.storeRole =
+          context.getSystem().settings().config().getString("pekko-raft.sharding.role");
       var quarantines =
           context.messageAdapter(ThisActorSystemQuarantinedEvent.class, Quarantined::new);
       context
@@ -215,7 +216,7 @@ public final class DownUnreachableOnJoin extends DowningProvider {
                       member.uniqueAddress(),
                       member.status(),
                       !unreachable.contains(member),
-                      role.isEmpty() || member.hasRole(role)))
+                      storeRole.isEmpty() || member.hasRole(storeRole)))
           .toList();
     }
 

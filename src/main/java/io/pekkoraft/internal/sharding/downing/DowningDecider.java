@@ -24,9 +24,9 @@ import org.apache.pekko.cluster.UniqueAddress;
  * shard coordinator, which may have run on an unreachable member.
  *
  * <p>A node may decide only if it is up, is reachable and has a store (a data directory for peers).
- * Among these nodes, the one with the lowest address decides. Any of them that waits for the shard
- * coordinator also decides, because the other nodes do not know that it is waiting. A node downs
- * members only if more than half of the nodes with a store are reachable.
+ * Among these nodes, the one with the lowest address decides. Each of these nodes also decides
+ * while it waits for the shard coordinator, because the others do not know that it waits. A node
+ * downs members only if more than half of the nodes with a store are reachable.
  */
 final class DowningDecider {
   /** The order in which Pekko sorts members. */

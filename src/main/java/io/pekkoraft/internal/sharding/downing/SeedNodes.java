@@ -35,8 +35,8 @@ public final class SeedNodes {
    * this node is the first seed node. Pekko itself retries only once per {@code seed-node-timeout}.
    * That timeout has to be long, because the first seed node forms a new cluster when it expires.
    *
-   * <p>The pauses grow, because after each new attempt Pekko ignores late replies to the previous
-   * attempt.
+   * <p>The pause between attempts doubles each time, because after each new attempt Pekko ignores
+   * late replies to the previous attempt.
    */
   public static void retryJoining(ActorSystem<?> system) {
     var seeds =

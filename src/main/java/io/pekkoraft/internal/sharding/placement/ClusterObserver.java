@@ -27,7 +27,7 @@ final class ClusterObserver {
    * How long a report is valid, and how long a leadership transfer overrides the leader that the
    * reports name.
    */
-  private static final long REPORT_TIMEOUT = Duration.ofSeconds(3).toNanos();
+  private static final long REPORT_TIMEOUT_NANOS = Duration.ofSeconds(3).toNanos();
 
   private final Map<String, ReceivedReport> reports = new HashMap<>();
 
@@ -52,7 +52,7 @@ final class ClusterObserver {
 
   private record ReceivedReport(Report report, long receivedAtNanos) {}
 
-  private record RecentTransfer(int to, long recordedAtNanos) {}
+  private record RecentTransfer(int successorStore, long recordedAtNanos) {}
 
   void recordReport(Report report, long now) {
     reports.put(report.member(), new ReceivedReport(report, now));
@@ -74,7 +74,7 @@ final class ClusterObserver {
 
   private boolean hasReportedRecently(String member, long now) {
     var last = reports.get(member);
-    return last != null && now - last.receivedAtNanos() < REPORT_TIMEOUT;
+    return last != null && now - last.receivedAtNanos() < REPORT_TIMEOUT_NANOS;
   }
 
   /** The current state of the cluster, for {@link PlacementRules}. */
@@ -88,8 +88,9 @@ final class ClusterObserver {
     awaySince.keySet().retainAll(table.stores().keySet());
     awaySince.keySet().removeAll(present);
     if (!PlacementRules.isMajorityPresent(table, present.size())) {
-      // Absence is not counted while half or more of the stores are away: after such an outage the
-      // nodes return one by one, and the last ones must not be declared lost.
+      // The time that a store is away counts only while a majority of the stores is present: after
+      // an outage of the majority, the nodes return one by one, and the last stores to return must
+      // not be declared lost.
       awaySince.clear();
     }
     var away = new TreeMap<Integer, Duration>();
@@ -146,7 +147,7 @@ final class ClusterObserver {
     var restarted = new TreeSet<Integer>();
     for (var node : directory.nodes().values()) {
       node.store()
-          .flatMap(store -> table.storeWith(store.id()))
+          .flatMap(store -> table.storeNumberOf(store.id()))
           .filter(number -> node.open())
           .ifPresent(
               number -> {
@@ -208,7 +209,7 @@ final class ClusterObserver {
           Optional.ofNullable(directory.nodes().get(member))
               .filter(node -> hasReportedRecently(member, now))
               .flatMap(NodeInfo::store)
-              .flatMap(known -> table.storeWith(known.id()));
+              .flatMap(known -> table.storeNumberOf(known.id()));
       for (var group : received.report().ledGroups()) {
         store
             .filter(
@@ -216,8 +217,8 @@ final class ClusterObserver {
             .ifPresent(number -> leaders.put(group, number));
       }
     }
-    transfers.values().removeIf(recent -> now - recent.recordedAtNanos() > REPORT_TIMEOUT);
-    transfers.forEach((group, recent) -> leaders.put(group, recent.to()));
+    transfers.values().removeIf(recent -> now - recent.recordedAtNanos() > REPORT_TIMEOUT_NANOS);
+    transfers.forEach((group, recent) -> leaders.put(group, recent.successorStore()));
     return leaders;
   }
 }

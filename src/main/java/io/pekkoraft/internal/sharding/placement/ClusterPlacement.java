@@ -107,7 +107,8 @@ public final class ClusterPlacement {
       RaftSettings raft) {
     node.requireSupported(raft);
     if (shards.isPresent()) {
-      PeerFactory.requireReady(system, PlacementTable.groupName(type, 0), machine.get(), raft);
+      PeerFactory.validateAndOpenJournal(
+          system, PlacementTable.groupName(type, 0), machine.get(), raft);
     }
     return new TypePlacement(
         new StartedType(type, settings, machine, raft, new CompletableFuture<>()));
@@ -141,6 +142,8 @@ public final class ClusterPlacement {
     }
 
     /**
+     * Tells when the type is ready for commands.
+     *
      * @return completes when the groups have peers; fails with an {@link IllegalStateException}
      *     that names the cause. Callbacks may block, because they do not run in the actor that
      *     starts the peers
@@ -224,9 +227,7 @@ public final class ClusterPlacement {
                                   + " (pekko-raft.sharding.replicas).")));
     }
 
-    /**
-     * Describes why the group that stores the table has not formed: it needs all of its founders.
-     */
+    /** Describes why the placement group has not formed: it needs all of its founders. */
     private static String describeNotFormed(PlacementTable first) {
       return "its groups get their peers when these nodes have started for the first time: "
           + first.groups().get(PlacementTable.GROUP).stream()
@@ -244,7 +245,7 @@ public final class ClusterPlacement {
 
     private Stream<ReadinessProblem> notStartedProblems() {
       var missing = ownGroups();
-      missing.removeAll(shards.map(PeerShards::running).orElseGet(TreeSet::new));
+      missing.removeAll(shards.map(PeerShards::runningGroups).orElseGet(TreeSet::new));
       missing.removeIf(group -> placementView.isMoving(group, self()));
       return missing.stream()
           .map(group -> ReadinessProblem.local(group + "/" + self() + " has not started."));

@@ -116,7 +116,7 @@ final class LeaderPlanner {
     while (!frontier.isEmpty()) {
       var to =
           frontier.stream()
-              .filter(store -> leadsMore(from, store))
+              .filter(store -> exceedsLoadAfterAdding(from, store))
               .min(Comparator.comparing(this::load));
       if (to.isPresent()) {
         return Optional.of(chain(from, to.get(), reachedBy));
@@ -146,12 +146,12 @@ final class LeaderPlanner {
   }
 
   /**
-   * Whether {@code one} leads more groups, relative to its capacity, than {@code other} would after
+   * Whether {@code from} leads more groups, relative to its capacity, than {@code to} would after
    * gaining one more leader.
    */
-  private boolean leadsMore(int one, int other) {
-    return (long) leaderCounts.get(one) * capacity(other)
-        > (leaderCounts.get(other) + 1L) * capacity(one);
+  private boolean exceedsLoadAfterAdding(int from, int to) {
+    return (long) leaderCounts.get(from) * capacity(to)
+        > (leaderCounts.get(to) + 1L) * capacity(from);
   }
 
   private List<Transfer> chain(int from, int to, Map<Integer, Transfer> reachedBy) {

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.sharding.placement;
 import java.util.function.IntUnaryOperator;
 
 /**
- * The numbers of moves that may begin now. They do not apply to moves away from lost stores,
- * because the groups of those replicas have too few copies.
+ * The numbers of moves that may begin now. The limits do not apply to moves away from lost stores,
+ * because the groups of a lost store have too few replicas.
  *
  * @param total the limit for the whole cluster
  * @param perStore maps the number of a store to the limit for moves from or to that store

@@ -96,7 +96,7 @@ final class MovePlanner {
       return (long) replicas * other.store.capacity() > (other.replicas + 1L) * store.capacity();
     }
 
-    /** How many of the other stores are in the zone of this one; 0 if it has no zone. */
+    /** How many of the other stores are in this store's zone; 0 if this store has no zone. */
     private int countInZone(Collection<StoreLoad> others) {
       var count = 0;
       for (var other : others) {
@@ -240,7 +240,7 @@ final class MovePlanner {
     return applied;
   }
 
-  private boolean hasCapacityForMove(StoreLoad store) {
+  private boolean isBelowMoveLimits(StoreLoad store) {
     return !isBusy(store) && store.allowedMoves > 0;
   }
 
@@ -263,7 +263,7 @@ final class MovePlanner {
   private Optional<Move> moveOffStores(Predicate<StoreState> mustLeave) {
     return stores.values().stream()
         .filter(from -> mustLeave.test(from.store.state()))
-        .filter(from -> from.store.state().isLost() || hasCapacityForMove(from))
+        .filter(from -> from.store.state().isLost() || isBelowMoveLimits(from))
         .flatMap(from -> from.groups.stream().flatMap(group -> moveAway(group, from).stream()))
         .findFirst();
   }
@@ -275,7 +275,7 @@ final class MovePlanner {
   private Optional<Move> moveAway(String group, StoreLoad from) {
     return canMove(group, from)
         ? bestTarget(group, otherStores(group, from))
-            .filter(this::hasCapacityForMove)
+            .filter(this::isBelowMoveLimits)
             .map(to -> move(group, from, to))
         : Optional.empty();
   }
@@ -291,7 +291,7 @@ final class MovePlanner {
   /** Moves a replica out of a zone that has other replicas of the group. */
   private Optional<Move> moveOutOfZone(String group, StoreLoad from) {
     var inZone = from.countInZone(members.get(group));
-    return inZone > 0 && hasCapacityForMove(from)
+    return inZone > 0 && isBelowMoveLimits(from)
         ? moveAway(group, from)
             .filter(move -> stores.get(move.to()).countInZone(otherStores(group, from)) < inZone)
         : Optional.empty();
@@ -312,7 +312,7 @@ final class MovePlanner {
       for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small store, while a larger store later
         // in the order still has capacity.
-        if (from.exceedsLoadAfterAdding(to) && hasCapacityForMove(from) && hasCapacityForMove(to)) {
+        if (from.exceedsLoadAfterAdding(to) && isBelowMoveLimits(from) && isBelowMoveLimits(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
             return Optional.of(move(group.get(), from, to));

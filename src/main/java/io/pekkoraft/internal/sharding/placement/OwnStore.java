@@ -119,7 +119,7 @@ final class OwnStore {
   private SortedSet<String> peersIn(PlacementTable table) {
     var peers = new TreeSet<String>();
     table
-        .storeWith(id)
+        .storeNumberOf(id)
         .ifPresent(
             store ->
                 table
@@ -158,7 +158,7 @@ final class OwnStore {
   }
 
   void stopPeers(int store) {
-    shards.running().forEach(group -> shards.stop(store, group));
+    shards.runningGroups().forEach(group -> shards.stop(store, group));
   }
 
   void leaderFound(String group) {
@@ -180,24 +180,26 @@ final class OwnStore {
                 table.groups().get(group).stream().map(PlacementTable::peerOn).toList());
     if (group.equals(PlacementTable.GROUP)) {
       return Optional.of(
-          host(group, store, founders, PlacementStateMachine::new, groups.settingsOf(group)));
+          createHost(group, store, founders, PlacementStateMachine::new, groups.settingsOf(group)));
     }
-    return types.of(group).map(type -> host(group, store, founders, type.machine(), type.raft()));
+    return types
+        .of(group)
+        .map(type -> createHost(group, store, founders, type.machine(), type.raft()));
   }
 
-  private static Behavior<Void> host(
+  private static Behavior<Void> createHost(
       String group,
       int store,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings raft) {
-    return PeerFactory.host(group, PlacementTable.peerOn(store), founders, machine, raft);
+    return PeerFactory.createHost(group, PlacementTable.peerOn(store), founders, machine, raft);
   }
 
   // Removed peers.
 
   /**
-   * Stops and deletes the peers that have been moved away. Each is deleted only when its group
+   * Stops and deletes the peers that have been moved away. A peer is deleted only when its group
    * confirms that the peer is no longer a member.
    *
    * @param onEnded called on any thread when an attempt to delete a peer has ended

@@ -61,8 +61,8 @@ final class PeerShards {
   private volatile @Nullable ActorRef<ShardingEnvelope<Stop>> region;
 
   /**
-   * The peer of the group that stores the placement table. It runs outside Cluster Sharding,
-   * because the shard coordinator itself needs the table.
+   * The peer of the placement group. It runs outside Cluster Sharding, because the shard
+   * coordinator itself needs the placement table.
    */
   private volatile @Nullable ActorRef<Stop> placementPeer;
 
@@ -159,7 +159,7 @@ final class PeerShards {
   }
 
   /** The groups whose peers run on this node. */
-  Set<String> running() {
+  Set<String> runningGroups() {
     return running.keySet();
   }
 

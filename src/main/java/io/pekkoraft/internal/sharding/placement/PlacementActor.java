@@ -42,24 +42,26 @@ import org.slf4j.event.Level;
 /**
  * Applies the placement table to this node. First the nodes tell each other which stores they have.
  * Then this node opens its store, if no other node has the same store, and runs the peers that the
- * table assigns to the store. While this node leads the group that stores the table, the actor also
- * runs the {@link PlacementDriver}.
+ * table assigns to the store. While this node leads the placement group, the actor also runs the
+ * {@link PlacementDriver}.
  *
  * <pre>
  *   up in the cluster ─▶ all nodes are known ─▶ store is open ─▶ table is known ─▶ peers run
  *                                                  │                  ▲
- *                          no node has a table ────┴─▶ one node creates the first one
+ *                          no node has a table ────┴─▶ one node creates the first table
  * </pre>
  */
 final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   static final String NAME = "raft-placement";
 
   private static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
+
+  /** The time between two attempts to start the peers that the {@link StartThrottle} delays. */
   private static final Duration START_INTERVAL = Duration.ofMillis(20);
 
   /**
-   * The number of ticks for which a node waits for members that are reachable but have not told
-   * which store they have.
+   * The number of ticks for which a node waits for members that are reachable but have not
+   * announced which store they have.
    */
   private static final int MAX_TICKS_WITHOUT_HELLO = 3;
 
@@ -245,10 +247,10 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   private void sendHello(ClusterMember member) {
     PlacementMessage.actorOn(getContext().getSystem(), member.address())
-        .tell(new Hello(ownInfo, version(), getContext().getSelf()));
+        .tell(new Hello(ownInfo, tableVersion(), getContext().getSelf()));
   }
 
-  private long version() {
+  private long tableVersion() {
     return table.map(PlacementTable::version).orElse(0L);
   }
 
@@ -263,7 +265,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     hello.replyTo().tell(new HelloReply(ownInfo, newerTable));
     if (table.isEmpty() && !membersWithoutTable.contains(hello.sender().member())) {
       // This node's first Hello may have been lost, because the other node had not started yet.
-      hello.replyTo().tell(new Hello(ownInfo, version(), getContext().getSelf()));
+      hello.replyTo().tell(new Hello(ownInfo, tableVersion(), getContext().getSelf()));
     }
     return reconcile();
   }
@@ -286,7 +288,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
         .tell(
             new Report(
                 self,
-                version(),
+                tableVersion(),
                 table.map(PlacementTable::id).orElse(""),
                 new TreeSet<>(ledGroups),
                 setup.types().layouts()));
@@ -387,7 +389,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   }
 
   private void adopt(PlacementTable next) {
-    var isNewer = table.isEmpty() || next.version() > version();
+    var isNewer = table.isEmpty() || next.version() > tableVersion();
     if (isFromOtherCluster(next) && next.version() > 0 && refusalReason.isEmpty()) {
       refuseStore(
           "The placement table of this node (id "
@@ -413,7 +415,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     }
   }
 
-  /** Whether the table was created independently of the one that this node knows. */
+  /** Whether {@code next} was created independently of this node's table. */
   private boolean isFromOtherCluster(PlacementTable next) {
     return table.filter(known -> known.version() > 0 && !known.id().equals(next.id())).isPresent();
   }
@@ -439,7 +441,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   }
 
   private void startPeers(OwnStore ownStore) {
-    var number = table.orElseThrow().storeWith(ownStore.id());
+    var number = table.orElseThrow().storeNumberOf(ownStore.id());
     placementView.setOwnStore(number);
     // Start no peers during a shutdown: the stopping shard region would have to wait for them.
     if (number.isPresent()

@@ -30,9 +30,9 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which replicas and leaders move. The driver runs on the node that leads the Raft group of
- * the {@link PlacementTable}. All state that has to survive a leader change is in the table, so a
- * new driver continues where the last one stopped.
+ * Decides which replicas and leaders move. The driver runs on the node that leads the placement
+ * group. All state that has to survive a leader change is in the {@link PlacementTable}, so a new
+ * driver continues where the last one stopped.
  */
 final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
@@ -408,10 +408,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private void continueMove(Move move) {
     if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
       var target = table.get().stores().get(move.to());
-      var isLost = target == null || target.state().isLost();
+      var isTargetLost = target == null || target.state().isLost();
       getContext()
           .pipeToSelf(
-              new ReplicaMove(setup.groups(), move, isLost).step(),
+              new ReplicaMove(setup.groups(), move, isTargetLost).step(),
               (result, failure) -> new MoveStepEnded(move, result, failure));
     }
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
-/** Reads and changes the placement table in its Raft group, from any node. */
+/** Reads and changes the placement table in the placement group, from any node. */
 final class PlacementGroup {
   private static final int MAX_ATTEMPTS = 20;
 

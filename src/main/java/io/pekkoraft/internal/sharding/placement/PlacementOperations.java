@@ -62,12 +62,12 @@ public final class PlacementOperations {
         reports.add(requestReport(member));
       }
     }
-    var moves = table.moves().stream().map(move -> status(table, move)).toList();
+    var moves = table.moves().stream().map(move -> moveStatus(table, move)).toList();
     return CompletableFuture.allOf(
             Stream.concat(reports.stream(), moves.stream()).toArray(CompletableFuture<?>[]::new))
         .thenApplyAsync(
             all ->
-                status(
+                placementStatus(
                     table,
                     reports.stream().flatMap(report -> report.join().stream()).toList(),
                     moves.stream().map(CompletableFuture::join).toList()),
@@ -84,11 +84,11 @@ public final class PlacementOperations {
         .handle((report, timeout) -> Optional.ofNullable(report));
   }
 
-  private static String nodeOf(PlacementTable table, int store) {
+  private static String nodeNameOf(PlacementTable table, int store) {
     return Optional.ofNullable(table.stores().get(store)).map(Store::node).orElse("?");
   }
 
-  private CompletableFuture<PlacementStatus.Move> status(PlacementTable table, Move move) {
+  private CompletableFuture<PlacementStatus.Move> moveStatus(PlacementTable table, Move move) {
     return groups
         .of(move.group())
         .admin()
@@ -98,17 +98,17 @@ public final class PlacementOperations {
             peer ->
                 new PlacementStatus.Move(
                     move.group(),
-                    nodeOf(table, move.from()),
-                    nodeOf(table, move.to()),
-                    peer.map(PlacementOperations::progress).orElse(0.0)));
+                    nodeNameOf(table, move.from()),
+                    nodeNameOf(table, move.to()),
+                    peer.map(PlacementOperations::catchUpProgress).orElse(0.0)));
   }
 
-  private static double progress(RaftStatus peer) {
+  private static double catchUpProgress(RaftStatus peer) {
     var target = peer.catchUpTarget().value();
     return target == 0 ? 0 : Math.min(1, (double) peer.lastApplied().value() / target);
   }
 
-  private PlacementStatus status(
+  private PlacementStatus placementStatus(
       PlacementTable table, List<Report> reports, List<PlacementStatus.Move> moves) {
     var leaderCounts = new HashMap<String, Integer>();
     var leaders = new HashMap<String, Integer>();
@@ -119,11 +119,11 @@ public final class PlacementOperations {
       storeId.ifPresent(
           knownId -> leaderCounts.put(knownId, entityGroups(report.ledGroups()).size()));
       storeId
-          .flatMap(table::storeWith)
+          .flatMap(table::storeNumberOf)
           .ifPresent(number -> report.ledGroups().forEach(group -> leaders.put(group, number)));
     }
     var stores = new ArrayList<PlacementStatus.Store>();
-    table.stores().forEach((number, store) -> stores.add(status(table, number, leaderCounts)));
+    table.stores().forEach((number, store) -> stores.add(storeStatus(table, number, leaderCounts)));
     stores.sort(
         Comparator.comparing(PlacementStatus.Store::node)
             .thenComparing(PlacementStatus.Store::peer));
@@ -131,7 +131,7 @@ public final class PlacementOperations {
     return new PlacementStatus(table.version(), table.paused(), stores, moves, isBalanced);
   }
 
-  private static PlacementStatus.Store status(
+  private static PlacementStatus.Store storeStatus(
       PlacementTable table, int number, Map<String, Integer> leaderCounts) {
     var store = table.stores().get(number);
     var groups = table.groupsOn(number);
@@ -197,7 +197,11 @@ public final class PlacementOperations {
         .handleAsync((report, timeout) -> Done.done(), RaftDispatchers.clients(system));
   }
 
-  /** The stores of a node that are not lost. */
+  /**
+   * The numbers of a node's stores that are not lost.
+   *
+   * @throws IllegalArgumentException if the node has no such store
+   */
   private static List<Integer> storesOf(PlacementTable table, String node) {
     var stores =
         table.stores().entrySet().stream()

@@ -27,7 +27,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    *
    * @param stores the stores that are present
    * @param types the entity types that the nodes have started
-   * @param away for how long each other store of the table has been away, by its number
+   * @param away for how long each store that is not present has been away, by the store's number
    * @param departed the stores whose nodes have left the cluster, and the drained stores whose
    *     nodes have left and joined again
    * @param leaders the number of the store that leads each group, if the group has a leader
@@ -78,7 +78,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /** The numbers of the given stores. Stores that are not in the table are omitted. */
   static Set<Integer> storeNumbers(PlacementTable table, Collection<Store> present) {
     return present.stream()
-        .flatMap(store -> table.storeWith(store.id()).stream())
+        .flatMap(store -> table.storeNumberOf(store.id()).stream())
         .collect(Collectors.toSet());
   }
 
@@ -92,7 +92,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
       PlacementTable table, Set<String> presentIds, Map<String, Integer> leaders) {
     var presentNumbers =
         presentIds.stream()
-            .flatMap(store -> table.storeWith(store).stream())
+            .flatMap(store -> table.storeNumberOf(store).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
         && presentNumbers.size() == presentIds.size()
@@ -117,7 +117,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   private static PlacementTable withPresentStores(PlacementTable table, Collection<Store> stores) {
     var next = table;
     for (var store : byName(stores)) {
-      var number = next.storeWith(store.id());
+      var number = next.storeNumberOf(store.id());
       next =
           number.isEmpty()
               ? next.withNewStore(store)

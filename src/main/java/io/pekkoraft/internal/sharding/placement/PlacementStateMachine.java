@@ -7,7 +7,7 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import java.util.Optional;
 
-/** The state machine of the Raft group that stores the {@link PlacementTable}. */
+/** The state machine of the placement group, which stores the {@link PlacementTable}. */
 final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
   /**
    * @param table empty until the group has a table

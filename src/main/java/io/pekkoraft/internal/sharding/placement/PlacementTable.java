@@ -14,8 +14,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Maps each group to the stores that have its replicas. The table is the state of a Raft group of
- * its own, {@link #GROUP}, whose replicas are listed in the table like those of any other group.
+ * Maps each group to the stores that have its replicas. The table is the state of the placement
+ * group, {@link #GROUP}, whose replicas are listed in the table like those of any other group.
  * Immutable.
  *
  * <p>A store is the data directory of a node. A store gets a number when it is added to the table,
@@ -43,7 +43,7 @@ record PlacementTable(
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves)
     implements JsonSerializable {
-  /** The name of the Raft group that stores the table. */
+  /** The name of the placement group, which stores the table. */
   static final String GROUP = "raft-placement";
 
   private static final String PEER_PREFIX = "s";
@@ -139,7 +139,7 @@ record PlacementTable(
   // Reading.
 
   /** The number of the store with this id. */
-  Optional<Integer> storeWith(String id) {
+  Optional<Integer> storeNumberOf(String id) {
     return stores.entrySet().stream()
         .filter(store -> store.getValue().id().equals(id))
         .map(Map.Entry::getKey)

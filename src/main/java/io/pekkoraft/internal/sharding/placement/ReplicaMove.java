@@ -30,11 +30,11 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     CANCELLED
   }
 
-  private PeerId from() {
+  private PeerId sourcePeer() {
     return PlacementTable.peerOn(move.from());
   }
 
-  private PeerId to() {
+  private PeerId targetPeer() {
     return PlacementTable.peerOn(move.to());
   }
 
@@ -45,7 +45,7 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
         .thenCompose(
             statuses ->
                 GroupClients.committedConfiguration(statuses.values())
-                    .map(members -> step(members, statuses))
+                    .map(committed -> step(committed, statuses))
                     .orElseGet(() -> resultOf(StepResult.WAIT)));
   }
 
@@ -54,39 +54,39 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
   }
 
   private CompletionStage<StepResult> step(
-      VersionedConfiguration members, Map<PeerId, RaftStatus> statuses) {
-    var configuration = members.configuration();
-    var isTargetVoter = configuration.voters().contains(to());
-    if (isTargetVoter && !configuration.contains(from())) {
+      VersionedConfiguration committed, Map<PeerId, RaftStatus> statuses) {
+    var configuration = committed.configuration();
+    var isTargetVoter = configuration.voters().contains(targetPeer());
+    if (isTargetVoter && !configuration.contains(sourcePeer())) {
       return resultOf(StepResult.COMPLETED);
     }
     if (!isTargetVoter && isTargetLost) {
       return resultOf(StepResult.CANCELLED);
     }
-    var target = statuses.get(to());
+    var target = statuses.get(targetPeer());
     if (target == null || target.role() == RaftStatus.Role.RECOVERING) {
       return resultOf(StepResult.WAIT);
     }
-    var source = statuses.get(from());
+    var source = statuses.get(sourcePeer());
     if (source != null && source.isLeader() && configuration.voters().size() > 1) {
       // A leader that removes itself would leave the group without a leader until an election.
       return admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE);
     }
-    return changeMembership(members);
+    return changeMembership(committed);
   }
 
   private static CompletionStage<StepResult> resultOf(StepResult result) {
     return CompletableFuture.completedStage(result);
   }
 
-  private CompletionStage<StepResult> changeMembership(VersionedConfiguration members) {
-    var change = members.change();
-    if (!members.configuration().voters().contains(to())) {
-      change = change.add(to());
+  private CompletionStage<StepResult> changeMembership(VersionedConfiguration committed) {
+    var change = committed.change();
+    if (!committed.configuration().voters().contains(targetPeer())) {
+      change = change.add(targetPeer());
     }
-    if (members.configuration().contains(from())) {
-      change = change.remove(from());
+    if (committed.configuration().contains(sourcePeer())) {
+      change = change.remove(sourcePeer());
     }
-    return admin().changeMembership(change).thenApply(committed -> StepResult.COMPLETED);
+    return admin().changeMembership(change).thenApply(changed -> StepResult.COMPLETED);
   }
 }

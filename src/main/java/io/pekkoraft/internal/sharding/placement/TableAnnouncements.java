@@ -12,10 +12,11 @@ import java.util.stream.Collectors;
  * Decides when the placement driver sends a changed table to a node. While replicas move, the table
  * changes several times a second, and a node syncs each table that it receives to its disk. So only
  * the nodes that have to act on a change get it at once. The other nodes get the latest table about
- * once a second. Until then they do not know the new peer of a move, so they could not find it if
- * it led its group. Therefore the driver delays leadership transfers in such a group.
+ * once a second. Until then they do not know the new peer of a move, and could not reach that peer
+ * if it became the leader. Therefore the driver delays leadership transfers in the peer's group.
  */
 final class TableAnnouncements {
+  /** The minimum time after which a member is due for another table. */
   private static final long MIN_INTERVAL_NANOS = Duration.ofMillis(1200).toNanos();
 
   /** The time after which each node that answers the driver has received a changed table. */

@@ -46,8 +46,8 @@ public final class FileSnapshotStore implements SnapshotStore {
    * peer's own state, because they cannot be resumed.
    *
    * @param syncBytes the number of bytes after which a file is synced
-   * @param pause the pause after each {@code syncBytes} while a snapshot of the peer's own state is
-   *     written
+   * @param pause how to pause after every {@code syncBytes} bytes while a snapshot of the peer's
+   *     own state is written
    * @throws SnapshotException if another store uses the directory, or the directory cannot be read
    *     or written
    */
@@ -102,7 +102,8 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Compares the whole header, because the file name contains only the position and the checksum.
+   * Whether the file exists and has the header for {@code meta}. The file name is not enough,
+   * because it contains only the position and the checksum.
    */
   private boolean hasHeader(Path file, SnapshotMeta meta) throws IOException {
     if (!Files.exists(file)) {

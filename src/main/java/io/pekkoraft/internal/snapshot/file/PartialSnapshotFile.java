@@ -134,7 +134,7 @@ final class PartialSnapshotFile {
    * Completes the file, syncs it and renames it. When this method returns, the content and the new
    * name are durable.
    */
-  void commitAs(Path name, SnapshotMeta meta) {
+  void commitAs(Path target, SnapshotMeta meta) {
     runOrDiscard(
         () -> {
           if (block.size() > 0) {
@@ -143,8 +143,8 @@ final class PartialSnapshotFile {
           handle.write(SnapshotFileFormat.header(meta), 0);
           handle.sync();
           handle.close();
-          files.rename(file, name);
-          files.syncDirectory(name.getParent());
+          files.rename(file, target);
+          files.syncDirectory(target.getParent());
         });
     open = false;
   }
@@ -204,7 +204,8 @@ final class PartialSnapshotFile {
     try {
       files.delete(file);
     } catch (IOException ignored) {
-      // The file remains, and is deleted or written again later.
+      // The store deletes or reuses a leftover file when it is next opened, or when it next
+      // receives a snapshot.
     }
   }
 }

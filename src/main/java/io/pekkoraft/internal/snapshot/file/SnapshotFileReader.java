@@ -56,12 +56,12 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
   }
 
   @Override
-  public Bytes read(long offset, int max) {
-    if (offset < 0 || max < 0) {
+  public Bytes read(long offset, int maxBytes) {
+    if (offset < 0 || maxBytes < 0) {
       throw new IllegalArgumentException(
-          "offset and max must not be negative, but were " + offset + " and " + max);
+          "offset and maxBytes must not be negative, but were " + offset + " and " + maxBytes);
     }
-    var content = new byte[(int) Math.max(0, Math.min(max, meta.length() - offset))];
+    var content = new byte[(int) Math.max(0, Math.min(maxBytes, meta.length() - offset))];
     for (var done = 0; done < content.length; ) {
       var contentOffset = offset + done;
       loadBlock(contentOffset / SnapshotFileFormat.BLOCK_BYTES);
@@ -115,7 +115,7 @@ final class SnapshotFileReader implements SnapshotStore.Reading {
     try {
       handle.close();
     } catch (IOException ignored) {
-      // The file was only read.
+      // No data can be lost, because the file was only read.
     }
   }
 }

@@ -22,13 +22,13 @@ final class SnapshotFileReceiver implements SnapshotStore.Receiving {
   }
 
   @Override
-  public long next() {
+  public long nextOffset() {
     return file.length();
   }
 
   @Override
   public void append(long offset, Bytes content) {
-    if (offset != next() || content.size() > meta.length() - offset) {
+    if (offset != nextOffset() || content.size() > meta.length() - offset) {
       throw new IllegalArgumentException(
           "A chunk of "
               + content.size()
@@ -37,17 +37,17 @@ final class SnapshotFileReceiver implements SnapshotStore.Receiving {
               + " does not fit into snapshot "
               + meta
               + ", whose next chunk starts at offset "
-              + next());
+              + nextOffset());
     }
     file.append(content.array(), content.offset(), content.size());
   }
 
   @Override
   public SnapshotMeta commit() {
-    if (next() != meta.length()) {
+    if (nextOffset() != meta.length()) {
       file.discard();
       throw SnapshotErrors.receivedContentMismatch(
-          path, "has only " + next() + " of " + meta.length() + " bytes");
+          path, "has only " + nextOffset() + " of " + meta.length() + " bytes");
     }
     if (file.checksum() != meta.checksum()) {
       file.discard();

@@ -52,10 +52,15 @@ class DownUnreachableOnJoinTest {
   }
 
   @Test
-  @DisplayName("down-unreachable-after must be a positive duration")
-  void timeoutMustBePositive() {
+  @DisplayName("down-unreachable-after is 5 s by default")
+  void defaultTimeout() {
     assertThat(DownUnreachableOnJoin.downingTimeout(configWith("").getConfig("pekko-raft")))
         .isEqualTo(Duration.ofSeconds(5));
+  }
+
+  @Test
+  @DisplayName("down-unreachable-after must be a positive duration")
+  void timeoutMustBePositive() {
     var zeroTimeout =
         configWith("pekko-raft.sharding.down-unreachable-after = 0s").getConfig("pekko-raft");
     assertThatThrownBy(() -> DownUnreachableOnJoin.downingTimeout(zeroTimeout))
@@ -88,7 +93,7 @@ class DownUnreachableOnJoinTest {
 
   @Test
   @DisplayName(
-      "a quarantined node downs itself, although the application blocks Pekko's default"
+      "a quarantined node downs itself, even while the application blocks Pekko's default"
           + " dispatcher")
   void quarantinedNodeDownsItself() throws Exception {
     var settings =

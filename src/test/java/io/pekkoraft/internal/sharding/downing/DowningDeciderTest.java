@@ -73,7 +73,7 @@ class DowningDeciderTest {
   }
 
   @Test
-  @DisplayName("nodes that only send commands do not count towards the majority")
+  @DisplayName("nodes without a store do not count towards the majority")
   void nodesWithoutStoreDoNotCount() {
     var members = new ArrayList<>(members("up up -up joining"));
     for (var number = 5; number <= 9; number++) {
@@ -116,13 +116,13 @@ class DowningDeciderTest {
     "up joining -up -up -up,    2, 5",
     "up -down -up -joining,     2, 4"
   })
-  void minorityDownsNoMember(String states, int reachable, int all) {
+  void minorityDownsNoMember(String states, int reachable, int total) {
     assertThat(decideAfterTimeout(deciderOn(1), states))
         .isInstanceOfSatisfying(
             TooFewReachable.class,
-            few -> {
-              assertThat(few.reachable()).isEqualTo(reachable);
-              assertThat(few.total()).isEqualTo(all);
+            decision -> {
+              assertThat(decision.reachable()).isEqualTo(reachable);
+              assertThat(decision.total()).isEqualTo(total);
             });
   }
 
@@ -156,16 +156,21 @@ class DowningDeciderTest {
 
   @Test
   @DisplayName(
-      "a node that waits for the shard coordinator makes the decision itself, by the same rules")
-  void needsCoordinator() {
+      "a node that waits for the shard coordinator downs members after the timeout, even if it"
+          + " does not have the lowest address")
+  void nodeWaitingForCoordinatorDecides() {
     var isNeeded = new AtomicBoolean(true);
     var downingDecider = new DowningDecider(node(3), TIMEOUT_NANOS, isNeeded::get);
     assertThat(downingDecider.decide(members("-up up up"), 0)).isEqualTo(new KeepAll());
+
+    // The timeout restarts, because the node stops waiting for a moment.
     isNeeded.set(false);
     assertThat(downingDecider.decide(members("-up up up"), 5)).isEqualTo(new KeepAll());
     isNeeded.set(true);
     assertThat(downingDecider.decide(members("-up up up"), 6)).isEqualTo(new KeepAll());
     assertThat(downingDecider.decide(members("-up up up"), 10)).isEqualTo(new KeepAll());
+
+    // After the timeout, the node still has to be up and to reach a majority.
     assertThat(downingDecider.decide(members("-up up leaving"), 11)).isEqualTo(new KeepAll());
     assertThat(downingDecider.decide(members("-up -up up"), 11))
         .isEqualTo(new TooFewReachable(addresses(1), addresses(3), 1, 3));

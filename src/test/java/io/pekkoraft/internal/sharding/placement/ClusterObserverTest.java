@@ -47,36 +47,63 @@ class ClusterObserverTest {
     return new NodeDirectory(members, nodes);
   }
 
-  private void report(int node, long now, String... leads) {
+  private void report(int node, long now, String... ledGroups) {
     var types = new TreeMap<>(Map.of("Show", TYPE));
     observer.recordReport(
-        new Report("m" + node, 1, "t", new TreeSet<>(Stream.of(leads).toList()), types), now);
+        new Report("m" + node, 1, "t", new TreeSet<>(Stream.of(ledGroups).toList()), types), now);
   }
 
   private Observation observe(NodeDirectory directory, long now) {
     return observer.observe(table, directory, now);
   }
 
-  @Test
-  @DisplayName("a node that sends no reports is away, and the time of its absence is measured")
-  void away() {
+  /** Observes the cluster for 10 s. Nodes 1 to 3 report each second, node 4 only at the start. */
+  private void runTenSecondsWithSilentNode4() {
     for (var second = 0; second <= 10; second++) {
       for (var node = 1; node <= (second == 0 ? 4 : 3); node++) {
         report(node, second * SECOND);
       }
       observe(members(1, 2, 3, 4), second * SECOND);
     }
+  }
+
+  @Test
+  @DisplayName(
+      "the store of a node that sends no reports is away from the time its last report expires")
+  void away() {
+    runTenSecondsWithSilentNode4();
+
     var observation = observe(members(1, 2, 3, 4), 10 * SECOND);
+
     assertThat(observation.stores()).containsExactly(store(1), store(2), store(3));
     assertThat(observation.away()).containsOnlyKeys(4);
-    assertThat(observation.away().get(4)).isBetween(Duration.ofSeconds(6), Duration.ofSeconds(8));
-    assertThat(observation.departed()).as("the node of store 4 is still a member").isEmpty();
+    assertThat(observation.away().get(4))
+        .as("the last report of node 4 expired after 3 s")
+        .isBetween(Duration.ofSeconds(6), Duration.ofSeconds(8));
+  }
+
+  @Test
+  @DisplayName("a store that is away counts as departed only when its node has left the cluster")
+  void departed() {
+    runTenSecondsWithSilentNode4();
+
+    assertThat(observe(members(1, 2, 3, 4), 10 * SECOND).departed())
+        .as("the node of store 4 is still a member")
+        .isEmpty();
     assertThat(observe(members(1, 2, 3), 10 * SECOND).departed()).containsExactly(4);
+  }
+
+  @Test
+  @DisplayName("only stores whose nodes have kept reporting count as present for the whole time")
+  void presentFor() {
+    runTenSecondsWithSilentNode4();
+
     assertThat(observer.presentFor(Duration.ofSeconds(10), 10 * SECOND)).containsExactly(1, 2, 3);
   }
 
   @Test
-  @DisplayName("a node counts as departed even if a member without a store has sent no information")
+  @DisplayName(
+      "a silent member keeps a store from counting as departed only if it may have a store")
   void departureDespiteSilentMember() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
     assertThat(observe(withSilentMember(false), 0).departed()).containsExactly(4);
@@ -115,7 +142,7 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName("a node with the data of another cluster is not present")
+  @DisplayName("a store with the data of another cluster is not present")
   void otherCluster() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
     observer.recordReport(new Report("m4", 1, "other", new TreeSet<>(), new TreeMap<>()), 0);
@@ -144,6 +171,16 @@ class ClusterObserverTest {
     assertThat(observer.leaders(table, directory, 0)).containsEntry("Show-0", 1);
     observer.recordTransfer(new Transfer("Show-0", 2), 1);
     assertThat(observer.leaders(table, directory, 1)).containsEntry("Show-0", 2);
+  }
+
+  @Test
+  @DisplayName(
+      "a group has no known leader after the report and the leadership transfer have expired")
+  void leaderExpires() {
+    report(1, 0, "Show-0");
+    var directory = members(1, 2, 3, 4);
+    observer.recordTransfer(new Transfer("Show-0", 2), 1);
+
     assertThat(observe(directory, 5 * SECOND).leaders()).as("no recent report").isEmpty();
   }
 }

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class LeaderPlannerTest {
   private static final int NO_LIMIT = 1000;
+  private static final Set<String> SEVEN_GROUPS =
+      Set.of("Show-0", "Show-1", "Show-2", "Show-3", "Show-4", "Show-5", "Show-6");
 
   private static PlacementTable table(int stores, Map<String, Set<Integer>> groups) {
     var table = tableWithStores(stores);
@@ -22,30 +24,45 @@ class LeaderPlannerTest {
     return table;
   }
 
+  /** A planner for {@link #SEVEN_GROUPS} on the stores 1 to 3, while store 1 leads all groups. */
+  private static LeaderPlanner plannerWithAllLeadersOnStore1(Set<Integer> readyStores) {
+    var groups = new TreeMap<String, Set<Integer>>();
+    var leaders = new TreeMap<String, Integer>();
+    for (var group : SEVEN_GROUPS) {
+      groups.put(group, Set.of(1, 2, 3));
+      leaders.put(group, 1);
+    }
+    return new LeaderPlanner(table(3, groups), readyStores, leaders);
+  }
+
   @Test
   @DisplayName(
       "a store that leads all groups transfers leadership until the leaders are evenly spread")
   void spreadsLeadersEvenly() {
-    var groups = new TreeMap<String, Set<Integer>>();
-    var leaders = new TreeMap<String, Integer>();
-    for (var i = 0; i < 7; i++) {
-      groups.put("Show-" + i, Set.of(1, 2, 3));
-      leaders.put("Show-" + i, 1);
-    }
-    var table = table(3, groups);
-    var transfers = new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(NO_LIMIT);
-    assertThat(transfers).hasSize(4);
+    var transfers = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(NO_LIMIT);
+
+    assertThat(transfers).as("store 1 keeps 3 of the 7 leaders").hasSize(4);
     assertThat(transfers.stream().filter(transfer -> transfer.to() == 2)).hasSize(2);
-    assertThat(new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(1)).hasSize(1);
-    assertThat(new LeaderPlanner(table, Set.of(1), leaders).next(NO_LIMIT))
-        .as("stores 2 and 3 have not been present for long enough")
-        .isEmpty();
-    assertThat(
-            new LeaderPlanner(table, Set.of(1, 2, 3), leaders)
-                .excluding(groups.keySet())
-                .next(NO_LIMIT))
-        .as("all groups are excluded")
-        .isEmpty();
+  }
+
+  @Test
+  @DisplayName("the planner returns no more leadership transfers than the limit allows")
+  void limitsTransfers() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(1)).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("leadership is not transferred to a store that has not been present for long enough")
+  void skipsInreadyStores() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1)).next(NO_LIMIT)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("leadership of an excluded group is not transferred")
+  void skipsExcludedGroups() {
+    var planner = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).excluding(SEVEN_GROUPS);
+
+    assertThat(planner.next(NO_LIMIT)).isEmpty();
   }
 
   @Test

@@ -24,7 +24,8 @@ class MovePlannerTest {
 
   /**
    * A table with one store for each element of {@code zones}, and with an entity type whose groups
-   * are on the first {@code storesInUse} stores.
+   * are on the first {@code storesInUse} stores. Each group has 3 replicas, and each store has the
+   * capacity 100. An empty string stands for a store without a zone.
    */
   private static PlacementTable table(int groups, int storesInUse, String... zones) {
     var table = PlacementTable.create("t");
@@ -121,16 +122,19 @@ class MovePlannerTest {
   @DisplayName("the replicas of a group are in different zones if there are enough zones")
   void zones() {
     var spread = table(16, 6, "a", "a", "b", "b", "c", "c");
-    assertThat(spread.groups().values()).allMatch(stores -> zones(spread, stores) == 3);
-
-    // The third zone is added later.
-    var table = table(16, 4, "a", "a", "b", "b", "c", "c");
-    assertThat(table.groups().values()).allMatch(stores -> zones(table, stores) == 2);
-    var next = afterAllMoves(table);
-    assertThat(next.groups().values()).allMatch(stores -> zones(next, stores) == 3);
+    assertThat(spread.groups().values()).allMatch(stores -> zoneCount(spread, stores) == 3);
   }
 
-  private static long zones(PlacementTable table, SortedSet<Integer> stores) {
+  @Test
+  @DisplayName("when a third zone is added, replicas move until each group is in three zones")
+  void newZone() {
+    var table = table(16, 4, "a", "a", "b", "b", "c", "c");
+    assertThat(table.groups().values()).allMatch(stores -> zoneCount(table, stores) == 2);
+    var next = afterAllMoves(table);
+    assertThat(next.groups().values()).allMatch(stores -> zoneCount(next, stores) == 3);
+  }
+
+  private static long zoneCount(PlacementTable table, SortedSet<Integer> stores) {
     return stores.stream().map(store -> table.stores().get(store).zone()).distinct().count();
   }
 
@@ -176,9 +180,7 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName(
-      "a replica of a group without a leader is moved only if its store is lost, and does not delay"
-          + " other moves")
+  @DisplayName("a replica of a group without a leader is not moved from a draining store")
   void leaderless() {
     var table = table(8, 4, "", "", "", "");
     var started = Set.of("Show");
@@ -188,15 +190,32 @@ class MovePlannerTest {
                 .withLeaders(Map.of(), started)
                 .next(MoveLimits.UNLIMITED))
         .isEmpty();
+  }
 
-    var lost = table.withStore(2, store -> store.withState(StoreState.LOST));
+  @Test
+  @DisplayName(
+      "a replica of a group without a leader leaves a lost store only if its type is started")
+  void leaderlessOnLostStore() {
+    var lost = table(8, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
+    var started = Set.of("Show");
+
     assertThat(
             plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(MoveLimits.UNLIMITED))
         .isEmpty();
     var moves =
         plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(MoveLimits.UNLIMITED);
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
+  }
+
+  @Test
+  @DisplayName("a move counts towards the limit of concurrent moves only if its group has a leader")
+  void leaderlessMoveDelaysNoOtherMove() {
+    var lost = table(8, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
+    var started = Set.of("Show");
+    var moves =
+        plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(MoveLimits.UNLIMITED);
     var inProgress = lost.withMoves(moves);
+
     assertThat(
             plannerWithoutStore2(inProgress)
                 .withLeaders(Map.of(), started)

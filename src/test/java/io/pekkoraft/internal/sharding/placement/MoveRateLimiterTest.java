@@ -59,7 +59,9 @@ class MoveRateLimiterTest {
   @DisplayName("the moves of an interval are spread evenly over its planning rounds")
   void spreadsOverRounds() {
     assertThat(limiter.limits(SIX_STORES, 0).total()).isOne();
-    assertThat(limiter.limits(tableWithStores(80), 0).total()).isEqualTo(10);
+    assertThat(limiter.limits(tableWithStores(80), 0).total())
+        .as("80 stores allow 40 moves in an interval of 4 planning rounds")
+        .isEqualTo(10);
   }
 
   @Test
@@ -70,9 +72,14 @@ class MoveRateLimiterTest {
 
     assertThat(allowedMoves(4, 10 * SECOND - 1)).isZero();
     assertThat(allowedMoves(4, 10 * SECOND)).isOne();
-    assertThat(allowedMoves(5, 11 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(5, 11 * SECOND - 1)).as("store 5 has an offset of 1 s").isZero();
     assertThat(allowedMoves(5, 11 * SECOND)).isOne();
-    assertThat(allowedMoves(7, 12 * SECOND)).as("a store that is not in the table").isZero();
+  }
+
+  @Test
+  @DisplayName("a store that is not in the table gets no move")
+  void unknownStore() {
+    assertThat(allowedMoves(7, 12 * SECOND)).isZero();
   }
 
   @Test
@@ -99,7 +106,7 @@ class MoveRateLimiterTest {
     limiter.storeAdded(6, 0);
     limiter.moveBegan(new Move("Show-0", 1, 6), 0);
 
-    assertThat(allowedMoves(6, 12 * SECOND - 1)).isZero();
+    assertThat(allowedMoves(6, 12 * SECOND - 1)).as("store 6 has an offset of 2 s").isZero();
   }
 
   @Test

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 
 class PlacementRulesTest {
   private static final Duration LOST_AFTER = Duration.ofMinutes(10);
-  private static final PlacementRules RULES = new PlacementRules(LOST_AFTER, 100);
+  private static final int MOVES_PER_STORE = 100;
+  private static final PlacementRules RULES = new PlacementRules(LOST_AFTER, MOVES_PER_STORE);
 
   private static List<Store> stores(int... numbers) {
     return IntStream.of(numbers).mapToObj(SamplePlacement::store).toList();
@@ -40,15 +41,22 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName(
-      "the first table has only the group that stores the table, and an entity type is added once"
-          + " there are enough stores")
+  @DisplayName("the first table has the given stores, and only the placement group")
   void first() {
     var first = PlacementRules.firstTable("t", stores(3, 2, 1), 3);
     assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);
     assertThat(first.stores().get(2).node()).isEqualTo("n2");
+  }
+
+  @Test
+  @DisplayName("an entity type is added once enough stores are present")
+  void addsEntityType() {
+    var first = PlacementRules.firstTable("t", stores(3, 2, 1), 3);
+
     assertThat(next(first, stores(1, 2), Map.of(3, Duration.ZERO)).types()).isEmpty();
-    assertThat(next(first, stores(1, 2, 3), Map.of()).groupsOn(1)).hasSize(5);
+    assertThat(next(first, stores(1, 2, 3), Map.of()).groupsOn(1))
+        .as("the 4 entity groups and the placement group")
+        .hasSize(5);
   }
 
   @Test
@@ -80,7 +88,7 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a placement is balanced only if it uses all present stores, and no other stores")
+  @DisplayName("a placement is not balanced while a store is away, new or draining")
   void balanced() {
     var table = fourStores();
     var leaders = SamplePlacement.leadersOf(table);
@@ -117,7 +125,7 @@ class PlacementRulesTest {
     }
     var without = next(table, stores(2, 3, 4), Map.of(1, LOST_AFTER));
     assertThat(without.stores()).containsOnlyKeys(2, 3, 4);
-    assertThat(next(without, stores(1, 2, 3, 4), Map.of()).storeWith("disk-1")).contains(5);
+    assertThat(next(without, stores(1, 2, 3, 4), Map.of()).storeNumberOf("disk-1")).contains(5);
   }
 
   @Test

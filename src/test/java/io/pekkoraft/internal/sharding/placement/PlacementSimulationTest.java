@@ -31,8 +31,10 @@ class PlacementSimulationTest {
   private static final int STEPS_PER_MOVE = 3;
   private static final int LOST_AFTER_STEPS = 60;
   private static final int MAX_STEPS = 300;
+  private static final int CONCURRENT_MOVES_PER_STORE = 2;
 
-  private final PlacementRules rules = new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), 2);
+  private final PlacementRules rules =
+      new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), CONCURRENT_MOVES_PER_STORE);
   private final MoveRateLimiter rateLimiter =
       new MoveRateLimiter(new MoveRateLimiter.Settings(STEP, Duration.ZERO, STEP));
   private SplittableRandom random;
@@ -41,6 +43,7 @@ class PlacementSimulationTest {
   /** The stores whose nodes are running, by id. */
   private final Map<String, Store> runningStores = new TreeMap<>();
 
+  /** The step since which each store has been away, by id. */
   private final Map<String, Integer> awaySince = new HashMap<>();
 
   /** The first step in which each move can complete. */
@@ -192,7 +195,7 @@ class PlacementSimulationTest {
     return GROUPS * REPLICAS - staying;
   }
 
-  /** False for the group that stores the table, whose replicas do not count as load. */
+  /** False for the placement group, whose replicas do not count as load. */
   private boolean isEntityGroup(String group) {
     return !group.equals(PlacementTable.GROUP);
   }
@@ -230,6 +233,7 @@ class PlacementSimulationTest {
           runningStores.put(restarted.id(), restarted);
         }
         case 2 -> {
+          // The node stays stopped until its store counts as lost.
           stopped.add(stopRandomNode());
           for (var i = 0; i <= LOST_AFTER_STEPS; i++) {
             step();

@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 
 class StartThrottleTest {
   private static final List<String> WANTED = List.of("g1", "g2", "g3", "g4", "g5");
+  private static final int MAX_WITHOUT_LEADER = 2;
+  private static final long TIMEOUT_NANOS = 100;
 
-  private final StartThrottle startThrottle = new StartThrottle(2, 100);
+  private final StartThrottle startThrottle = new StartThrottle(MAX_WITHOUT_LEADER, TIMEOUT_NANOS);
 
   @Test
-  @DisplayName(
-      "at most two peers start at a time, and further peers start when those know their"
-          + " leaders")
+  @DisplayName("a peer starts only while fewer than two started peers know no leader")
   void fewAtATime() {
     assertThat(startThrottle.next(WANTED, 0)).containsExactly("g1", "g2");
     assertThat(startThrottle.next(WANTED, 1)).isEmpty();
@@ -32,8 +32,8 @@ class StartThrottleTest {
   @DisplayName("peers that find no leader delay the others only for a limited time")
   void limitedDelay() {
     assertThat(startThrottle.next(WANTED, 0)).containsExactly("g1", "g2");
-    assertThat(startThrottle.next(WANTED, 100)).isEmpty();
-    assertThat(startThrottle.next(WANTED, 101)).containsExactly("g3", "g4");
+    assertThat(startThrottle.next(WANTED, TIMEOUT_NANOS)).isEmpty();
+    assertThat(startThrottle.next(WANTED, TIMEOUT_NANOS + 1)).containsExactly("g3", "g4");
     assertThat(startThrottle.allStarted(WANTED)).isFalse();
   }
 }

@@ -26,8 +26,8 @@ class StoreCheckTest {
     return new NodeInfo(name, Optional.of(store), open);
   }
 
-  private static NodeDirectory directory(boolean isReachable, Map<String, NodeInfo> nodes) {
-    return new NodeDirectory(List.of(member("m1", isReachable), member("m2", true)), nodes);
+  private static NodeDirectory directory(boolean isM1Reachable, Map<String, NodeInfo> nodes) {
+    return new NodeDirectory(List.of(member("m1", isM1Reachable), member("m2", true)), nodes);
   }
 
   private static Decision decide(String member, boolean open, NodeDirectory directory) {
@@ -51,6 +51,13 @@ class StoreCheckTest {
     var nodes = Map.of("m1", node("m1", "disk", false), "m2", node("m2", "disk", false));
     assertThat(decide("m2", false, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
     assertThat(decide("m1", false, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
+  }
+
+  @Test
+  @DisplayName(
+      "a node waits until the cluster has removed an unreachable member with the same store")
+  void waitsForRemoval() {
+    var nodes = Map.of("m1", node("m1", "disk", false), "m2", node("m2", "disk", false));
     assertThat(decide("m2", false, directory(false, nodes)))
         .as("the store may have been moved to m2, and the cluster has not removed the old node yet")
         .isInstanceOf(Decision.WaitForRemoval.class);

@@ -48,7 +48,7 @@ class TableAnnouncementsTest {
   }
 
   @Test
-  @DisplayName("the new peer of a move counts as unknown until all nodes have received the table")
+  @DisplayName("the new peer of a move counts as unknown for 2 s, while the table is delivered")
   void unknownPeers() {
     var announcements = new TableAnnouncements();
     announcements.recordMove(FIRST_MOVE, 0);

@@ -26,7 +26,7 @@ class ThrottledLogTest {
 
   @Test
   @DisplayName(
-      "a new message is logged at once and repeated periodically, independently of other topics")
+      "a new message is logged at once and repeated once a minute, independently of other topics")
   void repeats() {
     repeatEachSecond(
         125,
@@ -42,12 +42,21 @@ class ThrottledLogTest {
             "ERROR not up",
             "INFO waiting",
             "ERROR not up");
+  }
+
+  @Test
+  @DisplayName("a message that differs from the last message of its topic is logged at once")
+  void changedMessage() {
+    throttledLog.log(Topic.STORE_STATE, Level.INFO, "waiting");
+
     throttledLog.log(Topic.STORE_STATE, Level.ERROR, "refused");
+
     assertThat(logged).endsWith("ERROR refused");
   }
 
   @Test
-  @DisplayName("a warning about a condition that may end by itself is logged after 30 s")
+  @DisplayName(
+      "a warning is logged when its condition has lasted 30 s without a break, then once a minute")
   void delayed() {
     repeatEachSecond(29, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.of("not up")));
     repeatEachSecond(1, () -> throttledLog.warnIfLasting(Topic.NOT_UP, Optional.empty()));

@@ -26,8 +26,8 @@ class CrashTest {
 
   private enum Crash {
     PROCESS_KILLED,
-    POWER_LOST_KEEPING_UNSYNCED_NAMES,
-    POWER_LOST_DROPPING_UNSYNCED_NAMES
+    POWER_LOST_KEEPING_UNSYNCED_DIRECTORY_ENTRIES,
+    POWER_LOST_DROPPING_UNSYNCED_DIRECTORY_ENTRIES
   }
 
   private interface Operation {
@@ -92,7 +92,7 @@ class CrashTest {
       killed = true;
     }
     if (crash != Crash.PROCESS_KILLED) {
-      files.losePower(directory, crash == Crash.POWER_LOST_DROPPING_UNSYNCED_NAMES);
+      files.losePower(directory, crash == Crash.POWER_LOST_DROPPING_UNSYNCED_DIRECTORY_ENTRIES);
     }
     assertRecovers(directory, "killed at step " + step);
     return killed;

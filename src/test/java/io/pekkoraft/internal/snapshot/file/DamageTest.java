@@ -79,15 +79,16 @@ class DamageTest {
   }
 
   @Test
-  @DisplayName("swapped blocks are detected")
+  @DisplayName("swapped blocks are detected, and the other blocks can still be read")
   void detectsSwappedBlocks() throws IOException {
     var meta = write(store, 9, content(3 * SnapshotFileFormat.BLOCK_BYTES));
     var bytes = Files.readAllBytes(file(meta));
-    var size = SnapshotFileFormat.CRC_BYTES + SnapshotFileFormat.BLOCK_BYTES;
-    var first = (int) SnapshotFileFormat.blockOffset(meta.configuration(), 0);
-    var second = Arrays.copyOfRange(bytes, first + size, first + 2 * size);
-    System.arraycopy(bytes, first, bytes, first + size, size);
-    System.arraycopy(second, 0, bytes, first, size);
+    var blockSize = SnapshotFileFormat.CRC_BYTES + SnapshotFileFormat.BLOCK_BYTES;
+    var firstOffset = (int) SnapshotFileFormat.blockOffset(meta.configuration(), 0);
+    var secondOffset = firstOffset + blockSize;
+    var secondBlock = Arrays.copyOfRange(bytes, secondOffset, secondOffset + blockSize);
+    System.arraycopy(bytes, firstOffset, bytes, secondOffset, blockSize);
+    System.arraycopy(secondBlock, 0, bytes, firstOffset, blockSize);
     Files.write(file(meta), bytes);
     assertDetected(meta, "swapped");
 

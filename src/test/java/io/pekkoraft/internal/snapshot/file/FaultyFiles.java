@@ -49,6 +49,10 @@ final class FaultyFiles implements FileAccess {
     failingKinds = Set.of(kinds);
   }
 
+  void stopFailing() {
+    failingKinds = Set.of();
+  }
+
   /** The kinds of all steps so far, including failed ones. */
   List<String> steps() {
     return steps;

@@ -85,7 +85,7 @@ class FileSnapshotStoreTest {
   }
 
   @Test
-  @DisplayName("all snapshots except the retained ones are deleted, and open reads continue")
+  @DisplayName("all snapshots except the retained ones are deleted, even one that is being read")
   void deletesUnretainedSnapshots() throws IOException {
     var first = write(store, 8, content(70_000));
     var second = write(store, 9, content(11));
@@ -94,7 +94,9 @@ class FileSnapshotStoreTest {
 
     try (var reading = store.read(first.id())) {
       store.retain(List.of(third.id()));
-      assertThat(reading.read(0, 70_000).size()).isEqualTo(70_000);
+      assertThat(reading.read(0, 70_000).size())
+          .as("bytes read from the deleted snapshot")
+          .isEqualTo(70_000);
     }
     assertThat(names(directory)).containsExactly(SnapshotFileNames.committed(third.id()));
   }
@@ -116,7 +118,9 @@ class FileSnapshotStoreTest {
     assertThat(names(directory)).containsExactly(SnapshotFileNames.receiving(meta.id()));
 
     try (var resumed = store.receive(meta)) {
-      assertThat(resumed.next()).isEqualTo(2 * SnapshotFileFormat.BLOCK_BYTES);
+      assertThat(resumed.nextOffset())
+          .as("the end of the last complete block")
+          .isEqualTo(2 * SnapshotFileFormat.BLOCK_BYTES);
       receive(resumed, content, content.length);
       assertThat(resumed.commit()).isEqualTo(meta);
     }
@@ -125,15 +129,21 @@ class FileSnapshotStoreTest {
   }
 
   @Test
-  @DisplayName(
-      "a partly received snapshot is deleted when another snapshot is received, or when a retained"
-          + " snapshot is at least as new")
-  void deletesOutdatedPartialSnapshot() throws IOException {
+  @DisplayName("a partly received snapshot is deleted when another snapshot is received")
+  void receivingDeletesPartialSnapshot() throws IOException {
     var first = meta(9, content(100));
     store.receive(first).close();
     var second = meta(10, content(100));
     store.receive(second).close();
     assertThat(names(directory)).containsExactly(SnapshotFileNames.receiving(second.id()));
+  }
+
+  @Test
+  @DisplayName("a partly received snapshot is deleted when a retained snapshot is at least as new")
+  void retainingDeletesPartialSnapshot() throws IOException {
+    var partial = meta(10, content(100));
+    store.receive(partial).close();
+    assertThat(names(directory)).containsExactly(SnapshotFileNames.receiving(partial.id()));
 
     var own = write(store, 10, content(50));
     store.retain(List.of(own.id()));
@@ -153,7 +163,7 @@ class FileSnapshotStoreTest {
     try (var receiving =
         store.receive(
             new SnapshotMeta(meta.position(), Bytes.EMPTY, meta.length(), meta.checksum()))) {
-      assertThat(receiving.next()).isZero();
+      assertThat(receiving.nextOffset()).isZero();
     }
   }
 
@@ -209,7 +219,7 @@ class FileSnapshotStoreTest {
         .isSubsetOf("close", "delete");
     assertThat(names(directory)).containsExactly(SnapshotFileNames.committed(old.id()));
 
-    files.fail();
+    files.stopFailing();
     var later = write(store, 9, content(150_000));
     assertThat(SnapshotFiles.committed(directory)).startsWith(later);
   }
@@ -227,9 +237,9 @@ class FileSnapshotStoreTest {
     assertThat(names(directory)).isEmpty();
     assertThatThrownBy(receiving::commit).isInstanceOf(RuntimeException.class);
 
-    files.fail();
+    files.stopFailing();
     try (var again = store.receive(meta(9, content))) {
-      assertThat(again.next()).isZero();
+      assertThat(again.nextOffset()).isZero();
     }
   }
 
@@ -245,9 +255,9 @@ class FileSnapshotStoreTest {
     assertThatThrownBy(() -> receive(failing, content, content.length))
         .isInstanceOf(SnapshotException.class);
 
-    files.fail();
+    files.stopFailing();
     try (var resumed = store.receive(meta)) {
-      assertThat(resumed.next()).isPositive();
+      assertThat(resumed.nextOffset()).isPositive();
       receive(resumed, content, content.length);
       resumed.commit();
     }

@@ -61,8 +61,8 @@ class LargeContentTest {
   private static void send(SnapshotStore from, SnapshotStore to, SnapshotMeta meta) {
     try (var reading = from.read(meta.id());
         var receiving = to.receive(meta)) {
-      while (receiving.next() < meta.length()) {
-        receiving.append(receiving.next(), reading.read(receiving.next(), CHUNK_BYTES));
+      while (receiving.nextOffset() < meta.length()) {
+        receiving.append(receiving.nextOffset(), reading.read(receiving.nextOffset(), CHUNK_BYTES));
       }
       receiving.commit();
     }

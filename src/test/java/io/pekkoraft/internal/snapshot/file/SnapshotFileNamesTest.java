@@ -22,7 +22,8 @@ class SnapshotFileNamesTest {
   }
 
   @ParameterizedTest
-  @DisplayName("the name of a snapshot's file is the same in every locale")
+  @DisplayName(
+      "a snapshot's id and the name of its file are formatted the same way in every locale")
   @ValueSource(strings = {"en-US", "ar-EG", "fa-IR", "tr-TR"})
   void nameIsIndependentOfLocale(String locale) {
     Locale.setDefault(Locale.forLanguageTag(locale));

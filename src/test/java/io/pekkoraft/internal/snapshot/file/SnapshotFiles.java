@@ -39,8 +39,8 @@ final class SnapshotFiles {
 
   /** Appends the content in chunks, until the snapshot has {@code endOffset} bytes. */
   static void receive(SnapshotStore.Receiving receiving, byte[] content, long endOffset) {
-    while (receiving.next() < endOffset) {
-      var next = (int) receiving.next();
+    while (receiving.nextOffset() < endOffset) {
+      var next = (int) receiving.nextOffset();
       var size = (int) Math.min(CHUNK_BYTES, endOffset - next);
       receiving.append(next, new Bytes(content, next, size));
     }

@@ -24,12 +24,12 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Measures snapshots of a state that may be larger than the heap. While a client writes, the leader
- * takes a snapshot and sends it to a follower that was stopped, and the follower installs it. The
- * program prints the duration of each step.
+ * takes a snapshot and sends it to a follower that was stopped, and the follower installs the
+ * snapshot. The program prints the duration of each step.
  *
  * <p>Arguments: a directory, and the size of the state in MiB.
  */
-public final class LargeSnapshot {
+public final class LargeSnapshotBenchmark {
   private static final PeerId P3 = PeerId.of("p3");
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -49,14 +49,14 @@ public final class LargeSnapshot {
   private final RaftGroup group;
   private final AtomicInteger elections = new AtomicInteger();
 
-  private LargeSnapshot(RaftGroup group) {
+  private LargeSnapshotBenchmark(RaftGroup group) {
     this.group = group;
   }
 
   public static void main(String[] arguments) throws Exception {
     var directory = Files.createDirectories(Path.of(arguments[0]));
-    var size = Long.parseLong(arguments[1]) << 20;
-    var prepared = FileState.prepare(directory.resolve("prepared.bin"), size);
+    var stateBytes = Long.parseLong(arguments[1]) << 20;
+    var prepared = FileStateMachine.prepare(directory.resolve("prepared.bin"), stateBytes);
     var system =
         ActorSystem.create(
             Behaviors.empty(),
@@ -71,9 +71,12 @@ public final class LargeSnapshot {
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
       var benchmark =
-          new LargeSnapshot(
+          new LargeSnapshotBenchmark(
               RaftGroup.spawn(
-                  system, "large", PeerId.setOf("p1", "p2", "p3"), () -> new FileState(prepared)));
+                  system,
+                  "large",
+                  PeerId.setOf("p1", "p2", "p3"),
+                  () -> new FileStateMachine(prepared)));
       benchmark.run(system);
       System.out.println(
           "done with a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB");
@@ -84,15 +87,15 @@ public final class LargeSnapshot {
   }
 
   private void run(ActorSystem<?> system) throws Exception {
-    get(group.propose(new Payload(new byte[1])));
-    get(group.admin().stopPeer(P3));
-    get(group.propose(FileState.FILL));
+    await(group.propose(new Payload(new byte[1])));
+    await(group.admin().stopPeer(P3));
+    await(group.propose(FileStateMachine.FILL));
     var leader = leader().id();
     countElections(system);
     var writing = new AtomicBoolean(true);
     var writer = new Thread(() -> write(writing), "writer");
     writer.start();
-    timed("snapshot taken by the leader", () -> get(group.admin().takeSnapshot(leader, TIMEOUT)));
+    timed("snapshot taken by the leader", () -> await(group.admin().takeSnapshot(leader, TIMEOUT)));
     timed(
         "snapshot sent to a follower that was stopped, and installed there",
         () -> {
@@ -128,25 +131,25 @@ public final class LargeSnapshot {
   }
 
   private void write(AtomicBoolean writing) {
-    var slowest = 0L;
+    var slowestNanos = 0L;
     var count = 0;
     while (writing.get()) {
       var began = System.nanoTime();
-      get(group.propose(Payload.OF_256_BYTES));
-      slowest = Math.max(slowest, System.nanoTime() - began);
+      await(group.propose(Payload.OF_256_BYTES));
+      slowestNanos = Math.max(slowestNanos, System.nanoTime() - began);
       count++;
     }
     System.out.printf(
         "%d writes completed during these steps; the slowest took %d ms%n",
-        count, slowest / 1_000_000);
+        count, slowestNanos / 1_000_000);
   }
 
   private RaftStatus leader() {
-    return get(group.admin().leader()).orElseThrow();
+    return await(group.admin().leader()).orElseThrow();
   }
 
   private Optional<RaftStatus> status(PeerId peer) {
-    return get(group.admin().status(peer));
+    return await(group.admin().status(peer));
   }
 
   private interface Step {
@@ -159,7 +162,7 @@ public final class LargeSnapshot {
     System.out.printf("%s: %.1f s%n", description, (System.nanoTime() - began) / 1e9);
   }
 
-  private static <T> T get(CompletionStage<T> stage) {
+  private static <T> T await(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (Exception e) {

@@ -20,7 +20,7 @@ import org.apache.pekko.serialization.Serialization;
  * A state machine whose state may be larger than the heap. The state is the number of commands and,
  * after the command {@link #FILL}, the content of a file that {@link #prepare} has created.
  */
-final class FileState extends StateMachine<FileState.Contents> {
+final class FileStateMachine extends StateMachine<FileStateMachine.Contents> {
   /** The command that adds the prepared file to the state. */
   static final Payload FILL = new Payload(new byte[] {1, 2, 3});
 
@@ -30,7 +30,7 @@ final class FileState extends StateMachine<FileState.Contents> {
 
   record Contents(long count, Optional<Path> file) {}
 
-  FileState(Path prepared) {
+  FileStateMachine(Path prepared) {
     this.prepared = prepared;
   }
 
