@@ -71,6 +71,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private final Cluster cluster;
   private final String self;
   private final ThrottledLog throttledLog;
+  private final boolean startedWithoutTable;
 
   /** For each peer that was moved away, why the last attempt to delete it failed. */
   private final Map<RemovedPeer, Throwable> deletionFailures = new LinkedHashMap<>();
@@ -136,6 +137,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
             setup.ownStore().map(own -> NodeDirectory.storeOf(own.id(), setup.settings())),
             false);
     this.table = setup.ownStore().flatMap(OwnStore::savedTable);
+    this.startedWithoutTable = table.isEmpty();
     this.throttledLog =
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
@@ -432,12 +434,15 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     if (table.isEmpty() || refusalReason.isPresent()) {
       return;
     }
-    if (setup.ownStore().isPresent() && !ownInfo.open()) {
-      return;
+    if (setup.ownStore().isEmpty() || ownInfo.open()) {
+      placementView.setProblem(Optional.empty());
+      setup.types().updateReadiness(table.get());
+      setup.ownStore().ifPresent(this::startPeers);
+    } else if (startedWithoutTable) {
+      // The table is from the other nodes, so this node can send commands before it is up. A table
+      // from this node's disk could belong to a store that is refused later.
+      setup.types().updateReadiness(table.get());
     }
-    placementView.setProblem(Optional.empty());
-    setup.types().updateReadiness(table.get());
-    setup.ownStore().ifPresent(this::startPeers);
   }
 
   private void startPeers(OwnStore ownStore) {
