@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.sharding.placement;
 
 import io.pekkoraft.internal.sharding.placement.LeaderPlanner.Transfer;
+import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementRules.Observation;
@@ -29,6 +30,10 @@ final class ClusterObserver {
    */
   private static final long REPORT_TIMEOUT_NANOS = Duration.ofSeconds(3).toNanos();
 
+  /** How long after its start the observer waits for the first report of each node. */
+  private static final long FIRST_REPORTS_TIMEOUT = Duration.ofSeconds(1).toNanos();
+
+  private final long startedAt;
   private final Map<String, ReceivedReport> reports = new HashMap<>();
 
   /** The time since which each store has been present, by its number. */
@@ -53,6 +58,19 @@ final class ClusterObserver {
   private record ReceivedReport(Report report, long receivedAtNanos) {}
 
   private record RecentTransfer(int successorStore, long recordedAtNanos) {}
+
+  ClusterObserver(long now) {
+    this.startedAt = now;
+  }
+
+  /**
+   * Whether the observer has just started, and one of the members has not reported yet. A plan made
+   * now would count that member's store as away, and could move replicas to the wrong stores.
+   */
+  boolean isAwaitingFirstReports(List<ClusterMember> members, long now) {
+    return now - startedAt < FIRST_REPORTS_TIMEOUT
+        && !members.stream().map(ClusterMember::name).allMatch(reports::containsKey);
+  }
 
   void recordReport(Report report, long now) {
     reports.put(report.member(), new ReceivedReport(report, now));

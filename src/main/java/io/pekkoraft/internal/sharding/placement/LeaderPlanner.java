@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Plans leadership transfers, so that the stores lead groups in proportion to their capacity.
@@ -84,13 +85,34 @@ final class LeaderPlanner {
   }
 
   /**
+   * Returns the transfer to make next while replicas are moving: directly from a store that leads
+   * more than its share of all groups to a store that leads less. Chains and transfers between
+   * other stores would be wasted, because later moves give the stores further groups in common.
+   */
+  Optional<Transfer> nextDirect() {
+    return storesByLoadDescending()
+        .filter(from -> load(from) > evenLoad())
+        .flatMap(from -> chainFrom(from).stream())
+        .filter(chain -> chain.size() == 1 && load(chain.get(0).to()) < evenLoad())
+        .map(chain -> chain.get(0))
+        .findFirst();
+  }
+
+  /** The load of each store that can lead, once all leaders are spread evenly over these stores. */
+  private double evenLoad() {
+    return (double) leaders.size() / leaderCounts.keySet().stream().mapToLong(this::capacity).sum();
+  }
+
+  private Stream<Integer> storesByLoadDescending() {
+    return leaderCounts.keySet().stream().sorted(Comparator.comparing(this::load).reversed());
+  }
+
+  /**
    * A chain of transfers after which the first store leads one group fewer, and the last store one
    * group more.
    */
   private List<Transfer> nextChain() {
-    var byLoadDescending = Comparator.comparing((Integer store) -> load(store)).reversed();
-    return leaderCounts.keySet().stream()
-        .sorted(byLoadDescending)
+    return storesByLoadDescending()
         .map(this::chainFrom)
         .flatMap(Optional::stream)
         .findFirst()

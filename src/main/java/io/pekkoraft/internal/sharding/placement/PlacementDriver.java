@@ -59,7 +59,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private final TimerScheduler<Message> timers;
   private final String self;
   private final ActorRef<Report> reportAdapter;
-  private final ClusterObserver observer = new ClusterObserver();
+  private final ClusterObserver observer = new ClusterObserver(System.nanoTime());
 
   /** The placement table; empty until it has been read from its group. */
   private Optional<PlacementTable> table = Optional.empty();
@@ -282,6 +282,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
    */
   private void plan() {
     var now = System.nanoTime();
+    if (observer.isAwaitingFirstReports(reachableMembers(), now)) {
+      return;
+    }
     var current = withoutEndedMoves(table.get());
     var observation = observer.observe(current, directory(), now);
     var next = rules().next(current, observation, rateLimiter.limits(current, now));
@@ -445,10 +448,13 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     if (setup.settings().balanceLeaders() && !current.paused()) {
       var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
       readyStores.removeIf(store -> rateLimiter.isNew(store, now));
-      new LeaderPlanner(current, readyStores, leaders)
-          .excluding(announcements.groupsWithUnknownPeers(now))
-          .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
-          .forEach(this::transfer);
+      var recentlyMoved = announcements.groupsWithUnknownPeers(now);
+      var planner = new LeaderPlanner(current, readyStores, leaders).excluding(recentlyMoved);
+      if (current.moves().isEmpty() && recentlyMoved.isEmpty()) {
+        planner.next(MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
+      } else {
+        planner.nextDirect().ifPresent(this::transfer);
+      }
     }
   }
 

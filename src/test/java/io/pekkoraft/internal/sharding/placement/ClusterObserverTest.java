@@ -29,7 +29,7 @@ class ClusterObserverTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
   private static final EntityType TYPE = new EntityType(1, 3);
 
-  private final ClusterObserver observer = new ClusterObserver();
+  private final ClusterObserver observer = new ClusterObserver(0);
   private final PlacementTable table =
       tableWithStores(4).withType("Show", TYPE, List.of(new TreeSet<>(Set.of(1, 2, 3))));
 
@@ -65,6 +65,26 @@ class ClusterObserverTest {
       }
       observe(members(1, 2, 3, 4), second * SECOND);
     }
+  }
+
+  @Test
+  @DisplayName("a new observer waits until each member has sent its first report")
+  void awaitsFirstReports() {
+    var members = members(1, 2).members();
+    report(1, 0);
+    assertThat(observer.isAwaitingFirstReports(members, 0)).isTrue();
+
+    report(2, 0);
+    assertThat(observer.isAwaitingFirstReports(members, 0)).isFalse();
+  }
+
+  @Test
+  @DisplayName("a new observer waits at most 1 s for a member that sends no report")
+  void firstReportTimesOut() {
+    var members = members(1).members();
+
+    assertThat(observer.isAwaitingFirstReports(members, SECOND - 1)).isTrue();
+    assertThat(observer.isAwaitingFirstReports(members, SECOND)).isFalse();
   }
 
   @Test

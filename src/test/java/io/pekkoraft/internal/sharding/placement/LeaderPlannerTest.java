@@ -35,6 +35,16 @@ class LeaderPlannerTest {
     return new LeaderPlanner(table(3, groups), readyStores, leaders);
   }
 
+  /** Store 1 leads two groups and store 3 leads none, but the two have no group in common. */
+  private static LeaderPlanner plannerThatNeedsChain() {
+    var table =
+        table(
+            3,
+            Map.of(
+                "a-0", Set.of(1, 2), "a-1", Set.of(1, 2), "a-2", Set.of(2, 3), "a-3", Set.of(2)));
+    return new LeaderPlanner(table, Set.of(1, 2, 3), Map.of("a-0", 1, "a-1", 1, "a-2", 2));
+  }
+
   @Test
   @DisplayName(
       "a store that leads all groups transfers leadership until the leaders are evenly spread")
@@ -53,7 +63,7 @@ class LeaderPlannerTest {
 
   @Test
   @DisplayName("leadership is not transferred to a store that has not been present for long enough")
-  void skipsInreadyStores() {
+  void skipsStoresThatAreNotReady() {
     assertThat(plannerWithAllLeadersOnStore1(Set.of(1)).next(NO_LIMIT)).isEmpty();
   }
 
@@ -68,15 +78,38 @@ class LeaderPlannerTest {
   @Test
   @DisplayName("leaders are balanced through a third store if two stores have no group in common")
   void balancesThroughThirdStore() {
-    var table =
-        table(
-            3,
-            Map.of(
-                "a-0", Set.of(1, 2), "a-1", Set.of(1, 2), "a-2", Set.of(2, 3), "a-3", Set.of(2)));
-    var leaders = Map.of("a-0", 1, "a-1", 1, "a-2", 2);
-    assertThat(new LeaderPlanner(table, Set.of(1, 2, 3), leaders).next(NO_LIMIT))
+    assertThat(plannerThatNeedsChain().next(NO_LIMIT))
         .hasSize(2)
         .contains(new Transfer("a-2", 3))
         .anyMatch(transfer -> transfer.to() == 2);
+  }
+
+  @Test
+  @DisplayName("while replicas move, leadership goes to a store that leads less than its share")
+  void transfersDirectly() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2)).nextDirect())
+        .contains(new Transfer("Show-0", 2));
+  }
+
+  @Test
+  @DisplayName("while replicas move, leadership is not transferred along a chain of stores")
+  void noChainWhileReplicasMove() {
+    assertThat(plannerThatNeedsChain().nextDirect()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("while replicas move, a store that already leads its share gets no further leader")
+  void noTransferBeyondShare() {
+    // Stores 3 and 4 have no replicas yet. The share of each store is 7 / 4 leaders.
+    var groups = new TreeMap<String, Set<Integer>>();
+    var leaders = new TreeMap<String, Integer>();
+    for (var group : SEVEN_GROUPS) {
+      groups.put(group, Set.of(1, 2));
+      leaders.put(group, 1);
+    }
+    leaders.putAll(Map.of("Show-0", 2, "Show-1", 2));
+
+    assertThat(new LeaderPlanner(table(4, groups), Set.of(1, 2, 3, 4), leaders).nextDirect())
+        .isEmpty();
   }
 }
