@@ -445,16 +445,16 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * The leader has refused commands. For each reason, the first refusal is published at once.
-   * Further refusals within {@code pekko-raft.monitoring.refusals-interval} are only counted. Their
-   * number is published with the first refusal or heartbeat after that interval, or when the leader
-   * steps down.
+   * The leader has refused proposals (commands that it was asked to append to the log). For each
+   * reason, the first refusal is published at once. Further refusals within {@code
+   * pekko-raft.monitoring.refusals-interval} are only counted. Their number is published with the
+   * first refusal or heartbeat after that interval, or when the leader steps down.
    *
-   * @param count the number of refused commands since the last such event
+   * @param count the number of refused proposals since the last such event
    */
   record ProposalsRefused(String group, PeerId peer, Reason reason, long count)
       implements RaftEvent {
-    /** Why the commands were refused. */
+    /** Why the proposals were refused. */
     public enum Reason {
       /** The leader is transferring leadership. */
       TRANSFERRING_LEADERSHIP,

@@ -239,7 +239,7 @@ public record RaftSettings(
   }
 
   /**
-   * Limits for commands at a leader.
+   * Limits for proposals: the commands that a leader has been asked to append and has not answered.
    *
    * @param maxCommandBytes the maximum size of one serialized command
    * @param maxPending the maximum number of commands without a reply

@@ -42,8 +42,8 @@ class WrongDirectoryTest {
         """
             .formatted(directory);
     try (var nodes = new ConnectedNodes(settings, "p1")) {
-      var founders = nodes.addresses();
-      assertThat(await(spawn(nodes, P1, founders).propose(new Add(7)))).isEqualTo(7);
+      var initialAddresses = nodes.addresses();
+      assertThat(await(spawn(nodes, P1, initialAddresses).propose(new Add(7)))).isEqualTo(7);
       nodes.stop("p1");
 
       var system = nodes.start(P2, FreePorts.next());
@@ -64,8 +64,8 @@ class WrongDirectoryTest {
           .hasMessageContaining("belongs to peer p1");
       nodes.stop("p2");
 
-      nodes.start(P1, founders.get(P1).getPort().orElseThrow());
-      assertThat(await(spawn(nodes, P1, founders).read(new Get()))).isEqualTo(7);
+      nodes.start(P1, initialAddresses.get(P1).getPort().orElseThrow());
+      assertThat(await(spawn(nodes, P1, initialAddresses).read(new Get()))).isEqualTo(7);
     }
   }
 }

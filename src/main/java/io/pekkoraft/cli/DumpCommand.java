@@ -191,7 +191,7 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void print(LogIndex index, LogEntry entry) {
-      var kind = entry.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+      var kind = entry.kind().name().toLowerCase(Locale.ROOT).replace('_', '-');
       var fields =
           jsonObject()
               .put("index", index.value())

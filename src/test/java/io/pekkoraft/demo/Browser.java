@@ -147,8 +147,8 @@ final class Browser implements AutoCloseable {
         .until(page -> Boolean.TRUE.equals(condition.holds()));
   }
 
-  /** The errors and warnings that the browser has logged since the last call. */
-  List<String> errors() {
+  /** Removes and returns the errors and warnings that the browser has logged. */
+  List<String> drainErrors() {
     return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
         .filter(entry -> entry.getLevel().intValue() >= Level.WARNING.intValue())
         .map(Object::toString)

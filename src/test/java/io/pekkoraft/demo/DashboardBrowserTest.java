@@ -82,7 +82,7 @@ class DashboardBrowserTest {
   @AfterEach
   void noUnexpectedErrors() {
     // Some requests are expected to fail: tests stop the leader or the server, or omit the token.
-    assertThat(browser.errors())
+    assertThat(browser.drainErrors())
         .filteredOn(line -> !line.contains("401") && !line.contains("net::ERR"))
         .filteredOn(line -> !line.matches("(?s).*a status of 50[34] .*"))
         .isEmpty();

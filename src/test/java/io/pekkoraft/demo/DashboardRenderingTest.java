@@ -93,7 +93,7 @@ class DashboardRenderingTest {
 
   @AfterEach
   void assertNoBrowserErrors() {
-    assertThat(browser.errors()).isEmpty();
+    assertThat(browser.drainErrors()).isEmpty();
   }
 
   private void visit(int width) {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The ticket office under load, while nodes are added and its founders are stopped permanently.
- * {@code -Dnodes.seconds=600} adds ten minutes of random faults.
+ * The ticket office under load, while nodes are added and its initial nodes are stopped
+ * permanently. {@code -Dnodes.seconds=600} adds ten minutes of random faults.
  */
 @Timeout(1800)
 class GrowingClusterTest {
@@ -126,9 +126,9 @@ class GrowingClusterTest {
 
   @Test
   @DisplayName(
-      "three nodes are added and the three founders are stopped permanently, while each request is"
-          + " answered and each seat is sold once")
-  void replacesAllFounders() throws Exception {
+      "three nodes are added and the three initial nodes are stopped permanently, while each"
+          + " request is answered and each seat is sold once")
+  void replacesAllInitialNodes() throws Exception {
     try (var cluster = new NodeCluster(data, SETTINGS)) {
       cluster.startAll("--sharding");
       await(cluster, "n1", "three nodes are balanced", now -> isBalanced(now, 3));
@@ -152,7 +152,7 @@ class GrowingClusterTest {
           now -> storesThatAre(now, "drained").size() == 3,
           SLOW_POLL_INTERVAL);
       var whileDraining = load.takeLatencies();
-      printP99("while groups move off the founders", whileDraining);
+      printP99("while groups move off the initial nodes", whileDraining);
       printP99(
           "while groups move, in both periods",
           Stream.concat(whileAdding.stream(), whileDraining.stream()).toList());

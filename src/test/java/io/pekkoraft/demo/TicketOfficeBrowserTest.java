@@ -67,7 +67,7 @@ class TicketOfficeBrowserTest {
   @AfterEach
   void noUnexpectedErrors() {
     // The browser logs the 409 response to a click on another customer's seat as an error.
-    assertThat(browser.errors()).filteredOn(line -> !line.contains("409")).isEmpty();
+    assertThat(browser.drainErrors()).filteredOn(line -> !line.contains("409")).isEmpty();
   }
 
   private static String seatSelector(String seat) {

@@ -150,7 +150,7 @@ final class ElectionMutants {
                 Story.CHAOS,
                 edit(
                     "internal/role/MessageTable.java",
-                    "asFollower(Follower::onAppendEntries), Role::answerStaleTerm",
+                    "asFollower(Follower::onAppendEntries), Role::answerOutdatedTerm",
                     "asFollower(Follower::onAppendEntries),"
                         + " asFollower(Follower::onAppendEntries)"))
             .withFirstSeed(3),

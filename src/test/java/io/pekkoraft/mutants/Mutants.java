@@ -24,7 +24,7 @@ final class Mutants {
 
   /** A correct variant of the leader, which must not be caught. */
   static final Mutant SLOWER_LEADER =
-      mutant("a slower leader", "nothing", Story.STALE_TAIL, PROBE_FROM_MATCH);
+      mutant("a slower leader", "nothing", Story.CONFLICTING_TAIL, PROBE_FROM_MATCH);
 
   private Mutants() {}
 

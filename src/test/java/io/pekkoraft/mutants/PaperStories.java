@@ -33,7 +33,7 @@ final class PaperStories {
    * A follower replaces its log from the first conflicting entry on, and keeps the entries before
    * that entry (§5.3).
    */
-  static void staleTail(long seed) {
+  static void conflictingTail(long seed) {
     simulation(3, seed).settings(LOW_LIMITS).run(cluster -> diverge(cluster, 3, 10));
   }
 
@@ -41,14 +41,14 @@ final class PaperStories {
    * Isolates a leader with entries that no other peer has. A new leader commits different entries.
    * Then the new leader is isolated, and the old leader is reconnected.
    *
-   * @param stale the number of entries that only the old leader has
+   * @param uncommitted the number of entries that only the old leader has
    * @param committed the number of entries that the new leader commits
    */
-  private static void diverge(Cluster cluster, int stale, int committed) {
+  private static void diverge(Cluster cluster, int uncommitted, int committed) {
     cluster.replicate(new Mark("before"), 3);
     var oldLeader = cluster.awaitLeader();
     cluster.isolate(oldLeader);
-    propose(cluster, oldLeader, stale);
+    propose(cluster, oldLeader, uncommitted);
     for (var i = 0; i < committed; i++) {
       cluster.replicate(new Mark("committed " + i), 2);
     }

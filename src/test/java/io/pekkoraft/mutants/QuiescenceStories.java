@@ -199,7 +199,7 @@ final class QuiescenceStories {
 
   /**
    * A quiescent leader is isolated, paused or both, and another peer is elected. The former leader
-   * must not answer reads from its stale state.
+   * must not answer reads from its outdated state.
    */
   static void replacedLeader(long seed) {
     var put = new Registers.Put("k", "new");

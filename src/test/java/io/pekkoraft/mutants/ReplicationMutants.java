@@ -57,7 +57,7 @@ final class ReplicationMutants {
         mutant(
             "a follower acknowledges its whole log, beyond the last entry of the request",
             "§5.3",
-            Story.STALE_TAIL,
+            Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/role/Follower.java",
@@ -70,7 +70,7 @@ final class ReplicationMutants {
         mutant(
             "a follower commits entries beyond the last entry of the request",
             "§5.3",
-            Story.STALE_TAIL,
+            Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
                 "internal/role/Follower.java",

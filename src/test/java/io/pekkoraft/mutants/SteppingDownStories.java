@@ -20,7 +20,7 @@ import java.util.Optional;
 
 /**
  * Stories (simulated test scenarios) of leaders that step down or transfer leadership, and of reads
- * that must not return stale state.
+ * that must not return outdated state.
  */
 final class SteppingDownStories {
   private static final String LEASES = "reads.lease = on\n";

@@ -24,7 +24,7 @@ enum Story implements LongFunction<String> {
   PAUSED_LEADER(10, PaperStories::pausedLeader),
   MINORITY(10, PaperStories::minority),
   LONG_LOG(20, PaperStories::longLog),
-  STALE_TAIL(20, PaperStories::staleTail),
+  CONFLICTING_TAIL(20, PaperStories::conflictingTail),
   OLD_TERM(20, PaperStories::oldTerm),
   LATE_ACKNOWLEDGEMENT(20, PaperStories::lateAcknowledgement),
   LOST_TAIL(20, PaperStories::lostTail),

@@ -495,8 +495,8 @@ public final class Cluster {
   }
 
   /** Whether so many disks are lost that the group can never commit anything again. */
-  public boolean isLost() {
-    return oracles.configurations().isLost();
+  public boolean hasLostQuorumPermanently() {
+    return oracles.configurations().hasLostQuorumPermanently();
   }
 
   // Time and random numbers.

@@ -77,12 +77,12 @@ final class ConfigurationOracle {
    * Records that a peer has become leader. Returns whether the peers that voted for it are a quorum
    * of the configuration in its log.
    *
-   * @param voters the peers that voted for the leader
+   * @param grantedBy the peers that granted their vote to the leader
    */
-  boolean electedByQuorum(PeerId leader, Term term, Set<PeerId> voters) {
+  boolean electedByQuorum(PeerId leader, Term term, Set<PeerId> grantedBy) {
     var disk = disks.of(leader);
     lastIndexAtElection.put(term, disk.lastIndex());
-    var counting = countablePeers(disk.configuration(), voters.stream());
+    var counting = countablePeers(disk.configuration(), grantedBy.stream());
     addPeersWithLostDisks(
         counting, disk.configuration(), lostDisk -> lostDisk.holdsVote(term, leader));
     return isQuorum(disk.configuration(), counting);
@@ -140,7 +140,7 @@ final class ConfigurationOracle {
    * Whether every configuration that is in use, or may be used again, has lost so many disks that
    * it has no quorum.
    */
-  boolean isLost() {
+  boolean hasLostQuorumPermanently() {
     var inUse = inUse(disks.peers()).toList();
     return !inUse.isEmpty() && inUse.stream().noneMatch(this::hasQuorum);
   }

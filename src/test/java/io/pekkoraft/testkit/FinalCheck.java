@@ -22,7 +22,7 @@ final class FinalCheck {
   }
 
   void run() {
-    if (cluster.isLost()) {
+    if (cluster.hasLostQuorumPermanently()) {
       cluster.requireNoLeader();
       cluster.stopClients();
       return;

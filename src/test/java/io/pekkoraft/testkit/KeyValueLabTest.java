@@ -91,8 +91,17 @@ class KeyValueLabTest {
               (bits & 8) != 0,
               (bits & 16) != 0));
     }
-    stories.add(new Story(7, 15, true, true, true, true, false));
-    stories.add(new Story(7, 15, true, true, true, true, true));
+    for (var compaction : new boolean[] {false, true}) {
+      stories.add(
+          new Story(
+              /* peers= */ 7,
+              /* clients= */ 15,
+              /* randomKeys= */ true,
+              /* unreliable= */ true,
+              /* partitions= */ true,
+              /* crashes= */ true,
+              compaction));
+    }
     return stories.stream();
   }
 

@@ -67,9 +67,9 @@ final class SimulatedSnapshots implements SnapshotStore {
   }
 
   @Override
-  public Writing write(LogPosition position, Bytes configuration) {
+  public NewSnapshot write(LogPosition position, Bytes configuration) {
     var content = new ByteArrayOutputStream();
-    return new Writing() {
+    return new NewSnapshot() {
       @Override
       public void write(byte[] array, int offset, int size) {
         requireSpace();
@@ -90,12 +90,12 @@ final class SimulatedSnapshots implements SnapshotStore {
   }
 
   @Override
-  public Receiving receive(SnapshotMeta meta) {
+  public IncomingSnapshot receive(SnapshotMeta meta) {
     if (partial.isEmpty() || !partial.get().meta().equals(meta)) {
       partial = Optional.of(new Partial(meta, new ByteArrayOutputStream()));
     }
     var received = partial.get().content();
-    return new Receiving() {
+    return new IncomingSnapshot() {
       @Override
       public long nextOffset() {
         return received.size();
@@ -130,9 +130,9 @@ final class SimulatedSnapshots implements SnapshotStore {
   }
 
   @Override
-  public Reading read(SnapshotId id) {
+  public OpenSnapshot read(SnapshotId id) {
     var found = find(id);
-    return new Reading() {
+    return new OpenSnapshot() {
       @Override
       public Bytes read(long offset, int max) {
         var from = (int) Math.min(offset, found.content().length);

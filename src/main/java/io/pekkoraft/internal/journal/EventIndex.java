@@ -132,7 +132,7 @@ final class EventIndex {
     } else if (sequenceNr > events.deletedThrough) {
       markUnneeded(events, sequenceNr);
       events.put(sequenceNr, position, record.size());
-      segments.at(position).addNeededBytes(record.size());
+      segments.containing(position).addNeededBytes(record.size());
     }
   }
 
@@ -149,16 +149,16 @@ final class EventIndex {
     events.deletedThrough = through;
     if (events.deletionPosition != MISSING) {
       // All deletions of one persistence id have the same size.
-      segments.at(events.deletionPosition).addNeededBytes(-deletion.size());
+      segments.containing(events.deletionPosition).addNeededBytes(-deletion.size());
     }
     events.deletionPosition = position;
-    segments.at(position).addNeededBytes(deletion.size());
+    segments.containing(position).addNeededBytes(deletion.size());
   }
 
   private void markUnneeded(Events events, long sequenceNr) {
     long slot = sequenceNr - events.first;
     if (slot >= 0 && slot < events.count && events.positions[(int) slot] != MISSING) {
-      segments.at(events.positions[(int) slot]).addNeededBytes(-events.sizes[(int) slot]);
+      segments.containing(events.positions[(int) slot]).addNeededBytes(-events.sizes[(int) slot]);
     }
   }
 

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * Reads all segments of a journal's log, checks them for damage, and builds the {@link EventIndex}.
  *
- * <p>An interrupted write may leave an invalid batch at the end of the log, followed by stale data
- * if the file was recycled. Each batch is synced before the next one is written, so no valid batch
+ * <p>An interrupted write may leave an invalid batch at the end of the log, followed by old data if
+ * the file was recycled. Each batch is synced before the next one is written, so no valid batch
  * follows an interrupted one. A valid batch after an invalid one therefore means that the log is
  * damaged.
  */

@@ -66,7 +66,7 @@ final class RecordReader implements AutoCloseable {
 
   /** The record at {@code position}. The next read may overwrite its bytes. */
   private LogRecord read(long position) throws IOException {
-    open(segments.at(position));
+    open(segments.containing(position));
     long offset = position - segment.start();
     ByteBuffer prefix = window(offset, RecordFormat.PREFIX_BYTES);
     int size = prefix.getInt(prefix.position());

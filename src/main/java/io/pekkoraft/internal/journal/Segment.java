@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file of the journal's log. A <em>position</em> is a byte offset in the whole log, counted
+ * A file of the journal's log. A <em>byte position</em> is an offset in the whole log, counted
  * across all segments. No two bytes ever have the same position, even if a file is reused for a
  * later segment. Below, {@code format:8} is a field of 8 bytes, and {@code 0:4} is 4 bytes of
  * zeros.

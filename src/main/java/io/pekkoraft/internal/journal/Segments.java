@@ -8,8 +8,8 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * The segments of a journal's log, in the order of their positions. Threads that read files hold
- * the {@link #readLock}, so that no file is deleted or closed meanwhile.
+ * The segments of a journal's log, ordered by the byte position at which each starts. Threads that
+ * read files hold the {@link #readLock}, so that no file is deleted or closed meanwhile.
  */
 final class Segments {
   private final ConcurrentSkipListMap<Long, Segment> byStart = new ConcurrentSkipListMap<>();
@@ -23,9 +23,9 @@ final class Segments {
     byStart.remove(segment.start());
   }
 
-  /** The segment that contains the byte at {@code position} of the log. */
-  Segment at(long position) {
-    return byStart.floorEntry(position).getValue();
+  /** The segment that contains the given byte position. */
+  Segment containing(long bytePosition) {
+    return byStart.floorEntry(bytePosition).getValue();
   }
 
   /** All segments, the oldest first. */

@@ -22,16 +22,16 @@ public sealed interface SnapshotProgress extends SelfMessage {
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
 
   /** The result of taking a snapshot of the peer's own state. */
-  sealed interface Taking extends SnapshotProgress {}
+  sealed interface TakeResult extends SnapshotProgress {}
 
   /** The snapshot is on disk. */
-  record Taken(SnapshotMeta meta) implements Taking {}
+  record Taken(SnapshotMeta meta) implements TakeResult {}
 
   /** The snapshot at {@code position} could not be taken, or turned out to be unusable. */
-  record NotTaken(LogPosition position, String reason) implements Taking {}
+  record NotTaken(LogPosition position, String reason) implements TakeResult {}
 
   /** The result of a step in receiving a leader's snapshot. */
-  sealed interface Receiving extends SnapshotProgress {
+  sealed interface ReceiveResult extends SnapshotProgress {
     Attempt attempt();
   }
 
@@ -40,20 +40,20 @@ public sealed interface SnapshotProgress extends SelfMessage {
    *
    * @param next the offset of the next expected byte
    */
-  record Opened(Attempt attempt, long next) implements Receiving {}
+  record Opened(Attempt attempt, long next) implements ReceiveResult {}
 
   /**
    * A chunk of the incoming snapshot was written to its file.
    *
    * @param writtenBytes the number of bytes of the snapshot that have been written so far
    */
-  record Appended(Attempt attempt, long writtenBytes) implements Receiving {}
+  record Appended(Attempt attempt, long writtenBytes) implements ReceiveResult {}
 
   /** The snapshot is complete, valid and on disk, and {@code state} has been read from it. */
-  record Received(Attempt attempt, SnapshotMeta meta, State state) implements Receiving {}
+  record Received(Attempt attempt, SnapshotMeta meta, State state) implements ReceiveResult {}
 
   /** The snapshot could not be received. */
-  record NotReceived(Attempt attempt, String reason) implements Receiving {}
+  record NotReceived(Attempt attempt, String reason) implements ReceiveResult {}
 
   /**
    * The digest of the peer's own state after the entry at {@code index}.
@@ -63,13 +63,13 @@ public sealed interface SnapshotProgress extends SelfMessage {
   record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
 
   /** The result of reading a chunk of a snapshot for a follower. */
-  sealed interface Reading extends SnapshotProgress {
+  sealed interface ReadResult extends SnapshotProgress {
     ChunkRange range();
   }
 
   /** The chunk was read, and {@code content} has its bytes. */
-  record ChunkRead(ChunkRange range, Bytes content) implements Reading {}
+  record ChunkRead(ChunkRange range, Bytes content) implements ReadResult {}
 
   /** The chunk could not be read. */
-  record ChunkNotRead(ChunkRange range, String reason) implements Reading {}
+  record ChunkNotRead(ChunkRange range, String reason) implements ReadResult {}
 }

@@ -75,7 +75,7 @@ final class Follower extends Role {
   /** Appends the leader's entries if this peer's log contains the position before them (§5.3). */
   Role onAppendEntries(AppendEntries request) {
     peer.leasePromise().give(request.leaseNanos());
-    if (!quiescence.isStaleRound(request.round())) {
+    if (!quiescence.predatesQuiesceRequest(request.round())) {
       quiescence.end();
       leaderSeen(request.from());
     }
@@ -174,8 +174,8 @@ final class Follower extends Role {
     return this;
   }
 
-  Role onReceiving(SnapshotProgress.Receiving result) {
-    if (installer.onFileResult(result, leader)) {
+  Role onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
+    if (installer.onReceiveResult(result, leader)) {
       onEntriesApplied();
     }
     return this;
@@ -185,7 +185,7 @@ final class Follower extends Role {
 
   Role onQuiesce(Quiesce request) {
     peer.leasePromise().give(request.leaseNanos());
-    if (!quiescence.isStaleRound(request.round())) {
+    if (!quiescence.predatesQuiesceRequest(request.round())) {
       leaderSeen(request.from());
       peer.applyLoop().recordLeaderCommit(request.last().index());
       if (state.log().contains(request.last())) {

@@ -74,7 +74,7 @@ final class FollowerQuiescence {
    * Whether a message of {@code round} was sent before the leader's request for quiescence and is
    * therefore outdated.
    */
-  boolean isStaleRound(long round) {
+  boolean predatesQuiesceRequest(long round) {
     return quiescent && round < requestRound;
   }
 

@@ -396,7 +396,7 @@ final class Leader extends Role {
 
   Role onQuiesceAck(QuiesceAck reply) {
     if (replicator.replicatesTo(reply.from())
-        && !replicator.isStaleRound(reply.from(), reply.round())) {
+        && !replicator.isOutdatedRound(reply.from(), reply.round())) {
       quiescence.onQuiesceAck(reply);
     }
     return this;
@@ -445,7 +445,7 @@ final class Leader extends Role {
               state.log().lastIndex());
       return this;
     }
-    if (replicator.isStaleRound(reply.from(), reply.round())) {
+    if (replicator.isOutdatedRound(reply.from(), reply.round())) {
       return this; // The reply may come from an earlier incarnation of the follower.
     }
     replicator.accepted(reply);
@@ -455,7 +455,7 @@ final class Leader extends Role {
   }
 
   Role onAppendRejected(AppendRejected reply) {
-    if (replicator.isStaleRound(reply.from(), reply.round())) {
+    if (replicator.isOutdatedRound(reply.from(), reply.round())) {
       return this; // The reply may come from an earlier incarnation of the follower.
     }
     replicator.rejected(reply);
@@ -469,7 +469,7 @@ final class Leader extends Role {
   }
 
   /** Handles the result of reading a chunk of a snapshot for a follower. */
-  Role onReading(SnapshotProgress.Reading result) {
+  Role onSnapshotReadResult(SnapshotProgress.ReadResult result) {
     replicator.snapshots().onReadResult(result);
     return this;
   }

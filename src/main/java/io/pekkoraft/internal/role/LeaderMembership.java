@@ -328,9 +328,9 @@ final class LeaderMembership {
    */
   private boolean isCurrentAppendReply(Reply reply) {
     return reply instanceof AppendAccepted accepted
-        ? !replicator.isStaleRound(accepted.from(), accepted.round())
+        ? !replicator.isOutdatedRound(accepted.from(), accepted.round())
         : reply instanceof AppendRejected rejected
-            && !replicator.isStaleRound(rejected.from(), rejected.round());
+            && !replicator.isOutdatedRound(rejected.from(), rejected.round());
   }
 
   /**

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkRead;
-import io.pekkoraft.internal.protocol.SnapshotProgress.Reading;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ReadResult;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotSender;
@@ -86,7 +86,7 @@ final class LeaderSnapshots {
   }
 
   /** Sends a chunk that has been read from disk, or handles the failure to read it. */
-  void onReadResult(Reading result) {
+  void onReadResult(ReadResult result) {
     pendingReads.computeIfPresent(result.range().transfer(), (transfer, count) -> count - 1);
     findSender(result.range())
         .ifPresent(

@@ -86,13 +86,14 @@ final class MessageTable {
         .onMessage(ElectionTimeout.class, timeout -> role.onElectionTimerMessage())
         .onMessage(PeerDown.class, role::onPeerDown)
         .onMessage(SnapshotProgress.Digested.class, role::onDigested)
-        .onMessage(SnapshotProgress.Taking.class, role::onTaking)
+        .onMessage(SnapshotProgress.TakeResult.class, role::onSnapshotTakeResult)
         .onMessage(
-            SnapshotProgress.Receiving.class,
-            result -> role instanceof Follower follower ? follower.onReceiving(result) : role)
+            SnapshotProgress.ReceiveResult.class,
+            result ->
+                role instanceof Follower follower ? follower.onSnapshotReceiveResult(result) : role)
         .onMessage(
-            SnapshotProgress.Reading.class,
-            result -> role instanceof Leader leader ? leader.onReading(result) : role)
+            SnapshotProgress.ReadResult.class,
+            result -> role instanceof Leader leader ? leader.onSnapshotReadResult(result) : role)
         // Only group formation, which ends before the first role begins, needs this timer message.
         .onMessage(RetryDiscovery.class, ignored -> role)
         .onMessage(CheckDisk.class, check -> role.onCheckDisk())
@@ -111,7 +112,7 @@ final class MessageTable {
     return ReceiveBuilder.<RaftMessage>create()
         .onMessage(
             AppendEntries.class,
-            m -> handle(m, asFollower(Follower::onAppendEntries), Role::answerStaleTerm))
+            m -> handle(m, asFollower(Follower::onAppendEntries), Role::answerOutdatedTerm))
         .onMessage(
             AppendAccepted.class,
             m -> handle(m, onlyInRole(Leader.class, Leader::onAppendAccepted)))
@@ -132,7 +133,8 @@ final class MessageTable {
         .onMessage(
             TimeoutNow.class, m -> handle(m, onlyInRole(Follower.class, Follower::onTimeoutNow)))
         .onMessage(
-            Quiesce.class, m -> handle(m, asFollower(Follower::onQuiesce), Role::answerStaleTerm))
+            Quiesce.class,
+            m -> handle(m, asFollower(Follower::onQuiesce), Role::answerOutdatedTerm))
         .onMessage(QuiesceAck.class, m -> handle(m, onlyInRole(Leader.class, Leader::onQuiesceAck)))
         .onMessage(Wake.class, m -> handle(m, Role::onWake, Role::onWake))
         .onMessage(InstallSnapshot.class, m -> handle(m, asFollower(Follower::onInstallSnapshot)))
@@ -187,8 +189,10 @@ final class MessageTable {
   }
 
   private <M extends PeerMessage> Role handle(
-      M message, BiFunction<Role, M, Role> onCurrentTerm, BiFunction<Role, M, Role> onStaleTerm) {
-    return termCheck.handle(role, message, onCurrentTerm, onStaleTerm);
+      M message,
+      BiFunction<Role, M, Role> onCurrentTerm,
+      BiFunction<Role, M, Role> onOutdatedTerm) {
+    return termCheck.handle(role, message, onCurrentTerm, onOutdatedTerm);
   }
 
   /** Handles a message only in the role {@code receiver}. Other roles ignore the message. */

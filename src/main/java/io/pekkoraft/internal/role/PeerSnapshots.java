@@ -12,8 +12,8 @@ import io.pekkoraft.internal.apply.Applier.CapturedState;
 import io.pekkoraft.internal.membership.ConfigurationFormat;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.protocol.SnapshotProgress.TakeResult;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Taken;
-import io.pekkoraft.internal.protocol.SnapshotProgress.Taking;
 import io.pekkoraft.internal.snapshot.SnapshotId;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.storage.SnapshotReader;
@@ -92,7 +92,7 @@ final class PeerSnapshots {
     return inEffect.map(meta -> meta.position().index()).orElse(LogIndex.ZERO);
   }
 
-  // Taking a snapshot.
+  // TakeResult a snapshot.
 
   void applied(LogEntry entry) {
     bytesSinceSnapshot += entry.packedSize();
@@ -128,7 +128,7 @@ final class PeerSnapshots {
     } catch (RuntimeException e) {
       // The peer continues without a snapshot. All peers have the same state, so the exception
       // could otherwise stop all of them, and do so again after each restart.
-      onSnapshotResult(
+      onTakeResult(
           new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
       return;
     }
@@ -188,7 +188,7 @@ final class PeerSnapshots {
    *
    * @param logNeededAfter indexes after which a follower still needs the log
    */
-  void onSnapshotResult(Taking result, Collection<LogIndex> logNeededAfter) {
+  void onTakeResult(TakeResult result, Collection<LogIndex> logNeededAfter) {
     taking = false;
     var outcome = rejectIfSkipped(result);
     if (outcome instanceof Taken taken) {
@@ -231,7 +231,7 @@ final class PeerSnapshots {
    * is committed, this peer has to rebuild its state without that command, which would be
    * impossible from such a snapshot.
    */
-  private Taking rejectIfSkipped(Taking result) {
+  private TakeResult rejectIfSkipped(TakeResult result) {
     return result instanceof Taken taken
             && state.log().isWithinSkip(taken.meta().position().index())
         ? new NotTaken(

@@ -344,7 +344,7 @@ final class Replicator {
   // Receiving.
 
   /** Whether {@code round} began before replication to {@code follower} was restarted. */
-  boolean isStaleRound(PeerId follower, long round) {
+  boolean isOutdatedRound(PeerId follower, long round) {
     return round < startedInRound.getOrDefault(follower, 0L);
   }
 

@@ -166,7 +166,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     var isDisruptive = mayDepose && mayHaveActiveLeader() && !request.transfer();
     return isDisruptive
         ? this
-        : termCheck.handle(this, request, Role::voteOn, Role::answerStaleTerm);
+        : termCheck.handle(this, request, Role::voteOn, Role::answerOutdatedTerm);
   }
 
   /** Returns whether the sender has the incarnation that the group knows, if it knows one. */
@@ -183,13 +183,13 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
     return state.configuration().contains(other);
   }
 
-  Role answerStaleTerm(AppendEntries request) {
+  Role answerOutdatedTerm(AppendEntries request) {
     peer.leaderContact().heardDeposedLeader(request.term(), request.from());
     peer.outbox().sendNow(request.from(), rejection(request));
     return this;
   }
 
-  Role answerStaleTerm(RequestVote request) {
+  Role answerOutdatedTerm(RequestVote request) {
     peer.outbox()
         .sendNow(
             request.from(), new VoteReply(state.id(), state.term(), false, state.incarnation()));
@@ -197,7 +197,7 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /** Wakes a leader of an older term, which learns from the newer term that it was deposed. */
-  Role answerStaleTerm(Quiesce request) {
+  Role answerOutdatedTerm(Quiesce request) {
     peer.outbox().sendNow(request.from(), new Wake(state.id(), state.term()));
     return this;
   }
@@ -407,8 +407,8 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   // Snapshots (§7).
 
   /** Handles the result of taking a snapshot. */
-  Role onTaking(SnapshotProgress.Taking result) {
-    peer.snapshots().onSnapshotResult(result, logNeededAfter());
+  Role onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
+    peer.snapshots().onTakeResult(result, logNeededAfter());
     return this;
   }
 

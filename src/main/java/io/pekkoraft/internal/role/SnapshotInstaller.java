@@ -8,8 +8,8 @@ import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Opened;
+import io.pekkoraft.internal.protocol.SnapshotProgress.ReceiveResult;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Received;
-import io.pekkoraft.internal.protocol.SnapshotProgress.Receiving;
 import io.pekkoraft.internal.snapshot.SnapshotAck;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver;
@@ -73,7 +73,7 @@ final class SnapshotInstaller {
    *
    * @return whether the snapshot has replaced the state
    */
-  boolean onFileResult(Receiving result, Optional<PeerId> leader) {
+  boolean onReceiveResult(ReceiveResult result, Optional<PeerId> leader) {
     if (result instanceof Received received) {
       return onReceived(received, leader);
     }
@@ -95,7 +95,8 @@ final class SnapshotInstaller {
     peer.snapshots().keepOnly(List.of());
   }
 
-  private void acknowledge(Receiving result, Optional<SnapshotAck> ack, Optional<PeerId> leader) {
+  private void acknowledge(
+      ReceiveResult result, Optional<SnapshotAck> ack, Optional<PeerId> leader) {
     if (ack.isEmpty()) {
       return; // The attempt was cancelled.
     }

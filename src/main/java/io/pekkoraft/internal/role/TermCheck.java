@@ -28,7 +28,7 @@ final class TermCheck {
         && !(message instanceof FromMember && rejectSender(role, message));
   }
 
-  /** Handles a message by its term, and ignores the message if its term is stale. */
+  /** Handles a message by its term, and ignores the message if its term is outdated. */
   <M extends PeerMessage> Role handle(
       Role role, M message, BiFunction<Role, M, Role> onCurrentTerm) {
     return handle(role, message, onCurrentTerm, (receiver, ignored) -> receiver);
@@ -39,18 +39,18 @@ final class TermCheck {
    * which then handles the message.
    *
    * @param onCurrentTerm handles a message of the current or a newer term
-   * @param onStaleTerm handles a message of an older term
+   * @param onOutdatedTerm handles a message of an older term
    */
   <M extends PeerMessage> Role handle(
       Role role,
       M message,
       BiFunction<Role, M, Role> onCurrentTerm,
-      BiFunction<Role, M, Role> onStaleTerm) {
+      BiFunction<Role, M, Role> onOutdatedTerm) {
     if (message.term().isNewerThan(state.term())) {
       return onCurrentTerm.apply(become.toFollower(message.term()), message);
     }
     return state.term().isNewerThan(message.term())
-        ? onStaleTerm.apply(role, message)
+        ? onOutdatedTerm.apply(role, message)
         : onCurrentTerm.apply(role, message);
   }
 

@@ -35,15 +35,15 @@ import java.util.function.Supplier;
  *               deliver                loaded                  mismatch or failure
  *   UNLOADED ────────────▶ LOADING ────────────▶ READY ──────────────────────────▶ UNLOADING
  *      ▲                                                                              │
- *      └──────────────── the group has answered all pending commands ─────────────────┘
+ *      └──────────────── the group has answered all decided commands ─────────────────┘
  * </pre>
  *
  * <p>If the entity can't be loaded, the phase is UNLOADED again.
  *
  * <p>A mismatch means that a command was decided on an outdated version of the entity. In
- * UNLOADING, the processor decides no commands and waits for the group's results of the pending
- * ones. Commands that certainly had no effect may then be decided again, after the entity has been
- * reloaded.
+ * UNLOADING, the processor decides no commands and waits for the group's results of the decided
+ * commands. Commands that certainly had no effect may then be decided again, after the entity has
+ * been reloaded.
  */
 final class EntityProcessor<Command, Event, State> {
   private final String id;
@@ -53,8 +53,8 @@ final class EntityProcessor<Command, Event, State> {
   private final Supplier<WriterEpoch> writerEpochs;
   private final ShardingSettings settings;
 
-  /** Commands that are not decided yet. */
-  private final Deque<CommandDelivery> waiting = new ArrayDeque<>(2);
+  /** Commands that are not decided yet; at most {@code max-waiting} are accepted. */
+  private final Deque<CommandDelivery> undecided = new ArrayDeque<>(2);
 
   /**
    * Returns a command to its sender after this node has lost the leadership. It is present from
@@ -63,7 +63,7 @@ final class EntityProcessor<Command, Event, State> {
   private Optional<Consumer<CommandDelivery>> returnToSender = Optional.empty();
 
   /** Commands that are decided and not answered yet, oldest first. */
-  private final Deque<Pending> pending = new ArrayDeque<>(2);
+  private final Deque<DecidedCommand> decided = new ArrayDeque<>(2);
 
   private Phase phase = Phase.UNLOADED;
   private long lastRequest;
@@ -105,17 +105,18 @@ final class EntityProcessor<Command, Event, State> {
     void report(SetAside setAside);
   }
 
-  private static final class Pending {
+  private static final class DecidedCommand {
     /** The number of the command's request to the group. */
     private final long request;
 
     private final CommandDelivery delivery;
     private final boolean isWrite;
     private final Runnable reply;
-    private Outcome outcome = Outcome.PENDING;
+    private Outcome outcome = Outcome.IN_FLIGHT;
     private Throwable failure;
 
-    private Pending(long request, CommandDelivery delivery, boolean isWrite, Runnable reply) {
+    private DecidedCommand(
+        long request, CommandDelivery delivery, boolean isWrite, Runnable reply) {
       this.request = request;
       this.delivery = delivery;
       this.isWrite = isWrite;
@@ -124,7 +125,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   private enum Outcome {
-    PENDING,
+    IN_FLIGHT,
     DONE,
     /** The command had no effect, because it was decided on an outdated version of the entity. */
     MISMATCH,
@@ -150,7 +151,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   boolean isIdle() {
-    return waiting.isEmpty() && pending.isEmpty();
+    return undecided.isEmpty() && decided.isEmpty();
   }
 
   /** Returns whether the processor is idle and has had no command since the last call. */
@@ -177,15 +178,15 @@ final class EntityProcessor<Command, Event, State> {
    * to its sender. From then on, later commands can't overtake these commands.
    */
   boolean hasFinishedCommandsBeforeStop() {
-    return (returnToSender.isEmpty() || waiting.isEmpty())
-        && (pending.isEmpty() || pending.getFirst().request > lastRequestBeforeStop);
+    return (returnToSender.isEmpty() || undecided.isEmpty())
+        && (decided.isEmpty() || decided.getFirst().request > lastRequestBeforeStop);
   }
 
   /**
-   * Stops deciding commands, because this node has lost the leadership. Waiting commands are passed
-   * to {@code returnToSender} at once. A pending command is passed to it only when the command is
-   * known to have had no effect. After the next call of {@link #deliver}, commands are decided here
-   * again.
+   * Stops deciding commands, because this node has lost the leadership. Undecided commands are
+   * passed to {@code returnToSender} at once. A decided command is passed to it only when the
+   * command is known to have had no effect. After the next call of {@link #deliver}, commands are
+   * decided here again.
    */
   void stopDeciding(Consumer<CommandDelivery> returnToSender) {
     this.returnToSender = Optional.of(returnToSender);
@@ -196,10 +197,10 @@ final class EntityProcessor<Command, Event, State> {
   void deliver(CommandDelivery delivery) {
     returnToSender = Optional.empty();
     usedSinceCheck = true;
-    if (waiting.size() >= settings.maxWaiting()) {
+    if (undecided.size() >= settings.maxWaiting()) {
       delivery.fail(
           new Overloaded(
-              waiting.size()
+              undecided.size()
                   + " commands already wait for entity "
                   + id
                   + " (pekko-raft.sharding.max-waiting). Send the command again later."));
@@ -208,7 +209,7 @@ final class EntityProcessor<Command, Event, State> {
     if (phase == Phase.READY) {
       delivery.waitsFor(DeliveryState.WAITS_FOR_EARLIER);
     }
-    waiting.addLast(delivery);
+    undecided.addLast(delivery);
     proceed();
   }
 
@@ -221,7 +222,7 @@ final class EntityProcessor<Command, Event, State> {
     if (phase == Phase.LOADING) {
       onLoadResult(result, asReadFailure(failure));
     } else {
-      var command = pendingCommand(request);
+      var command = decidedCommand(request);
       command.failure = command.isWrite ? asWriteFailure(failure) : asReadFailure(failure);
       command.outcome = failure == null ? outcomeOf(result) : Outcome.FAILED;
       if (result instanceof Persisted persisted) {
@@ -234,14 +235,15 @@ final class EntityProcessor<Command, Event, State> {
     proceed();
   }
 
-  /** Finds a pending command. The group usually answers the oldest one first. */
-  private Pending pendingCommand(long request) {
-    for (var command : pending) {
+  /** Finds a decided command. The group usually answers the oldest one first. */
+  private DecidedCommand decidedCommand(long request) {
+    for (var command : decided) {
       if (command.request == request) {
         return command;
       }
     }
-    throw new IllegalStateException("Entity " + id + " has no pending request " + request + ".");
+    throw new IllegalStateException(
+        "Entity " + id + " has no decided command with the request number " + request + ".");
   }
 
   /**
@@ -287,29 +289,32 @@ final class EntityProcessor<Command, Event, State> {
     return current.equals(committedVersion) || current.writerEpoch().equals(writerEpoch);
   }
 
-  /** Sends replies, and returns or decides waiting commands, as far as the phase allows. */
+  /**
+   * Sends replies, and decides the undecided commands or returns them to their senders, as far as
+   * the phase allows.
+   */
   private void proceed() {
     if (phase == Phase.UNLOADING) {
-      if (pending.stream().anyMatch(any -> any.outcome == Outcome.PENDING)) {
+      if (decided.stream().anyMatch(any -> any.outcome == Outcome.IN_FLIGHT)) {
         return;
       }
-      resolvePending();
+      resolveDecided();
       phase = Phase.UNLOADED;
     }
     if (phase == Phase.READY) {
       sendReplies();
     }
     if (returnToSender.isPresent()) {
-      var returned = new ArrayList<>(waiting);
-      waiting.clear();
+      var returned = new ArrayList<>(undecided);
+      undecided.clear();
       returned.forEach(returnToSender.get());
     }
     if (phase == Phase.READY) {
-      while (!waiting.isEmpty() && pending.size() < settings.maxInFlight()) {
-        decide(waiting.removeFirst());
+      while (!undecided.isEmpty() && decided.size() < settings.maxInFlight()) {
+        decide(undecided.removeFirst());
       }
     }
-    if (phase == Phase.UNLOADED && !waiting.isEmpty()) {
+    if (phase == Phase.UNLOADED && !undecided.isEmpty()) {
       phase = Phase.LOADING;
       group.read(this, ++lastRequest, new GroupCommand.LoadEntity(id));
     }
@@ -336,11 +341,11 @@ final class EntityProcessor<Command, Event, State> {
 
   private void onLoadFailed(Throwable reason) {
     phase = Phase.UNLOADED;
-    var deliveries = new ArrayList<>(waiting);
-    waiting.clear();
+    var deliveries = new ArrayList<>(undecided);
+    undecided.clear();
     for (var delivery : deliveries) {
       if (mayWait(delivery, reason)) {
-        waiting.addLast(delivery);
+        undecided.addLast(delivery);
       } else {
         delivery.fail(reason);
       }
@@ -388,8 +393,8 @@ final class EntityProcessor<Command, Event, State> {
    * committed.
    */
   private void sendReplies() {
-    while (!pending.isEmpty() && pending.getFirst().outcome == Outcome.DONE) {
-      pending.removeFirst().reply.run();
+    while (!decided.isEmpty() && decided.getFirst().outcome == Outcome.DONE) {
+      decided.removeFirst().reply.run();
     }
   }
 
@@ -428,8 +433,9 @@ final class EntityProcessor<Command, Event, State> {
     }
     state = after;
     decidedVersion = write.next();
-    pending.addLast(
-        new Pending(++lastRequest, delivery, true, () -> sendReply(delivery, true, effect, after)));
+    decided.addLast(
+        new DecidedCommand(
+            ++lastRequest, delivery, true, () -> sendReply(delivery, true, effect, after)));
     group.write(this, lastRequest, write);
   }
 
@@ -468,7 +474,7 @@ final class EntityProcessor<Command, Event, State> {
    * state on which the command was decided is committed and current.
    */
   private void confirmRead(CommandDelivery delivery, Runnable reply) {
-    pending.addLast(new Pending(++lastRequest, delivery, false, reply));
+    decided.addLast(new DecidedCommand(++lastRequest, delivery, false, reply));
     group.read(this, lastRequest, new GroupCommand.GetVersion(id));
   }
 
@@ -492,10 +498,10 @@ final class EntityProcessor<Command, Event, State> {
     }
   }
 
-  /** Ends UNLOADING: each pending command gets its reply, fails, or waits to be decided again. */
-  private void resolvePending() {
-    var commands = new ArrayList<>(pending);
-    pending.clear();
+  /** Ends UNLOADING: each decided command gets its reply, fails, or waits to be decided again. */
+  private void resolveDecided() {
+    var commands = new ArrayList<>(decided);
+    decided.clear();
     var lastCommittedWrite = -1;
     for (var i = 0; i < commands.size(); i++) {
       if (commands.get(i).isWrite && commands.get(i).outcome == Outcome.DONE) {
@@ -527,7 +533,7 @@ final class EntityProcessor<Command, Event, State> {
       }
     }
     while (!toRetry.isEmpty()) {
-      waiting.addFirst(toRetry.removeLast());
+      undecided.addFirst(toRetry.removeLast());
     }
   }
 
@@ -537,7 +543,7 @@ final class EntityProcessor<Command, Event, State> {
    * @param isConflict whether another writer has changed the entity; only then does the retry count
    *     towards {@code max-retries}
    */
-  private Optional<CommandDelivery> retryOrFail(Pending command, boolean isConflict) {
+  private Optional<CommandDelivery> retryOrFail(DecidedCommand command, boolean isConflict) {
     var delivery = command.delivery;
     var hasFailed = command.outcome == Outcome.FAILED;
     if (hasFailed && !mayWait(delivery, command.failure)

@@ -59,7 +59,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private final Map<String, EntityProcessor<?, ?, ?>> processors =
       new LinkedHashMap<>(16, 0.75f, true);
 
-  /** Entities with pending commands from before the last leader change. */
+  /** Entities with decided commands from before the last leader change. */
   private final Set<String> busyEntities = new HashSet<>();
 
   private Optional<LeadershipLost> lastLeadershipLoss = Optional.empty();
@@ -324,7 +324,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   /**
    * Before a restart, tells the region that no entity is busy any more. The restarted actor forgets
-   * the pending commands, so the region would otherwise wait for them forever.
+   * the decided commands, so the region would otherwise wait for them forever.
    */
   private Behavior<Message> releaseBusyEntities() {
     lastLeadershipLoss.ifPresent(

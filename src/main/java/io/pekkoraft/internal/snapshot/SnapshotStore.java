@@ -10,8 +10,8 @@ import java.util.Collection;
  * current one.
  *
  * <p>The methods may block for disk I/O, so they must not be called on the peer's thread. Different
- * snapshots may be used on different threads; each {@link Writing}, {@link Receiving} and {@link
- * Reading} must be used by one thread at a time.
+ * snapshots may be used on different threads; each {@link NewSnapshot}, {@link IncomingSnapshot}
+ * and {@link OpenSnapshot} must be used by one thread at a time.
  *
  * <p>The methods throw a {@link SnapshotException} if they fail.
  */
@@ -20,16 +20,16 @@ public interface SnapshotStore extends AutoCloseable {
    * Starts a snapshot of this peer's own state. Unlike a received snapshot, it can't be resumed
    * after an interruption.
    */
-  Writing write(LogPosition position, Bytes configuration);
+  NewSnapshot write(LogPosition position, Bytes configuration);
 
   /**
    * Starts to receive a snapshot from a leader, or resumes an earlier attempt with the same {@code
    * meta}, even from before a restart. Received data of any other snapshot is deleted.
    */
-  Receiving receive(SnapshotMeta meta);
+  IncomingSnapshot receive(SnapshotMeta meta);
 
   /** Opens a committed snapshot. Its content is verified while it is read. */
-  Reading read(SnapshotId id);
+  OpenSnapshot read(SnapshotId id);
 
   /**
    * Deletes all committed snapshots except {@code ids}, and any partly received snapshot that is
@@ -43,7 +43,7 @@ public interface SnapshotStore extends AutoCloseable {
   void close();
 
   /** A snapshot that is being written. Closing it before {@link #commit} aborts it. */
-  interface Writing extends AutoCloseable {
+  interface NewSnapshot extends AutoCloseable {
     /** Appends to the content. The array may be reused afterwards. */
     void write(byte[] array, int offset, int size);
 
@@ -58,7 +58,7 @@ public interface SnapshotStore extends AutoCloseable {
    * A snapshot that is being received from a leader. Closing it keeps the received data, so that
    * the transfer can be resumed.
    */
-  interface Receiving extends AutoCloseable {
+  interface IncomingSnapshot extends AutoCloseable {
     /** The offset of the next expected byte. */
     long nextOffset();
 
@@ -81,7 +81,7 @@ public interface SnapshotStore extends AutoCloseable {
   }
 
   /** A committed snapshot that can be read in any order. */
-  interface Reading extends AutoCloseable {
+  interface OpenSnapshot extends AutoCloseable {
     /**
      * Reads {@code maxBytes} bytes at {@code offset}, or fewer if the content ends earlier. The
      * result is empty if {@code offset} is at or after the end.

@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Command> {
   private final Supplier<SnapshotStore> store;
   private final ActorRef<SelfMessage> peer;
-  private final SortedMap<SnapshotId, SnapshotStore.Reading> openSnapshots = new TreeMap<>();
+  private final SortedMap<SnapshotId, SnapshotStore.OpenSnapshot> openSnapshots = new TreeMap<>();
 
   /** The requests of the peer. */
   public sealed interface Command {}
@@ -85,7 +85,7 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   }
 
   private Behavior<Command> onStop() {
-    openSnapshots.values().forEach(SnapshotStore.Reading::close);
+    openSnapshots.values().forEach(SnapshotStore.OpenSnapshot::close);
     return this;
   }
 }

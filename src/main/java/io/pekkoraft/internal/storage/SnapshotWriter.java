@@ -51,7 +51,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
   private Optional<SnapshotStore> openedStore = Optional.empty();
-  private Optional<SnapshotStore.Receiving> receiving = Optional.empty();
+  private Optional<SnapshotStore.IncomingSnapshot> receiving = Optional.empty();
 
   /** The snapshots that the peer needed when it last sent {@link Load} or {@link Retain}. */
   private Collection<SnapshotId> retained = List.of();
@@ -326,7 +326,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private void closeReceiving() {
-    receiving.ifPresent(SnapshotStore.Receiving::close);
+    receiving.ifPresent(SnapshotStore.IncomingSnapshot::close);
     receiving = Optional.empty();
   }
 

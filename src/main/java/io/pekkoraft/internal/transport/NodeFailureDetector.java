@@ -65,9 +65,7 @@ final class NodeFailureDetector {
     this.clock = new MailboxClock(nanoTime, pingInterval.dividedBy(4));
     this.nodeTransport = nodeTransport;
     this.peerAddresses = peerAddresses;
-    this.liveness =
-        new NodeLiveness(
-            settings.unreachableAfter().toNanos(), settings.maxUnreachableAfter().toNanos());
+    this.liveness = new NodeLiveness(settings);
   }
 
   void subscribe(Consumer<NodeEvent> listener) {

@@ -15,7 +15,13 @@ import org.apache.pekko.actor.Address;
  * count as reachable. All times are nanoseconds of a monotonic clock. Not thread-safe.
  */
 final class NodeLiveness {
+  /**
+   * The time without a reply after which a node counts as unreachable. While nodes answer slowly,
+   * this time is extended to twice the longest recent round-trip time.
+   */
   private final long unreachableAfterNanos;
+
+  /** The upper limit to which {@link #unreachableAfterNanos} is extended. */
   private final long maxUnreachableAfterNanos;
 
   private final RecentDelays roundTripTimes = new RecentDelays();
@@ -37,15 +43,9 @@ final class NodeLiveness {
   /** The uid in the last pong of a reachable node, and the send time of the matching ping. */
   private record LastPong(long uid, long sentAt) {}
 
-  /**
-   * @param unreachableAfterNanos the time without a reply after which a node counts as unreachable,
-   *     as long as round-trip times are short
-   * @param maxUnreachableAfterNanos the upper limit for that time. While nodes answer slowly, the
-   *     time is extended to twice the longest recent round-trip time
-   */
-  NodeLiveness(long unreachableAfterNanos, long maxUnreachableAfterNanos) {
-    this.unreachableAfterNanos = unreachableAfterNanos;
-    this.maxUnreachableAfterNanos = maxUnreachableAfterNanos;
+  NodeLiveness(NodeSettings settings) {
+    this.unreachableAfterNanos = settings.unreachableAfter().toNanos();
+    this.maxUnreachableAfterNanos = settings.maxUnreachableAfter().toNanos();
   }
 
   private boolean isUnreachable(LastPong lastPong, long now) {

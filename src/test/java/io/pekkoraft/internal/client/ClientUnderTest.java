@@ -168,7 +168,7 @@ final class ClientUnderTest {
   }
 
   /** Removes and returns the requests that the client has sent so far. */
-  List<Sent> takeSent() {
+  List<Sent> drainSent() {
     var all = List.copyOf(sent);
     sent.clear();
     return all;

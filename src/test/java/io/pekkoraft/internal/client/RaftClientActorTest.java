@@ -69,7 +69,7 @@ class RaftClientActorTest {
       client.proposes("a");
       client.proposes("b");
       client.getsReply(OpenSession.class, SESSION);
-      var both = client.takeSent();
+      var both = client.drainSent();
       assertThat(serial(both.get(0))).isEqualTo(new SerialNumber(SESSION, 1, 1));
       assertThat(serial(both.get(1))).isEqualTo(new SerialNumber(SESSION, 2, 1));
       client.getsReply(both.get(1), resultAt("b", 4));
@@ -90,7 +90,7 @@ class RaftClientActorTest {
       client.proposes("a");
       client.proposes("b");
       client.proposes("c");
-      var both = client.takeSent();
+      var both = client.drainSent();
       assertThat(both).hasSize(2);
       client.getsReply(both.get(1), resultAt("b", 4));
       client.sendsNothing();
@@ -139,7 +139,7 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
       client.proposes("b");
-      var both = client.takeSent();
+      var both = client.drainSent();
       client.getsError(both.get(0), notLeader(P3));
       client.getsError(both.get(1), notLeader(P3));
       var probe = client.sends(ProposeOnce.class);
@@ -235,7 +235,7 @@ class RaftClientActorTest {
     void unknown() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.takeSent();
+      client.drainSent();
       client.advanceMillis(TIMEOUT_MILLIS);
       assertFailed(caller, OutcomeUnknown.class);
       client.sendsNothing();
@@ -259,7 +259,7 @@ class RaftClientActorTest {
     void refusedCopy() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.takeSent();
+      client.drainSent();
       client.advanceMillis(RESEND_AFTER_MILLIS);
       var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
       client.getsError(client.sends(ProposeOnce.class), tooLarge);
@@ -310,11 +310,11 @@ class RaftClientActorTest {
       var client = ClientUnderTest.withSession("");
       client.proposes("a");
       client.proposes("b");
-      var both = client.takeSent();
+      var both = client.drainSent();
       client.getsError(both.get(1), new SessionExpired("gone"));
       client.getsError(both.get(0), new SessionExpired("gone"));
       client.getsReply(OpenSession.class, SessionId.of(9));
-      var again = client.takeSent();
+      var again = client.drainSent();
       assertThat(again)
           .extracting(sent -> ((ProposeOnce<?>) sent.message()).command().toString())
           .containsExactly("a", "b");
@@ -328,7 +328,7 @@ class RaftClientActorTest {
     void sentTwice() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
-      client.takeSent();
+      client.drainSent();
       client.advanceMillis(RESEND_AFTER_MILLIS);
       client.getsError(client.sends(ProposeOnce.class), new SessionExpired("gone"));
       assertFailed(caller, OutcomeUnknown.class);
@@ -418,7 +418,7 @@ class RaftClientActorTest {
       var caller = client.reads(ReadConsistency.linearizable());
       client.getsError(client.sends(ReadWithIndex.class), notLeader(P2));
       client.advanceMillis(RESEND_AFTER_MILLIS);
-      var repeated = client.takeSent();
+      var repeated = client.drainSent();
       assertThat(repeated.get(0).to()).isEqualTo(P2);
       client.getsReply(repeated.get(repeated.size() - 1), resultAt("x", 7));
       assertThat(caller.receiveMessage().getValue()).isEqualTo("x");
@@ -429,7 +429,7 @@ class RaftClientActorTest {
     void refused() {
       var client = ClientUnderTest.withSession("");
       var caller = client.reads(ReadConsistency.linearizable());
-      client.takeSent();
+      client.drainSent();
       client.advanceMillis(RESEND_AFTER_MILLIS);
       var tooLarge = new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large");
       client.getsError(client.sends(ReadWithIndex.class), tooLarge);

@@ -159,7 +159,7 @@ class EmbeddedJournalTest {
 
   @Test
   @DisplayName(
-      "while the store can't be opened, every recovery fails with an error that names its path")
+      "while the journal can't be opened, every recovery fails with an error that names its path")
   void neverOpened() throws IOException {
     var file = directory.resolve("store");
     Files.writeString(file, "a file where the directory should be");
@@ -176,7 +176,7 @@ class EmbeddedJournalTest {
   }
 
   @Test
-  @DisplayName("after the actor system has terminated, the store refuses late writes")
+  @DisplayName("after the actor system has terminated, the journal refuses late writes")
   void afterTermination() {
     start();
     testKit.spawn(WordList.of("list", probe.ref()));

@@ -164,7 +164,7 @@ class MembershipTest {
 
   @Test
   @DisplayName("a change that is not based on the current configuration is refused")
-  void stale() {
+  void outdatedBaseVersion() {
     membership.appended(index(12), Configuration.of(AB.voters()).withLearners(setOf("c")));
 
     assertRefused(removeA(0), index(12), Reason.STALE);

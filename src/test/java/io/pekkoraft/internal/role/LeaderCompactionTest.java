@@ -115,16 +115,16 @@ class LeaderCompactionTest {
     void keepsTheFile() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
-      leader.snapshotWrites();
-      leader.snapshotReads();
+      leader.drainSnapshotWrites();
+      leader.drainSnapshotReads();
       var newer = snapshot(at(term(2), index(9)), "more");
       leader.receives(new Taken(newer));
-      assertThat(leader.snapshotReads(KeepOpen.class))
+      assertThat(leader.drainSnapshotReads(KeepOpen.class))
           .containsExactly(new KeepOpen(List.of(SNAPSHOT.id())));
-      assertThat(leader.snapshotWrites(Retain.class))
+      assertThat(leader.drainSnapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(SNAPSHOT.id(), newer.id())));
       leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
-      assertThat(leader.snapshotWrites(Retain.class))
+      assertThat(leader.drainSnapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(newer.id())));
     }
 
@@ -132,11 +132,12 @@ class LeaderCompactionTest {
     @DisplayName("a leader that steps down closes and releases the files that it was sending")
     void closesFiles() {
       var leader = leaderWithEmptyFollower();
-      leader.snapshotWrites();
-      leader.snapshotReads();
+      leader.drainSnapshotWrites();
+      leader.drainSnapshotReads();
       leader.receives(append(3, P3, at(term(1), index(5))));
-      assertThat(leader.snapshotReads(KeepOpen.class)).containsExactly(new KeepOpen(List.of()));
-      assertThat(leader.snapshotWrites(Retain.class))
+      assertThat(leader.drainSnapshotReads(KeepOpen.class))
+          .containsExactly(new KeepOpen(List.of()));
+      assertThat(leader.drainSnapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(SNAPSHOT.id())));
     }
   }
@@ -158,7 +159,7 @@ class LeaderCompactionTest {
     @DisplayName("a full log is compacted as soon as possible, however few entries it has")
     void fewLargeEntries() {
       var leader = leaderWithFullLog();
-      assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
       leader.receives(new Taken(snapshot(at(term(2), index(7)), "all")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(8));
       assertThat(leader.receivesProposal("z").hasMessages()).isFalse();
@@ -181,7 +182,7 @@ class LeaderCompactionTest {
 
       leader.receives(accepted(P3, 7));
       assertThat(first.receiveMessage().isSuccess()).isTrue();
-      assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
 
       leader.receives(new Taken(snapshot(at(term(2), index(7)), "all")));
       var last = leader.receivesProposal("z");
@@ -193,13 +194,13 @@ class LeaderCompactionTest {
     @DisplayName("a snapshot that could not be written is tried again after retry-after")
     void retriesAFailedSnapshot() {
       var leader = leaderWithFullLog();
-      leader.snapshotWrites();
+      leader.drainSnapshotWrites();
       leader.receives(new NotTaken(at(term(2), index(7)), "on purpose"));
       leader.receivesProposal("refused");
-      assertThat(leader.snapshotWrites()).isEmpty();
+      assertThat(leader.drainSnapshotWrites()).isEmpty();
       leader.advanceTime(Duration.ofSeconds(5));
       assertThat(leader.receivesProposal("refused").receiveMessage().isError()).isTrue();
-      assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
     }
 
     @Test

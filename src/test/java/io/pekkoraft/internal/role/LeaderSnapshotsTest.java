@@ -72,8 +72,8 @@ class LeaderSnapshotsTest {
   class Sending {
     @Test
     @DisplayName(
-        "if a follower's next entry is discarded, the leader probes with an empty chunk how much of"
-            + " the snapshot the follower has")
+        "if the leader has discarded a follower's next entry, it sends an empty chunk to learn how"
+            + " much of the snapshot the follower has")
     void beginsWithAProbe() {
       var leader = leaderWithEmptyFollower();
       assertThat(chunksSentToP2(leader))
@@ -102,7 +102,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.clearOutput();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var ranges = leader.snapshotReads(Read.class).stream().map(Read::range).toList();
+      var ranges = leader.drainSnapshotReads(Read.class).stream().map(Read::range).toList();
       assertThat(ranges).extracting(range -> range.offset()).containsExactly(0L, 4L);
 
       leader.receives(new ChunkRead(ranges.get(0), bytes("a,b,")));
@@ -111,7 +111,7 @@ class LeaderSnapshotsTest {
           .satisfies(chunk -> assertThat(chunk.content()).isEqualTo(bytes("a,b,")));
 
       leader.receives(reply(4, Decision.ACCEPTED));
-      assertThat(leader.snapshotReads(Read.class))
+      assertThat(leader.drainSnapshotReads(Read.class))
           .extracting(read -> read.range().offset())
           .containsExactly(8L);
     }
@@ -139,13 +139,13 @@ class LeaderSnapshotsTest {
     void rejectionsDoNotRestart() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      leader.snapshotReads();
+      leader.drainSnapshotReads();
       leader.clearOutput();
       leader.receives(rejected(P2, 5, at(term(0), index(0))));
       leader.heartbeats();
       leader.receives(rejected(P2, 6, at(term(0), index(0))));
       assertThat(chunksSentToP2(leader)).isEmpty();
-      assertThat(leader.snapshotReads(Read.class)).isEmpty();
+      assertThat(leader.drainSnapshotReads(Read.class)).isEmpty();
     }
 
     @Test
@@ -154,7 +154,7 @@ class LeaderSnapshotsTest {
     void slowReading() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var ranges = leader.snapshotReads(Read.class).stream().map(Read::range).toList();
+      var ranges = leader.drainSnapshotReads(Read.class).stream().map(Read::range).toList();
       leader.clearOutput();
       for (var i = 0; i < 5; i++) {
         leader.heartbeats();
@@ -180,7 +180,7 @@ class LeaderSnapshotsTest {
     void chunkOfAnEndedTransfer() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var range = leader.snapshotReads(Read.class).get(0).range();
+      var range = leader.drainSnapshotReads(Read.class).get(0).range();
       leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
       leader.clearOutput();
       leader.receives(new ChunkRead(range, bytes("a,b,")));
@@ -260,7 +260,7 @@ class LeaderSnapshotsTest {
       leader.heartbeats();
       leader.heartbeats();
       leader.receives(reply(0, Decision.ACCEPTED));
-      assertThat(leader.snapshotReads(Read.class)).hasSize(2);
+      assertThat(leader.drainSnapshotReads(Read.class)).hasSize(2);
     }
 
     @Test
@@ -276,7 +276,7 @@ class LeaderSnapshotsTest {
       leader.receives(new Taken(newest));
       leader.clearOutput();
       leader.receives(reply(0, Decision.ACCEPTED));
-      assertThat(leader.snapshotReads(Read.class)).isEmpty();
+      assertThat(leader.drainSnapshotReads(Read.class)).isEmpty();
       assertThat(chunksSentToP2(leader))
           .singleElement()
           .satisfies(
@@ -327,10 +327,10 @@ class LeaderSnapshotsTest {
     void replacesAnUnreadableSnapshot() {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
-      var range = leader.snapshotReads(Read.class).get(0).range();
-      leader.snapshotWrites();
+      var range = leader.drainSnapshotReads(Read.class).get(0).range();
+      leader.drainSnapshotWrites();
       leader.receives(new ChunkNotRead(range, "on purpose"));
-      assertThat(leader.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
 
       var another = snapshot(at(term(2), index(6)), "a,b,c,d,e");
       leader.clearOutput();
@@ -344,13 +344,13 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "an unreadable snapshot is logged for each attempt to replace it, not for each transfer")
+        "the leader logs an unreadable snapshot once, even if several transfers fail to read it")
     void staysUnreadable() {
       var leader = leaderWithEmptyFollower();
       leader.kit().clearLog();
       for (var number = 1; number <= 3; number++) {
         leader.receives(reply(transfer(number), 0, Decision.ACCEPTED));
-        var range = leader.snapshotReads(Read.class).get(0).range();
+        var range = leader.drainSnapshotReads(Read.class).get(0).range();
         leader.receives(
             new ChunkNotRead(range, "on purpose"),
             new NotTaken(at(term(2), index(6)), "on purpose"));
@@ -369,7 +369,7 @@ class LeaderSnapshotsTest {
       var leader = leaderWithEmptyFollower();
       leader.receives(reply(0, Decision.ACCEPTED));
       leader.receives(
-          new ChunkNotRead(leader.snapshotReads(Read.class).get(0).range(), "on purpose"));
+          new ChunkNotRead(leader.drainSnapshotReads(Read.class).get(0).range(), "on purpose"));
       leader.receives(new NotTaken(at(term(2), index(6)), "on purpose"));
       leader.clearOutput();
       leader.receivesProposal("x");
@@ -404,7 +404,7 @@ class LeaderSnapshotsTest {
           new InstallSnapshotReply(
               P2, Term.of(3), ack(transfer(1), 0, Decision.ACCEPTED), incarnationOf(P2)));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
-      assertThat(leader.snapshotReads(Read.class)).isEmpty();
+      assertThat(leader.drainSnapshotReads(Read.class)).isEmpty();
     }
   }
 }

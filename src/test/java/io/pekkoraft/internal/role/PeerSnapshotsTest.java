@@ -70,9 +70,9 @@ class PeerSnapshotsTest {
     void whenDue() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 2);
-      assertThat(peer.snapshotWrites()).isEmpty();
+      assertThat(peer.drainSnapshotWrites()).isEmpty();
       commitsThrough(peer, 3);
-      var taken = peer.snapshotWrites(Take.class);
+      var taken = peer.drainSnapshotWrites(Take.class);
       assertThat(taken).hasSize(1);
       assertThat(taken.get(0).state().position()).isEqualTo(at(term(1), index(3)));
       assertThat(taken.get(0).state().machineState()).isEqualTo("c1,c2,c3");
@@ -87,7 +87,7 @@ class PeerSnapshotsTest {
       var peer = follower(FREQUENT_SNAPSHOTS);
       peer.receives(
           append(1, P2, at(term(0), index(0)), 2, entries(1, 1, 1, 1).toArray(LogEntry[]::new)));
-      assertThat(peer.snapshotWrites()).isEmpty();
+      assertThat(peer.drainSnapshotWrites()).isEmpty();
     }
 
     @Test
@@ -96,10 +96,10 @@ class PeerSnapshotsTest {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       commitsThrough(peer, 9);
-      assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
       peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
       commitsThrough(peer, 10);
-      assertThat(peer.snapshotWrites(Take.class))
+      assertThat(peer.drainSnapshotWrites(Take.class))
           .extracting(take -> take.state().position())
           .containsExactly(at(term(1), index(10)));
     }
@@ -152,9 +152,9 @@ class PeerSnapshotsTest {
           follower(
               "snapshots { min-entries = 2, max-entries = 999, max-size = 1, keep-entries = 0 }");
       commitsThrough(peer, 1);
-      assertThat(peer.snapshotWrites()).isEmpty();
+      assertThat(peer.drainSnapshotWrites()).isEmpty();
       commitsThrough(peer, 2);
-      assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
     }
 
     @Test
@@ -167,9 +167,9 @@ class PeerSnapshotsTest {
       assertThat(peer.status().firstIndex()).isEqualTo(index(1));
       assertThat(peer.written(Compacted.class)).isEmpty();
       commitsThrough(peer, 5);
-      assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
       commitsThrough(peer, 6);
-      assertThat(peer.snapshotWrites(Take.class))
+      assertThat(peer.drainSnapshotWrites(Take.class))
           .extracting(take -> take.state().position())
           .containsExactly(at(term(1), index(6)));
     }
@@ -184,22 +184,22 @@ class PeerSnapshotsTest {
               "snapshots { min-entries = 2, max-entries = 999, max-size = 100, retry-after = 5 s"
                   + " }");
       commitsThrough(peer, 9);
-      peer.snapshotWrites();
+      peer.drainSnapshotWrites();
 
       // Twice: the snapshot fails, and the second entry after it (min-entries) causes a retry.
       for (var index = 10; index < 13; index += 2) {
         peer.receives(new NotTaken(at(term(1), index(index - 1)), "on purpose"));
         commitsThrough(peer, index);
-        assertThat(peer.snapshotWrites(Take.class)).isEmpty();
+        assertThat(peer.drainSnapshotWrites(Take.class)).isEmpty();
         commitsThrough(peer, index + 1);
-        assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+        assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
       }
 
       // After retry-after, one entry is enough.
       peer.receives(new NotTaken(at(term(1), index(13)), "on purpose"));
       peer.advanceTime(Duration.ofSeconds(5));
       commitsThrough(peer, 14);
-      assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
     }
 
     @Test
@@ -215,7 +215,7 @@ class PeerSnapshotsTest {
               entry(1, "a"),
               entry(1, "b"),
               entry(1, "unfreezable")));
-      assertThat(peer.snapshotWrites()).isEmpty();
+      assertThat(peer.drainSnapshotWrites()).isEmpty();
       assertThat(peer.events()).hasAtLeastOneElementOfType(RaftEvent.SnapshotFailed.class);
       assertThat(receivesTakeSnapshot(peer).receiveMessage().getError())
           .isInstanceOfSatisfying(
@@ -233,13 +233,14 @@ class PeerSnapshotsTest {
     void waitsForTheJournal() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
-      peer.snapshotWrites();
+      peer.drainSnapshotWrites();
       peer.diskStalls();
       var meta = snapshot(at(term(1), index(3)), "c1,c2,c3");
       peer.receives(new Taken(meta));
-      assertThat(peer.snapshotWrites(Retain.class)).isEmpty();
+      assertThat(peer.drainSnapshotWrites(Retain.class)).isEmpty();
       peer.diskRecovers();
-      assertThat(peer.snapshotWrites(Retain.class)).containsExactly(new Retain(List.of(meta.id())));
+      assertThat(peer.drainSnapshotWrites(Retain.class))
+          .containsExactly(new Retain(List.of(meta.id())));
     }
 
     @Test
@@ -249,14 +250,14 @@ class PeerSnapshotsTest {
     void ignoresAnEarlierWrite() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
-      peer.snapshotWrites();
+      peer.drainSnapshotWrites();
       peer.diskStalls();
       commitsThrough(peer, 4);
       peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
       peer.diskFinishesOneWrite();
-      assertThat(peer.snapshotWrites(Retain.class)).isEmpty();
+      assertThat(peer.drainSnapshotWrites(Retain.class)).isEmpty();
       peer.diskFinishesOneWrite();
-      assertThat(peer.snapshotWrites(Retain.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Retain.class)).hasSize(1);
     }
   }
 
@@ -270,7 +271,7 @@ class PeerSnapshotsTest {
       var peer = follower("");
       commitsThrough(peer, 2);
       var reply = receivesTakeSnapshot(peer);
-      assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
       assertThat(reply.hasMessages()).isFalse();
       peer.receives(new Taken(snapshot(at(term(1), index(2)), "c1,c2")));
       assertThat(reply.receiveMessage().getValue()).isEqualTo(at(term(1), index(2)));
@@ -282,10 +283,10 @@ class PeerSnapshotsTest {
       var peer = follower(FREQUENT_SNAPSHOTS);
       commitsThrough(peer, 3);
       peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
-      peer.snapshotWrites();
+      peer.drainSnapshotWrites();
       assertThat(receivesTakeSnapshot(peer).receiveMessage().getValue())
           .isEqualTo(at(term(1), index(3)));
-      assertThat(peer.snapshotWrites()).isEmpty();
+      assertThat(peer.drainSnapshotWrites()).isEmpty();
     }
 
     @Test
@@ -348,7 +349,7 @@ class PeerSnapshotsTest {
               .follower();
       assertThat(peer.status().firstIndex()).isEqualTo(index(2));
       commitsThrough(peer, 6);
-      assertThat(peer.snapshotWrites(Take.class))
+      assertThat(peer.drainSnapshotWrites(Take.class))
           .extracting(take -> take.state().machineState())
           .containsExactly("c1,c2,c3,c4,c5,c6");
     }

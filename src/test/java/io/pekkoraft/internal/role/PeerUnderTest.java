@@ -82,7 +82,7 @@ final class PeerUnderTest {
                 given.setup(new Network(), () -> nowNanos, events::add, new FailureDetector())));
     diskStalled = given.isOnStalledDisk();
     given.recoveryMessages().forEach(this::receives);
-    snapshotWrites();
+    drainSnapshotWrites();
     if (given.isInGroup()) {
       clearOutput();
     }
@@ -167,21 +167,21 @@ final class PeerUnderTest {
   }
 
   /** Removes and returns the commands that the peer has sent to its snapshot writer. */
-  List<SnapshotWriter.Command> snapshotWrites() {
+  List<SnapshotWriter.Command> drainSnapshotWrites() {
     return kit.<SnapshotWriter.Command>childInbox("snapshot-writer").getAllReceived();
   }
 
-  <W extends SnapshotWriter.Command> List<W> snapshotWrites(Class<W> type) {
-    return snapshotWrites().stream().filter(type::isInstance).map(type::cast).toList();
+  <W extends SnapshotWriter.Command> List<W> drainSnapshotWrites(Class<W> type) {
+    return drainSnapshotWrites().stream().filter(type::isInstance).map(type::cast).toList();
   }
 
   /** Removes and returns the commands that the peer has sent to its snapshot reader. */
-  List<SnapshotReader.Command> snapshotReads() {
+  List<SnapshotReader.Command> drainSnapshotReads() {
     return kit.<SnapshotReader.Command>childInbox("snapshot-reader").getAllReceived();
   }
 
-  <R extends SnapshotReader.Command> List<R> snapshotReads(Class<R> type) {
-    return snapshotReads().stream().filter(type::isInstance).map(type::cast).toList();
+  <R extends SnapshotReader.Command> List<R> drainSnapshotReads(Class<R> type) {
+    return drainSnapshotReads().stream().filter(type::isInstance).map(type::cast).toList();
   }
 
   void electionTimerExpires() {

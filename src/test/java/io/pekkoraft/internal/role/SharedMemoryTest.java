@@ -64,12 +64,12 @@ class SharedMemoryTest {
     var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     receivesLargeEntry(peer, 1);
     receivesLargeEntry(peer, 2);
-    assertThat(peer.snapshotWrites(Take.class)).isEmpty();
+    assertThat(peer.drainSnapshotWrites(Take.class)).isEmpty();
 
     otherPeers.setUsedBytes(900 * KIB);
     otherPeers.finishedFreeing();
     receivesLargeEntry(peer, 3);
-    assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+    assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
     peer.receives(new Taken(snapshot(at(term(1), index(3)), "state")));
     assertThat(peer.status().firstIndex()).isEqualTo(LogIndex.of(4));
     assertThat(budget.used()).isLessThan(1000 * KIB);
@@ -97,7 +97,7 @@ class SharedMemoryTest {
   void followerRejectsEntries() {
     var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     fillsMemory(peer);
-    assertThat(peer.snapshotWrites(Take.class)).hasSize(1);
+    assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
     var last = peer.lastIndex();
     assertThat(budget.isFull()).isTrue();
     assertThat(last).isBetween(9L, 20L);

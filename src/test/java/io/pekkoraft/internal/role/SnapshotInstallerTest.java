@@ -75,7 +75,7 @@ class SnapshotInstallerTest {
    */
   private static Attempt receivesAllChunks(PeerUnderTest follower) {
     follower.receives(probe(META));
-    var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
+    var attempt = follower.drainSnapshotWrites(Open.class).get(0).attempt();
     follower.receives(new Opened(attempt, 0), chunk(META, 0, CONTENT));
     follower.receives(new Appended(attempt, CONTENT.length()));
     follower.clearOutput();
@@ -100,7 +100,7 @@ class SnapshotInstallerTest {
     void publishesProgress() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
-      var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
+      var attempt = follower.drainSnapshotWrites(Open.class).get(0).attempt();
       follower.receives(new Opened(attempt, 0), new Appended(attempt, 0), new Appended(attempt, 2));
       follower.receives(new Appended(attempt, 2), new Appended(attempt, CONTENT.length()));
       assertThat(follower.events(RaftEvent.ReceivingSnapshot.class))
@@ -114,7 +114,7 @@ class SnapshotInstallerTest {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
       follower.sendsNothing();
-      var open = follower.snapshotWrites(Open.class).get(0);
+      var open = follower.drainSnapshotWrites(Open.class).get(0);
       assertThat(open.meta()).isEqualTo(META);
       follower.receives(new Opened(open.attempt(), 3));
       follower.sends(P2, acceptedReply(3));
@@ -125,11 +125,11 @@ class SnapshotInstallerTest {
     void writesAndAcknowledgesChunks() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
-      var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
+      var attempt = follower.drainSnapshotWrites(Open.class).get(0).attempt();
       follower.receives(new Opened(attempt, 0));
       follower.clearOutput();
       follower.receives(chunk(META, 0, "a,b"), chunk(META, 3, ",c"));
-      assertThat(follower.snapshotWrites())
+      assertThat(follower.drainSnapshotWrites())
           .containsExactly(
               new Append(attempt, 0, bytes("a,b")), new Append(attempt, 3, bytes(",c")));
       follower.sendsNothing();
@@ -145,9 +145,9 @@ class SnapshotInstallerTest {
     void ignoresInvalidChunks() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
-      var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
+      var attempt = follower.drainSnapshotWrites(Open.class).get(0).attempt();
       follower.receives(new Opened(attempt, 0), chunk(META, 0, "a,b"));
-      follower.snapshotWrites();
+      follower.drainSnapshotWrites();
       follower.receives(chunk(META, 0, "a,b"), chunk(META, 5, ",d"));
       var intact = chunk(META, 3, ",c").chunk();
       follower.receives(
@@ -155,7 +155,7 @@ class SnapshotInstallerTest {
               P2,
               follower.term(),
               new SnapshotChunk(intact.transfer(), META, 0, 3, bytes(",x"), intact.checksum())));
-      assertThat(follower.snapshotWrites()).isEmpty();
+      assertThat(follower.drainSnapshotWrites()).isEmpty();
     }
 
     @Test
@@ -163,9 +163,9 @@ class SnapshotInstallerTest {
     void chunkOfAnOlderTransfer() {
       var follower = given().inTerm(2).follower();
       follower.receives(chunk(transfer(2), META, 0, ""));
-      follower.snapshotWrites();
+      follower.drainSnapshotWrites();
       follower.receives(chunk(transfer(1), snapshot(at(term(2), index(4)), "old"), 0, ""));
-      assertThat(follower.snapshotWrites()).isEmpty();
+      assertThat(follower.drainSnapshotWrites()).isEmpty();
     }
 
     @Test
@@ -175,7 +175,7 @@ class SnapshotInstallerTest {
       var attempt = receivesAllChunks(follower);
       var newer = snapshot(at(term(2), index(9)), "newer");
       follower.receives(chunk(transfer(2), newer, 0, ""));
-      follower.snapshotWrites();
+      follower.drainSnapshotWrites();
       follower.receives(snapshotReceived(attempt));
       follower.sendsNothing();
       assertThat(follower.status().lastApplied()).isEqualTo(index(0));
@@ -187,13 +187,13 @@ class SnapshotInstallerTest {
     void diskError() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
-      var first = follower.snapshotWrites(Open.class).get(0).attempt();
+      var first = follower.drainSnapshotWrites(Open.class).get(0).attempt();
       follower.receives(new NotReceived(first, "on purpose"));
       follower.sendsNothing();
       assertThat(follower.events()).hasAtLeastOneElementOfType(RaftEvent.SnapshotFailed.class);
-      assertThat(follower.snapshotWrites()).containsExactly(new Retain(List.of()));
+      assertThat(follower.drainSnapshotWrites()).containsExactly(new Retain(List.of()));
       follower.receives(probe(META));
-      assertThat(follower.snapshotWrites(Open.class)).hasSize(1);
+      assertThat(follower.drainSnapshotWrites(Open.class)).hasSize(1);
     }
 
     @Test
@@ -201,7 +201,7 @@ class SnapshotInstallerTest {
     void diskErrorOfAnEarlierAttempt() {
       var follower = given().inTerm(2).follower();
       follower.receives(probe(META));
-      var first = follower.snapshotWrites(Open.class).get(0).attempt();
+      var first = follower.drainSnapshotWrites(Open.class).get(0).attempt();
       follower.receives(probe(snapshot(at(term(2), index(6)), "another")));
       follower.receives(new NotReceived(first, "on purpose"));
       assertThat(follower.events()).noneMatch(RaftEvent.SnapshotFailed.class::isInstance);
@@ -241,7 +241,7 @@ class SnapshotInstallerTest {
       var follower = given().inTerm(2).withEntriesOfTerms(1, 1).follower();
       follower.receives(append(2, P2, at(term(1), index(2)), 2));
       var attempt = receivesAllChunks(follower);
-      assertThat(follower.snapshotWrites(Finish.class)).containsExactly(new Finish(attempt));
+      assertThat(follower.drainSnapshotWrites(Finish.class)).containsExactly(new Finish(attempt));
       assertThat(follower.status().lastApplied()).isEqualTo(index(2));
       assertThat(follower.lastIndex()).isEqualTo(2);
       assertThat(follower.written()).isEmpty();
@@ -254,7 +254,7 @@ class SnapshotInstallerTest {
       var meta = snapshot(at(term(2), index(5)), CONTENT, configuration);
       var follower = given().inTerm(2).follower();
       follower.receives(probe(meta));
-      var attempt = follower.snapshotWrites(Open.class).get(0).attempt();
+      var attempt = follower.drainSnapshotWrites(Open.class).get(0).attempt();
       follower.receives(new Opened(attempt, CONTENT.length()));
       follower.clearOutput();
       follower.receives(new Received(attempt, meta, state(CONTENT)));
@@ -283,10 +283,10 @@ class SnapshotInstallerTest {
       follower.diskStalls();
       follower.receives(snapshotReceived(attempt));
       follower.sendsNothing();
-      assertThat(follower.snapshotWrites(Retain.class)).isEmpty();
+      assertThat(follower.drainSnapshotWrites(Retain.class)).isEmpty();
       follower.diskRecovers();
       follower.sends(P2, installedReply());
-      assertThat(follower.snapshotWrites(Retain.class))
+      assertThat(follower.drainSnapshotWrites(Retain.class))
           .containsExactly(new Retain(List.of(META.id())));
     }
 
@@ -359,10 +359,10 @@ class SnapshotInstallerTest {
       var attempt = receivesAllChunks(follower);
       follower.diskStalls();
       follower.receives(snapshotReceived(attempt));
-      follower.snapshotWrites();
+      follower.drainSnapshotWrites();
       follower.receives(chunk(META, 0, CONTENT));
       follower.sendsNothing();
-      assertThat(follower.snapshotWrites()).isEmpty();
+      assertThat(follower.drainSnapshotWrites()).isEmpty();
       follower.diskRecovers();
       follower.sends(P2, installedReply(), installedReply());
       assertThat(follower.written(Compacted.class)).hasSize(1);
@@ -376,7 +376,7 @@ class SnapshotInstallerTest {
       follower.clearOutput();
       follower.receives(probe(META));
       follower.sends(P2, installedReply());
-      assertThat(follower.snapshotWrites()).isEmpty();
+      assertThat(follower.drainSnapshotWrites()).isEmpty();
       assertThat(follower.status().firstIndex()).isEqualTo(index(1));
     }
 
@@ -405,7 +405,7 @@ class SnapshotInstallerTest {
     void olderTerm() {
       var follower = given().inTerm(3).follower();
       follower.receives(probe(META));
-      assertThat(follower.snapshotWrites()).isEmpty();
+      assertThat(follower.drainSnapshotWrites()).isEmpty();
       assertThat(follower.status().leader()).isEmpty();
     }
 
@@ -417,7 +417,7 @@ class SnapshotInstallerTest {
       candidate.receives(probe(META));
       assertThat(candidate.role()).isEqualTo(Role.FOLLOWER);
       assertThat(candidate.status().leader()).contains(P2);
-      assertThat(candidate.snapshotWrites(Open.class)).hasSize(1);
+      assertThat(candidate.drainSnapshotWrites(Open.class)).hasSize(1);
     }
 
     @Test
@@ -426,7 +426,7 @@ class SnapshotInstallerTest {
       var peer = given().inTerm(2).preCandidate();
       peer.receives(probe(META));
       assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-      assertThat(peer.snapshotWrites(Open.class)).hasSize(1);
+      assertThat(peer.drainSnapshotWrites(Open.class)).hasSize(1);
     }
 
     @Test
@@ -437,7 +437,7 @@ class SnapshotInstallerTest {
       leader.receives(probe(META));
       assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
       assertThat(leader.term().value()).isEqualTo(2);
-      assertThat(leader.snapshotWrites(Open.class)).hasSize(1);
+      assertThat(leader.drainSnapshotWrites(Open.class)).hasSize(1);
     }
 
     @Test

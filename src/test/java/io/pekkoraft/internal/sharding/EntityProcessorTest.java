@@ -100,11 +100,11 @@ class EntityProcessorTest {
     return CommandDelivery.of("a", command, DeliveryListener.of(failures.getRef()), timeout);
   }
 
-  private List<Balance> repliedBalances() {
+  private List<Balance> drainBalances() {
     return replies.getAllReceived().stream().map(StatusReply::getValue).toList();
   }
 
-  private List<Class<?>> failureTypes() {
+  private List<Class<?>> drainFailureTypes() {
     return failures.getAllReceived().stream()
         .<Class<?>>map(failure -> ((Status.Failure) failure).cause().getClass())
         .toList();
@@ -112,14 +112,14 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "after a loss of leadership, waiting commands are returned and pending ones are still"
-          + " answered")
+      "after a loss of leadership, undecided commands are returned to their sender, and decided"
+          + " commands are still answered")
   void leaderChange() {
     var returned = new ArrayList<CommandDelivery>();
     deposit(processor, 1);
     group.answerAll(); // The state is loaded, and one deposit has completed.
     for (var i = 0; i < MAX_IN_FLIGHT + 2; i++) {
-      deposit(processor, 1); // The last two commands wait; all others are decided.
+      deposit(processor, 1); // Only the last two commands stay undecided.
     }
 
     processor.stopDeciding(returned::add);
@@ -136,7 +136,8 @@ class EntityProcessorTest {
 
   @Test
   @DisplayName(
-      "after a loss of leadership, pending commands that had no effect are returned in order")
+      "after a loss of leadership, decided commands that had no effect are returned to their"
+          + " sender in order")
   void commandsWithoutEffect() {
     var returned = new ArrayList<CommandDelivery>();
     deposit(processor, 1);
@@ -155,7 +156,9 @@ class EntityProcessorTest {
   }
 
   @Test
-  @DisplayName("after a loss of leadership, a newly delivered command is decided, not returned")
+  @DisplayName(
+      "after a loss of leadership, a newly delivered command is decided, not returned to its"
+          + " sender")
   void decidesAgainAfterLeaderChange() {
     var returned = new ArrayList<CommandDelivery>();
     processor.stopDeciding(returned::add);
@@ -175,20 +178,22 @@ class EntityProcessorTest {
 
     group.answerNext(); // Answers the request that loads the entity.
     assertThat(group.requests()).hasSize(2);
-    assertThat(repliedBalances()).isEmpty();
+    assertThat(drainBalances()).isEmpty();
 
     assertThat(group.answerNext())
         .isEqualTo(new Persisted(new EntityVersion(1, new WriterEpoch(1))));
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1));
 
     assertThat(group.answerNext())
         .isEqualTo(new Persisted(new EntityVersion(2, new WriterEpoch(1))));
-    assertThat(repliedBalances()).containsExactly(new Balance(3, 2));
+    assertThat(drainBalances()).containsExactly(new Balance(3, 2));
     assertThat(processor.isIdle()).isTrue();
   }
 
   @Test
-  @DisplayName("the reply to a confirmed read waits until the events that it saw are committed")
+  @DisplayName(
+      "the reply to a read waits until the events that it saw are committed, even if the group has"
+          + " answered the processor's read request")
   void readsWait() {
     deposit(processor, 1);
     group.answerNext();
@@ -197,15 +202,16 @@ class EntityProcessorTest {
     assertThat(group.requests()).hasSize(2);
     var read = group.requests().remove(1);
     read.answered(group.apply(read.command()));
-    assertThat(repliedBalances()).isEmpty();
+    assertThat(drainBalances()).isEmpty();
 
     group.answerNext();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
 
   @Test
   @DisplayName(
-      "commands that were decided on an outdated state are refused and decided again in order")
+      "if a write is refused because its state is outdated, its commands are decided again in"
+          + " order")
   void outdatedState() {
     var other = newProcessor();
     deposit(processor, 1);
@@ -219,9 +225,9 @@ class EntityProcessorTest {
         .isInstanceOf(Mismatch.class); // The other processor's write is now outdated.
     group.answerAll();
 
-    assertThat(repliedBalances())
+    assertThat(drainBalances())
         .containsExactly(new Balance(1, 1), new Balance(3, 2), new Balance(13, 3));
-    assertThat(failureTypes()).isEmpty();
+    assertThat(drainFailureTypes()).isEmpty();
   }
 
   @Test
@@ -234,7 +240,7 @@ class EntityProcessorTest {
     deliver(processor, new Get(replies.getRef()));
     group.answerAll();
 
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(0, 0));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(0, 0));
   }
 
   @Test
@@ -267,12 +273,12 @@ class EntityProcessorTest {
     group.answerNext();
 
     group.failNext(new OutcomeUnknown("the leader left"));
-    assertThat(failureTypes())
+    assertThat(drainFailureTypes())
         .isEmpty(); // The reply to the second write may still show the outcome.
 
     group.answerAll();
-    assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
-    assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
+    assertThat(drainFailureTypes()).containsExactly(OutcomeUnknown.class);
+    assertThat(drainBalances()).containsExactly(new Balance(2, 1));
   }
 
   @Test
@@ -287,13 +293,14 @@ class EntityProcessorTest {
     first.failed(new OutcomeUnknown("no reply in time"));
     group.answerAll();
 
-    assertThat(failureTypes()).isEmpty();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
+    assertThat(drainFailureTypes()).isEmpty();
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
   }
 
   @Test
   @DisplayName(
-      "a read that could not be confirmed is still answered when a later write is committed")
+      "if the processor's read request fails, the read is still answered when a later write is"
+          + " committed")
   void readBeforeWrite() {
     deposit(processor, 1);
     group.answerAll();
@@ -303,7 +310,7 @@ class EntityProcessorTest {
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
 
-    assertThat(repliedBalances())
+    assertThat(drainBalances())
         .containsExactly(new Balance(1, 1), new Balance(1, 1), new Balance(3, 2));
   }
 
@@ -317,10 +324,10 @@ class EntityProcessorTest {
 
     group.failNext(new NotLeader(Optional.empty()));
     group.answerNext();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1));
 
     group.answerAll();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
 
   @Test
@@ -333,8 +340,8 @@ class EntityProcessorTest {
     group.failNext(new OutcomeUnknown("the leader left"));
     group.answerAll();
 
-    assertThat(failureTypes()).containsExactly(OutcomeUnknown.class);
-    assertThat(repliedBalances()).containsExactly(new Balance(0, 0));
+    assertThat(drainFailureTypes()).containsExactly(OutcomeUnknown.class);
+    assertThat(drainBalances()).containsExactly(new Balance(0, 0));
   }
 
   @Test
@@ -347,8 +354,8 @@ class EntityProcessorTest {
     group.failNext(new NotLeader(Optional.empty()));
     group.answerAll();
 
-    assertThat(failureTypes()).isEmpty();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
+    assertThat(drainFailureTypes()).isEmpty();
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(3, 2));
   }
 
   @Test
@@ -360,13 +367,12 @@ class EntityProcessorTest {
     processor.deliver(delivery(new Deposit(4, replies.getRef()), EXPIRED));
     group.failNext(new NotLeader(Optional.empty()));
 
-    assertThat(failureTypes()).containsExactly(NotLeader.class);
+    assertThat(drainFailureTypes()).containsExactly(NotLeader.class);
     assertThat(group.requests()).isEmpty();
   }
 
   @Test
-  @DisplayName(
-      "a read without a reply has changed nothing, so its command waits instead of failing")
+  @DisplayName("a command is retried if the group does not answer the processor's read request")
   void unansweredRead() {
     deposit(processor, 1);
     group.failNext(new OutcomeUnknown("no reply"));
@@ -375,11 +381,13 @@ class EntityProcessorTest {
     group.failNext(new OutcomeUnknown("no reply"));
     group.answerAll();
 
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(1, 1));
   }
 
   @Test
-  @DisplayName("if a read gets no reply and its command has expired, the failure is NotLeader")
+  @DisplayName(
+      "if the processor's read request gets no reply and the command has expired, the failure is"
+          + " NotLeader")
   void unansweredReadOfExpiredCommand() {
     deposit(processor, 1);
     group.answerAll();
@@ -387,7 +395,7 @@ class EntityProcessorTest {
     processor.deliver(delivery(new Get(replies.getRef()), EXPIRED));
     group.failNext(new OutcomeUnknown("no reply"));
 
-    assertThat(failureTypes()).containsExactly(NotLeader.class);
+    assertThat(drainFailureTypes()).containsExactly(NotLeader.class);
   }
 
   @Test
@@ -398,7 +406,7 @@ class EntityProcessorTest {
     deposit(processor, 1);
     group.answerAll();
 
-    assertThat(failureTypes()).containsExactly(ResultLost.class);
+    assertThat(drainFailureTypes()).containsExactly(ResultLost.class);
   }
 
   @Test
@@ -409,7 +417,7 @@ class EntityProcessorTest {
     deposit(processor, 1);
     group.answerAll();
 
-    assertThat(failureTypes()).containsExactly(CommandFailed.class);
+    assertThat(drainFailureTypes()).containsExactly(CommandFailed.class);
   }
 
   private void useReplyThatThrows(List<Account.Event> events) {
@@ -437,7 +445,7 @@ class EntityProcessorTest {
     assertThat(delivery.cancel()).as("cancelled again").containsInstanceOf(NotLeader.class);
 
     group.answerAll();
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1));
   }
 
   @Test
@@ -450,7 +458,7 @@ class EntityProcessorTest {
     assertThat(delivery.cancel()).isEmpty();
 
     group.answerAll();
-    assertThat(repliedBalances()).containsExactly(new Balance(2, 1));
+    assertThat(drainBalances()).containsExactly(new Balance(2, 1));
   }
 
   @Test
@@ -469,7 +477,7 @@ class EntityProcessorTest {
     }
 
     assertThat(group.requests()).isEmpty();
-    assertThat(failureTypes()).containsExactly(Overloaded.class);
+    assertThat(drainFailureTypes()).containsExactly(Overloaded.class);
   }
 
   @Test
@@ -492,22 +500,22 @@ class EntityProcessorTest {
     }
     group.answerNext();
 
-    assertThat(failureTypes()).hasSize(refusals).containsOnly(CommandRefused.class);
-    assertThat(repliedBalances()).containsExactly(new Balance(1, 1), new Balance(2, 2));
+    assertThat(drainFailureTypes()).hasSize(refusals).containsOnly(CommandRefused.class);
+    assertThat(drainBalances()).containsExactly(new Balance(1, 1), new Balance(2, 2));
   }
 
   @Test
-  @DisplayName("commands beyond max-waiting are refused")
+  @DisplayName("undecided commands beyond max-waiting are refused")
   void maxWaiting() {
     for (var i = 0; i < MAX_WAITING + 1; i++) {
       deposit(processor, 1);
     }
 
-    assertThat(failureTypes()).containsExactly(Overloaded.class);
+    assertThat(drainFailureTypes()).containsExactly(Overloaded.class);
   }
 
   @Test
-  @DisplayName("if the group is overloaded, all waiting commands fail")
+  @DisplayName("if the group is overloaded, all undecided commands fail")
   void overloadedGroup() {
     for (var i = 0; i < MAX_WAITING; i++) {
       deposit(processor, 1);
@@ -515,7 +523,7 @@ class EntityProcessorTest {
 
     group.failNext(new Overloaded("The log is full."));
 
-    assertThat(failureTypes())
+    assertThat(drainFailureTypes())
         .containsExactly(Overloaded.class, Overloaded.class, Overloaded.class);
     assertThat(processor.isIdle()).isTrue();
   }

@@ -353,7 +353,7 @@ public final class SimulatedEntities {
     // Chaos.run proposes commands of its own. InitGroupCount is used for them, because it affects
     // no entity.
     Chaos.run(cluster, CHAOS_DURATION, number -> new InitGroupCount(number + 1));
-    if (!cluster.isLost()) {
+    if (!cluster.hasLostQuorumPermanently()) {
       cluster.recover();
       cluster.runFor(TIMEOUT);
       requireReplies();

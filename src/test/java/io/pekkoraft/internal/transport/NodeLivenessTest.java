@@ -3,6 +3,7 @@ package io.pekkoraft.internal.transport;
 import static java.time.Duration.ofNanos;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import java.time.Duration;
 import org.apache.pekko.actor.Address;
@@ -21,7 +22,18 @@ class NodeLivenessTest {
   private static final long EARLIER_UID = 6;
   private static final long UID_AFTER_RESTART = 8;
 
-  private final NodeLiveness liveness = new NodeLiveness(UNREACHABLE_AFTER, MAX_UNREACHABLE_AFTER);
+  private final NodeLiveness liveness = new NodeLiveness(settings());
+
+  private static NodeSettings settings() {
+    var overrides =
+        """
+        pekko-raft.node.ping-interval = 100ns
+        pekko-raft.node.unreachable-after = %sns
+        pekko-raft.node.max-unreachable-after = %sns
+        """
+            .formatted(UNREACHABLE_AFTER, MAX_UNREACHABLE_AFTER);
+    return NodeSettings.of(ConfigFactory.parseString(overrides).withFallback(ConfigFactory.load()));
+  }
 
   private static Pong pong(long uid, Duration sentAt) {
     return new Pong(NODE.toString(), uid, sentAt.toNanos());

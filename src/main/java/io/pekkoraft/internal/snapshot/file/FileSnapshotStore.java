@@ -74,7 +74,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Writing write(LogPosition position, Bytes configuration) {
+  public NewSnapshot write(LogPosition position, Bytes configuration) {
     var file = directory.resolve(SnapshotFileNames.writing(position));
     return new SnapshotFileWriter(
         directory,
@@ -85,7 +85,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Receiving receive(SnapshotMeta meta) {
+  public IncomingSnapshot receive(SnapshotMeta meta) {
     var file = directory.resolve(SnapshotFileNames.receiving(meta.id()));
     try {
       deleteAll(other -> SnapshotFileNames.isReceiving(other) && !other.equals(file));
@@ -118,7 +118,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Reading read(SnapshotId id) {
+  public OpenSnapshot read(SnapshotId id) {
     return SnapshotFileReader.open(files, directory, id);
   }
 

@@ -14,7 +14,7 @@ import java.nio.file.Path;
  * Reads a committed snapshot. Each block is verified by its checksum before its content is
  * returned.
  */
-final class SnapshotFileReader implements SnapshotStore.Reading {
+final class SnapshotFileReader implements SnapshotStore.OpenSnapshot {
   private static final int NO_BLOCK = -1;
 
   private final Path file;

@@ -10,7 +10,7 @@ import java.util.Locale;
  * Appends the chunks of a leader's snapshot to a file, and verifies the length and the checksum
  * before the commit.
  */
-final class SnapshotFileReceiver implements SnapshotStore.Receiving {
+final class SnapshotFileReceiver implements SnapshotStore.IncomingSnapshot {
   private final Path path;
   private final SnapshotMeta meta;
   private final PartialSnapshotFile file;

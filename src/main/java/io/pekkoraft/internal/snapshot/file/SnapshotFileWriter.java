@@ -7,7 +7,7 @@ import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.nio.file.Path;
 
 /** Writes a snapshot of the peer's own state. Its length and checksum are known only at the end. */
-final class SnapshotFileWriter implements SnapshotStore.Writing {
+final class SnapshotFileWriter implements SnapshotStore.NewSnapshot {
   private final Path directory;
   private final LogPosition position;
   private final Bytes configuration;

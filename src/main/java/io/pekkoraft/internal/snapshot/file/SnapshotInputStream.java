@@ -7,18 +7,18 @@ import java.util.Objects;
 
 /**
  * Reads the content of a snapshot as a stream. Closing the stream does not close the {@link
- * SnapshotStore.Reading}.
+ * SnapshotStore.OpenSnapshot}.
  */
 public final class SnapshotInputStream extends InputStream {
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  private final SnapshotStore.Reading reading;
+  private final SnapshotStore.OpenSnapshot snapshot;
   private Bytes buffer = Bytes.EMPTY;
   private int bufferOffset;
   private long nextOffset;
 
-  public SnapshotInputStream(SnapshotStore.Reading reading) {
-    this.reading = reading;
+  public SnapshotInputStream(SnapshotStore.OpenSnapshot snapshot) {
+    this.snapshot = snapshot;
   }
 
   @Override
@@ -44,7 +44,7 @@ public final class SnapshotInputStream extends InputStream {
   /** Refills the buffer if all of it was read. Returns false at the end of the content. */
   private boolean fillBuffer() {
     if (bufferOffset == buffer.size()) {
-      buffer = reading.read(nextOffset, BUFFER_BYTES);
+      buffer = snapshot.read(nextOffset, BUFFER_BYTES);
       nextOffset += buffer.size();
       bufferOffset = 0;
     }

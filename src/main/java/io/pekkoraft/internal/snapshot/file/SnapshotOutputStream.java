@@ -8,12 +8,12 @@ import java.io.OutputStream;
  * snapshot.
  */
 public final class SnapshotOutputStream extends OutputStream {
-  private final SnapshotStore.Writing writing;
+  private final SnapshotStore.NewSnapshot snapshot;
   private final byte[] buffer = new byte[8 * 1024];
   private int size;
 
-  public SnapshotOutputStream(SnapshotStore.Writing writing) {
-    this.writing = writing;
+  public SnapshotOutputStream(SnapshotStore.NewSnapshot snapshot) {
+    this.snapshot = snapshot;
   }
 
   @Override
@@ -27,13 +27,13 @@ public final class SnapshotOutputStream extends OutputStream {
   @Override
   public void write(byte[] array, int offset, int length) {
     flush();
-    writing.write(array, offset, length);
+    snapshot.write(array, offset, length);
   }
 
   @Override
   public void flush() {
     if (size > 0) {
-      writing.write(buffer, 0, size);
+      snapshot.write(buffer, 0, size);
       size = 0;
     }
   }

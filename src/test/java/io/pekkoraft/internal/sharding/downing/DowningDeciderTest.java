@@ -77,7 +77,12 @@ class DowningDeciderTest {
   void nodesWithoutStoreDoNotCount() {
     var members = new ArrayList<>(members("up up -up joining"));
     for (var number = 5; number <= 9; number++) {
-      members.add(new MemberView(node(number), MemberStatus.up(), false, false));
+      members.add(
+          new MemberView(
+              node(number),
+              MemberStatus.up(),
+              /* isReachable= */ false,
+              /* mayHaveStore= */ false));
     }
     var downingDecider = deciderOn(1);
     downingDecider.decide(members, 0);
@@ -240,8 +245,16 @@ class DowningDeciderTest {
     var members =
         List.of(
             member(1, "up"),
-            new MemberView(UniqueAddress.apply(address(2), 1L), MemberStatus.down(), false, true),
-            new MemberView(UniqueAddress.apply(address(2), 2L), MemberStatus.joining(), true, true),
+            new MemberView(
+                UniqueAddress.apply(address(2), 1L),
+                MemberStatus.down(),
+                /* isReachable= */ false,
+                /* mayHaveStore= */ true),
+            new MemberView(
+                UniqueAddress.apply(address(2), 2L),
+                MemberStatus.joining(),
+                /* isReachable= */ true,
+                /* mayHaveStore= */ true),
             member(3, "-up"),
             member(4, "-up"));
     var downingDecider = deciderOn(1);

@@ -1,7 +1,12 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.OTHER_CLUSTER_TABLE_ID;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.nodeWithOpenStore;
 import static io.pekkoraft.internal.sharding.placement.SamplePlacement.store;
 import static io.pekkoraft.internal.sharding.placement.SamplePlacement.tableWithStores;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.upMember;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.upMemberWithoutStoreRole;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.LeaderPlanner.Transfer;
@@ -15,7 +20,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -27,30 +31,38 @@ import org.junit.jupiter.api.Test;
 
 class ClusterObserverTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final long TABLE_VERSION = 1;
   private static final EntityType TYPE = new EntityType(1, 3);
 
   private final ClusterObserver observer = new ClusterObserver();
   private final PlacementTable table =
       tableWithStores(4).withType("Show", TYPE, List.of(new TreeSet<>(Set.of(1, 2, 3))));
 
+  private static Address address(int node) {
+    return new Address("pekko", "shop", "h" + node, 1);
+  }
+
   private static NodeDirectory members(int... numbers) {
-    var members =
-        IntStream.of(numbers)
-            .mapToObj(
-                i ->
-                    new ClusterMember(
-                        "m" + i, new Address("pekko", "shop", "h" + i, 1), true, true, true))
-            .toList();
+    var members = IntStream.of(numbers).mapToObj(i -> upMember("m" + i, address(i))).toList();
     var nodes = new HashMap<String, NodeInfo>();
-    IntStream.of(numbers)
-        .forEach(i -> nodes.put("m" + i, new NodeInfo("m" + i, Optional.of(store(i)), true)));
+    IntStream.of(numbers).forEach(i -> nodes.put("m" + i, nodeWithOpenStore("m" + i, store(i))));
     return new NodeDirectory(members, nodes);
   }
 
   private void report(int node, long now, String... ledGroups) {
     var types = new TreeMap<>(Map.of("Show", TYPE));
     observer.recordReport(
-        new Report("m" + node, 1, "t", new TreeSet<>(Stream.of(ledGroups).toList()), types), now);
+        new Report(
+            "m" + node,
+            TABLE_VERSION,
+            TABLE_ID,
+            new TreeSet<>(Stream.of(ledGroups).toList()),
+            types),
+        now);
+  }
+
+  private static Report reportWithoutTypes(int node, String tableId) {
+    return new Report("m" + node, TABLE_VERSION, tableId, new TreeSet<>(), new TreeMap<>());
   }
 
   private Observation observe(NodeDirectory directory, long now) {
@@ -103,12 +115,16 @@ class ClusterObserverTest {
 
   @Test
   @DisplayName(
-      "a silent member keeps a store from counting as departed only if it may have a store")
-  void departureDespiteSilentMember() {
+      "a store does not count as departed while a member that could be its node has sent no"
+          + " NodeInfo")
+  void departureWithUnknownMember() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
-    assertThat(observe(withSilentMember(false), 0).departed()).containsExactly(4);
-    assertThat(observe(withSilentMember(true), 0).departed())
-        .as("the silent member may have store 4")
+    var withoutStoreRole = withMemberWithoutNodeInfo(upMemberWithoutStoreRole("m5", address(5)));
+    var withStoreRole = withMemberWithoutNodeInfo(upMember("m5", address(5)));
+
+    assertThat(observe(withoutStoreRole, 0).departed()).containsExactly(4);
+    assertThat(observe(withStoreRole, 0).departed())
+        .as("the member without NodeInfo may have store 4")
         .isEmpty();
   }
 
@@ -124,7 +140,7 @@ class ClusterObserverTest {
 
     var nodes = new HashMap<>(before.nodes());
     nodes.remove("m4");
-    nodes.put("m4-again", new NodeInfo("m4-again", Optional.of(store(4)), true));
+    nodes.put("m4-again", nodeWithOpenStore("m4-again", store(4)));
     var after = new NodeDirectory(before.members(), nodes);
     assertThat(observer.observe(drained, after, 0).departed()).containsExactly(4);
     assertThat(observer.observe(table, after, 0).departed()).as("store 4 is not drained").isEmpty();
@@ -133,19 +149,18 @@ class ClusterObserverTest {
         .isEmpty();
   }
 
-  private static NodeDirectory withSilentMember(boolean mayHaveStore) {
+  /** The members 1 to 3, and one more member that has sent no {@code NodeInfo}. */
+  private static NodeDirectory withMemberWithoutNodeInfo(ClusterMember member) {
     var known = members(1, 2, 3);
-    var silent =
-        new ClusterMember("m5", new Address("pekko", "shop", "h5", 1), true, true, mayHaveStore);
     return new NodeDirectory(
-        Stream.concat(known.members().stream(), Stream.of(silent)).toList(), known.nodes());
+        Stream.concat(known.members().stream(), Stream.of(member)).toList(), known.nodes());
   }
 
   @Test
   @DisplayName("a store with the data of another cluster is not present")
   void otherCluster() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
-    observer.recordReport(new Report("m4", 1, "other", new TreeSet<>(), new TreeMap<>()), 0);
+    observer.recordReport(reportWithoutTypes(4, OTHER_CLUSTER_TABLE_ID), 0);
     assertThat(observe(members(1, 2, 3, 4), 0).stores())
         .containsExactly(store(1), store(2), store(3));
   }
@@ -154,7 +169,7 @@ class ClusterObserverTest {
   @DisplayName("a new entity type is observed only when all nodes with a store have started it")
   void types() {
     report(1, 0);
-    observer.recordReport(new Report("m2", 1, "t", new TreeSet<>(), new TreeMap<>()), 0);
+    observer.recordReport(reportWithoutTypes(2, TABLE_ID), 0);
     var tableWithoutType = tableWithStores(2);
     assertThat(observer.observe(tableWithoutType, members(1, 2), 0).types()).isEmpty();
     report(2, 1);

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
@@ -28,7 +29,7 @@ class MovePlannerTest {
    * capacity 100. An empty string stands for a store without a zone.
    */
   private static PlacementTable table(int groups, int storesInUse, String... zones) {
-    var table = PlacementTable.create("t");
+    var table = PlacementTable.create(TABLE_ID);
     for (var i = 0; i < zones.length; i++) {
       table = table.withNewStore(new Store("disk-" + i, "n" + i, zones[i], 100, StoreState.UP));
     }
@@ -81,7 +82,7 @@ class MovePlannerTest {
   @DisplayName("a store with a small capacity does not prevent moves between the others")
   void smallStore() {
     var first =
-        PlacementTable.create("t").withNewStore(new Store("a", "n1", "", 10, StoreState.UP));
+        PlacementTable.create(TABLE_ID).withNewStore(new Store("a", "n1", "", 10, StoreState.UP));
     var before =
         first
             .withType(

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static io.pekkoraft.internal.sharding.placement.SamplePlacement.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,14 +37,14 @@ class PlacementRulesTest {
   }
 
   private static PlacementTable fourStores() {
-    var first = PlacementRules.firstTable("t", stores(1, 2, 3, 4), 3);
+    var first = PlacementRules.firstTable(TABLE_ID, stores(1, 2, 3, 4), 3);
     return next(first, stores(1, 2, 3, 4), Map.of());
   }
 
   @Test
   @DisplayName("the first table has the given stores, and only the placement group")
   void first() {
-    var first = PlacementRules.firstTable("t", stores(3, 2, 1), 3);
+    var first = PlacementRules.firstTable(TABLE_ID, stores(3, 2, 1), 3);
     assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);
     assertThat(first.stores().get(2).node()).isEqualTo("n2");
   }
@@ -51,7 +52,7 @@ class PlacementRulesTest {
   @Test
   @DisplayName("an entity type is added once enough stores are present")
   void addsEntityType() {
-    var first = PlacementRules.firstTable("t", stores(3, 2, 1), 3);
+    var first = PlacementRules.firstTable(TABLE_ID, stores(3, 2, 1), 3);
 
     assertThat(next(first, stores(1, 2), Map.of(3, Duration.ZERO)).types()).isEmpty();
     assertThat(next(first, stores(1, 2, 3), Map.of()).groupsOn(1))

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.PlacementRules.Observation;
@@ -212,7 +213,7 @@ class PlacementSimulationTest {
   void balances(long seed) {
     random = new SplittableRandom(seed);
     addNodes(20);
-    table = PlacementRules.firstTable("t", List.copyOf(runningStores.values()), REPLICAS);
+    table = PlacementRules.firstTable(TABLE_ID, List.copyOf(runningStores.values()), REPLICAS);
     runUntilBalanced("after the first start");
 
     completedMoves = 0;

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.sharding.placement;
 
 import static io.pekkoraft.internal.sharding.placement.SamplePlacement.store;
 import static io.pekkoraft.internal.sharding.placement.SamplePlacement.tableWithStores;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.upMember;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
@@ -34,7 +35,7 @@ class PlacementViewTest {
     var members = new ArrayList<ClusterMember>();
     var nodes = new HashMap<String, NodeInfo>();
     for (var i = 1; i <= 4; i++) {
-      members.add(new ClusterMember("m" + i, address(i), true, true, true));
+      members.add(upMember("m" + i, address(i)));
       nodes.put("m" + i, new NodeInfo("m" + i, Optional.of(store(i)), i != 3));
     }
     return new NodeDirectory(members, nodes);

@@ -1,5 +1,9 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.nodeWithClosedStore;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.nodeWithOpenStore;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.unreachableMember;
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.upMember;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
@@ -9,29 +13,30 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import io.pekkoraft.internal.sharding.placement.StoreCheck.Decision;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** In all tests, node m1 joined the cluster before node m2. */
 class StoreCheckTest {
-  private static ClusterMember member(String name, boolean isReachable) {
-    var address = new Address("pekko", "shop", name, 7400);
-    return new ClusterMember(name, address, isReachable, isReachable, true);
+  private static final ClusterMember UP_M1 = upMember("m1", address("m1"));
+  private static final ClusterMember UNREACHABLE_M1 = unreachableMember("m1", address("m1"));
+
+  private static Address address(String member) {
+    return new Address("pekko", "shop", member, 7400);
   }
 
-  private static NodeInfo node(String name, String storeId, boolean open) {
-    var store = new Store(storeId, name, "", 100, StoreState.UP);
-    return new NodeInfo(name, Optional.of(store), open);
+  /** The store of a member. It has the same id on all members. */
+  private static Store storeOn(String member) {
+    return new Store("disk", member, "", 100, StoreState.UP);
   }
 
-  private static NodeDirectory directory(boolean isM1Reachable, Map<String, NodeInfo> nodes) {
-    return new NodeDirectory(List.of(member("m1", isM1Reachable), member("m2", true)), nodes);
+  private static NodeDirectory directory(ClusterMember m1, Map<String, NodeInfo> nodes) {
+    return new NodeDirectory(List.of(m1, upMember("m2", address("m2"))), nodes);
   }
 
-  private static Decision decide(String member, boolean open, NodeDirectory directory) {
-    return new StoreCheck(node(member, "disk", open)).decide(directory, false);
+  private static Decision decide(NodeInfo node, NodeDirectory directory) {
+    return new StoreCheck(node).decide(directory, /* waitsForSilentMembers= */ false);
   }
 
   @Test
@@ -39,26 +44,40 @@ class StoreCheckTest {
       "a node waits for members that have not told which store they have, but only for a limited"
           + " time")
   void waits() {
-    var m2 = node("m2", "disk", false);
-    var directory = directory(true, Map.of("m2", m2));
-    assertThat(new StoreCheck(m2).decide(directory, true)).isInstanceOf(Decision.Wait.class);
-    assertThat(new StoreCheck(m2).decide(directory, false)).isInstanceOf(Decision.Open.class);
+    var m2 = nodeWithClosedStore("m2", storeOn("m2"));
+    var directory = directory(UP_M1, Map.of("m2", m2));
+    assertThat(new StoreCheck(m2).decide(directory, /* waitsForSilentMembers= */ true))
+        .isInstanceOf(Decision.Wait.class);
+    assertThat(new StoreCheck(m2).decide(directory, /* waitsForSilentMembers= */ false))
+        .isInstanceOf(Decision.Open.class);
   }
 
   @Test
   @DisplayName("two nodes with the same store are both refused if neither has opened it yet")
   void copy() {
-    var nodes = Map.of("m1", node("m1", "disk", false), "m2", node("m2", "disk", false));
-    assertThat(decide("m2", false, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
-    assertThat(decide("m1", false, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
+    var nodes =
+        Map.of(
+            "m1",
+            nodeWithClosedStore("m1", storeOn("m1")),
+            "m2",
+            nodeWithClosedStore("m2", storeOn("m2")));
+    assertThat(decide(nodes.get("m2"), directory(UP_M1, nodes)))
+        .isInstanceOf(Decision.Refuse.class);
+    assertThat(decide(nodes.get("m1"), directory(UP_M1, nodes)))
+        .isInstanceOf(Decision.Refuse.class);
   }
 
   @Test
   @DisplayName(
       "a node waits until the cluster has removed an unreachable member with the same store")
   void waitsForRemoval() {
-    var nodes = Map.of("m1", node("m1", "disk", false), "m2", node("m2", "disk", false));
-    assertThat(decide("m2", false, directory(false, nodes)))
+    var nodes =
+        Map.of(
+            "m1",
+            nodeWithClosedStore("m1", storeOn("m1")),
+            "m2",
+            nodeWithClosedStore("m2", storeOn("m2")));
+    assertThat(decide(nodes.get("m2"), directory(UNREACHABLE_M1, nodes)))
         .as("the store may have been moved to m2, and the cluster has not removed the old node yet")
         .isInstanceOf(Decision.WaitForRemoval.class);
   }
@@ -66,8 +85,14 @@ class StoreCheckTest {
   @Test
   @DisplayName("if two nodes have opened the same store, the node that joined later closes it")
   void bothOpen() {
-    var nodes = Map.of("m1", node("m1", "disk", true), "m2", node("m2", "disk", true));
-    assertThat(decide("m2", true, directory(true, nodes))).isInstanceOf(Decision.Refuse.class);
-    assertThat(decide("m1", true, directory(true, nodes))).isInstanceOf(Decision.Open.class);
+    var nodes =
+        Map.of(
+            "m1",
+            nodeWithOpenStore("m1", storeOn("m1")),
+            "m2",
+            nodeWithOpenStore("m2", storeOn("m2")));
+    assertThat(decide(nodes.get("m2"), directory(UP_M1, nodes)))
+        .isInstanceOf(Decision.Refuse.class);
+    assertThat(decide(nodes.get("m1"), directory(UP_M1, nodes))).isInstanceOf(Decision.Open.class);
   }
 }

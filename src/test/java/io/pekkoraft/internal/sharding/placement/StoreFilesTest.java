@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -37,7 +38,7 @@ class StoreFilesTest {
   void saved() {
     assertThat(files().saved()).isEmpty();
     var table =
-        PlacementTable.create("t")
+        PlacementTable.create(TABLE_ID)
             .withNewStore(new Store("d1", "n1", "zone", 100, StoreState.DRAINING))
             .withNewStore(new Store("d2", "n2", "", 50, StoreState.UP))
             .withType("Show", new EntityType(1, 1), List.of(new TreeSet<>(Set.of(1))))
@@ -52,7 +53,7 @@ class StoreFilesTest {
   @DisplayName("a file can be read even if a newer version has added a field")
   void newerVersion() throws Exception {
     var table =
-        PlacementTable.create("t").withNewStore(new Store("d1", "n1", "", 100, StoreState.UP));
+        PlacementTable.create(TABLE_ID).withNewStore(new Store("d1", "n1", "", 100, StoreState.UP));
     files().save(new Saved(table, new TreeSet<>()));
     var file = directory.resolve("sharding/placement");
     var newer = Files.readString(file).replace("{\"id\"", "{\"added\":1,\"id\"");
@@ -64,7 +65,7 @@ class StoreFilesTest {
   @Test
   @DisplayName("the error for a damaged file says how to recover")
   void damaged() throws Exception {
-    files().save(new Saved(PlacementTable.create("t"), new TreeSet<>()));
+    files().save(new Saved(PlacementTable.create(TABLE_ID), new TreeSet<>()));
     Files.writeString(directory.resolve("sharding/placement"), "{\"table\": ");
     assertThatThrownBy(() -> files().saved())
         .hasMessageContaining("is damaged")

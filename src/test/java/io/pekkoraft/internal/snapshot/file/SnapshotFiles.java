@@ -38,7 +38,7 @@ final class SnapshotFiles {
   }
 
   /** Appends the content in chunks, until the snapshot has {@code endOffset} bytes. */
-  static void receive(SnapshotStore.Receiving receiving, byte[] content, long endOffset) {
+  static void receive(SnapshotStore.IncomingSnapshot receiving, byte[] content, long endOffset) {
     while (receiving.nextOffset() < endOffset) {
       var next = (int) receiving.nextOffset();
       var size = (int) Math.min(CHUNK_BYTES, endOffset - next);
