@@ -80,7 +80,7 @@ final class SnapshotMutants {
         mutant(
             "a follower keeps conflicting entries after it installs a snapshot",
             "Figure 13, steps 6 and 7",
-            Story.CONFLICTING_TAIL,
+            Story.SNAPSHOT_OVER_CONFLICT,
             edit(
                 "internal/log/RaftLog.java",
                 "if (contains(snapshot)) {",
@@ -88,7 +88,7 @@ final class SnapshotMutants {
         mutant(
             "a snapshot truncates the whole log instead of its conflicting tail",
             "§7",
-            Story.CONFLICTING_TAIL,
+            Story.SNAPSHOT_OVER_CONFLICT,
             edit(
                 "internal/role/PeerState.java",
                 "new LogTruncated(position.index().next())",

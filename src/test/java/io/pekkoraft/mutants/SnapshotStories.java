@@ -51,7 +51,7 @@ final class SnapshotStories {
    * entries at those indexes and compact their logs. A snapshot must then replace the former
    * leader's conflicting entries.
    */
-  static void conflictingTail(long seed) {
+  static void snapshotOverConflict(long seed) {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
         .settings("store.max-write-size = 1")

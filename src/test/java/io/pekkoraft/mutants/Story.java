@@ -49,7 +49,7 @@ enum Story implements LongFunction<String> {
   REPLIES_BEFORE_TRANSFER(10, LeadershipStories::repliesBeforeTransfer),
   STALLED_DISK(20, LeadershipStories::stalledDisk),
   SNAPSHOTS(100, SnapshotStories::snapshots),
-  CONFLICTING_TAIL(20, SnapshotStories::conflictingTail),
+  SNAPSHOT_OVER_CONFLICT(20, SnapshotStories::snapshotOverConflict),
   SNAPSHOT_UNDER_LOAD(10, SnapshotStories::snapshotUnderLoad),
   CRASHED_FOLLOWER(10, SnapshotStories::crashedFollower),
   SLOW_DISKS(10, SnapshotStories::slowDisks),
