@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.util;
 
-import java.util.regex.Pattern;
-
 /**
  * Validates names that are also used as directory names. A valid name consists of ASCII letters,
  * digits, dots, hyphens and underscores, and is neither {@code .} nor {@code ..}.
@@ -10,13 +8,11 @@ import java.util.regex.Pattern;
  * @param maxLength the maximum length, in characters
  */
 public record NameRule(String subject, int maxLength) {
-  private static final Pattern VALID_NAME = Pattern.compile("(?!\\.{1,2}$)[A-Za-z0-9._-]+");
-
   /**
    * @throws IllegalArgumentException if the name is not allowed
    */
   public void require(String name) {
-    if (name.length() > maxLength || !VALID_NAME.matcher(name).matches()) {
+    if (!isValid(name)) {
       throw new IllegalArgumentException(
           subject
               + " must have 1 to "
@@ -26,5 +22,19 @@ public record NameRule(String subject, int maxLength) {
               + PrintableText.line(name)
               + "\".");
     }
+  }
+
+  /** Uses no regular expression, because the peer ids of each received message are checked. */
+  private boolean isValid(String name) {
+    for (var i = 0; i < name.length(); i++) {
+      if (!isAllowed(name.charAt(i))) {
+        return false;
+      }
+    }
+    return !name.isEmpty() && name.length() <= maxLength && !name.equals(".") && !name.equals("..");
+  }
+
+  private static boolean isAllowed(char c) {
+    return c < 128 && Character.isLetterOrDigit(c) || c == '.' || c == '-' || c == '_';
   }
 }
