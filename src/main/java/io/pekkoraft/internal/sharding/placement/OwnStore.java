@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.sharding.placement;
 
 import io.pekkoraft.Configuration;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
+import io.pekkoraft.RaftStatus;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.runtime.PeerStorage;
@@ -237,7 +239,14 @@ final class OwnStore {
     if (result.isDeleted()) {
       var remaining = new TreeSet<>(saved.orElseThrow().removed());
       remaining.remove(result.peer().toString());
-      save(new Saved(saved.get().table(), remaining));
+      var next = new Saved(saved.get().table(), remaining);
+      if (next.table().moves().isEmpty()) {
+        save(next);
+      } else {
+        // Another table follows, and is saved together with this change. After a crash before
+        // that, the peer is deleted again, which does no harm.
+        saved = Optional.of(next);
+      }
     }
   }
 
@@ -253,10 +262,10 @@ final class OwnStore {
                     versioned ->
                         versioned.filter(known -> !known.configuration().contains(peer)).isPresent()
                             && !placementView.peers(group).contains(peer));
-    // Check the membership again after the peer has stopped: until then, the group could have added
-    // the peer again.
-    return isRemoved
-        .get()
+    // The peer is stopped once it or its group knows of the removal. Only the group's answer after
+    // the stop allows the deletion: until the peer has stopped, the group could add it again.
+    return knowsOfRemoval(group, peer)
+        .thenCompose(knows -> knows ? CompletableFuture.completedStage(true) : isRemoved.get())
         .thenCompose(
             removed ->
                 removed
@@ -268,6 +277,20 @@ final class OwnStore {
                     ? PeerStorage.erase(system, group, peer, groups.settingsOf(group))
                         .thenApply(done -> true)
                     : notDeleted());
+  }
+
+  /** Whether a peer on this node has a configuration that no longer contains the peer. */
+  private CompletionStage<Boolean> knowsOfRemoval(String group, PeerId peer) {
+    return groups
+        .of(group)
+        .admin()
+        .status(peer)
+        .thenApply(
+            status ->
+                status
+                    .filter(own -> own.role() == RaftStatus.Role.FOLLOWER)
+                    .filter(own -> !own.configuration().configuration().contains(peer))
+                    .isPresent());
   }
 
   private static CompletionStage<Boolean> notDeleted() {
