@@ -44,6 +44,18 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration ROUND_INTERVAL = TICK_INTERVAL.dividedBy(2);
 
   /**
+   * The time from the start of a round to its leadership transfers. A round's change of the table,
+   * its transfers and its moves each keep several nodes busy for a moment. They run one after the
+   * other, because together they would delay the requests of that moment more.
+   */
+  private static final Duration TRANSFER_DELAY = Duration.ofMillis(70);
+
+  /**
+   * The time from the start of a round to the next step of each move; see {@link #TRANSFER_DELAY}.
+   */
+  private static final Duration MOVE_STEP_DELAY = Duration.ofMillis(140);
+
+  /**
    * Limits leadership transfers, because each transfer briefly delays the commands of its group.
    * While replicas move, the limit is one transfer per round.
    */
@@ -105,6 +117,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   /** The planning round between two ticks. */
   private record ExtraRound() implements Message {}
 
+  private record BalanceLeaders() implements Message {}
+
+  private record ContinueMoves() implements Message {}
+
   private record RequestReport(ClusterMember member) implements Message {}
 
   private record ReportReceived(Report report) implements Message {}
@@ -154,6 +170,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
         .onMessage(ExtraRound.class, round -> onExtraRound())
+        .onMessage(BalanceLeaders.class, balance -> onBalanceLeaders())
+        .onMessage(ContinueMoves.class, next -> onContinueMoves())
         .onMessage(RequestReport.class, this::onRequestReport)
         .onMessage(ReportReceived.class, this::onReport)
         .onMessage(TableResult.class, this::onTableResult)
@@ -178,7 +196,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                     + reason));
     scheduleReportRequests();
     if (table.filter(known -> !known.moves().isEmpty()).isPresent()) {
-      continueMoves();
+      timers.startSingleTimer(new ContinueMoves(), MOVE_STEP_DELAY);
       timers.startSingleTimer(new ExtraRound(), ROUND_INTERVAL);
     }
     hasPlannedThisTick = false;
@@ -197,7 +215,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   private Behavior<Message> onExtraRound() {
-    continueMoves();
+    timers.startSingleTimer(new ContinueMoves(), MOVE_STEP_DELAY);
     if (!isAwaitingTable && tableFailure.isEmpty()) {
       plan();
     }
@@ -277,8 +295,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   /**
-   * Runs a planning round: stores the next table if anything has to change, and begins leadership
-   * transfers.
+   * Runs a planning round: stores the next table if anything has to change, and schedules
+   * leadership transfers.
    */
   private void plan() {
     var now = System.nanoTime();
@@ -301,7 +319,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     if (!next.equals(table.get())) {
       awaitTable(setup.placement().store(next.withVersion(current.version() + 1)));
     }
-    balanceLeaders(next, observation.leaders(), now);
+    timers.startSingleTimer(new BalanceLeaders(), TRANSFER_DELAY);
   }
 
   private PlacementTable withoutEndedMoves(PlacementTable current) {
@@ -404,8 +422,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   // Moves.
 
   /** Begins the next step of each move that is waiting. */
-  private void continueMoves() {
+  private Behavior<Message> onContinueMoves() {
     table.get().moves().forEach(this::continueMove);
+    return this;
   }
 
   private void continueMove(Move move) {
@@ -444,8 +463,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   // Leaders.
 
-  private void balanceLeaders(PlacementTable current, Map<String, Integer> leaders, long now) {
+  private Behavior<Message> onBalanceLeaders() {
+    var current = withoutEndedMoves(table.get());
     if (setup.settings().balanceLeaders() && !current.paused()) {
+      var now = System.nanoTime();
+      var leaders = observer.leaders(current, directory(), now);
       var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
       readyStores.removeIf(store -> rateLimiter.isNew(store, now));
       var recentlyMoved = announcements.groupsWithUnknownPeers(now);
@@ -456,6 +478,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
         planner.nextDirect().ifPresent(this::transfer);
       }
     }
+    return this;
   }
 
   private void transfer(Transfer transfer) {
