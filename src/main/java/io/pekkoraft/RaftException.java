@@ -85,7 +85,7 @@ public abstract sealed class RaftException extends RuntimeException {
        * The request is based on outdated information. Read the current state before the next
        * attempt.
        */
-      STALE,
+      OUTDATED,
       /** The request is invalid, as the message describes. */
       MALFORMED,
       /** The request adds a peer as a voter or a learner, but the peer already has that status. */

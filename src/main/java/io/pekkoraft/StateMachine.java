@@ -59,10 +59,12 @@ public abstract class StateMachine<State> {
   }
 
   /**
-   * The unavailable parts of the state, by name, each with the reason. {@link RaftAdmin#explain}
-   * reports them, and a {@link RaftEvent.PartUnavailable} is published when a part becomes
-   * unavailable. This method is called after each batch of commands, so it must be fast, and it
-   * must return the same object while nothing has changed.
+   * Returns the parts of the state that the state machine cannot use while the rest still works,
+   * such as an entity that cannot be loaded. The result maps each part's name to the reason, and is
+   * empty by default. It is used only for monitoring: {@link RaftAdmin#explain} reports the parts,
+   * and a {@link RaftEvent.PartUnavailable} is published when a part becomes unavailable. This
+   * method is called after each batch of commands, so it must be fast, and it must return the same
+   * object while nothing has changed.
    */
   public SortedMap<String, String> unavailableParts(State state) {
     return Collections.emptySortedMap();

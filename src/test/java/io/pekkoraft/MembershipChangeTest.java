@@ -50,7 +50,7 @@ class MembershipChangeTest {
 
   @Test
   @DisplayName("thesis §4.2.1 a change of learners needs no joint configuration")
-  void onlyLearners() {
+  void learnerChangeNeedsNoJointConfiguration() {
     assertThat(VOTERS_ABC_LEARNER_D.changedBy(EMPTY_CHANGE.remove("d").addLearner("e")))
         .isEqualTo(Configuration.of(setOf("a", "b", "c")).withLearners(setOf("e")));
   }

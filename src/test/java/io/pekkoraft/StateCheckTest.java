@@ -66,7 +66,7 @@ class StateCheckTest {
   @DisplayName(
       "if one peer has an older handler, the leader reports the state divergence in an event and"
           + " in explain(), and the next leader reports it again")
-  void twoVersions() throws Exception {
+  void olderHandlerCausesStateDivergence() throws Exception {
     var events = kit.<RaftEvent.StateDiverged>createTestProbe();
     kit.system()
         .eventStream()

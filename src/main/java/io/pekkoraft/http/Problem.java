@@ -104,7 +104,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
 
   private static Problem of(ChangeRefused refused) {
     return switch (refused.reason()) {
-      case IN_PROGRESS, STALE -> of(StatusCodes.CONFLICT, refused.getMessage());
+      case IN_PROGRESS, OUTDATED -> of(StatusCodes.CONFLICT, refused.getMessage());
       case TIMED_OUT, NOT_READY, NO_QUORUM, FAILED -> unavailable(refused.getMessage());
       case NO_SUCH_PEER, MALFORMED, ALREADY_MEMBER, NO_VOTER_LEFT, TOO_MANY_PEERS ->
           of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage());

@@ -272,7 +272,7 @@ public final class RaftAdmin {
     }
     if (status.lastApplied().isAtLeast(index)) {
       throw new ChangeRefused(
-          ChangeRefused.Reason.STALE,
+          ChangeRefused.Reason.OUTDATED,
           "Peer "
               + peer
               + " has applied the entry at index "

@@ -163,17 +163,16 @@ public final class Chaos {
     var unreliable = random.nextBoolean();
     var maxLatencyMillis =
         random.nextInt(3) == 0 ? 5 + random.nextLong(150) : 1 + random.nextLong(5);
-    var maxReplyDelay = logUniform(20, 2000).toNanos();
+    var maxReplyDelay = logUniform(20, 2000);
     cluster
         .network()
         .conditions(
-            new Network.Conditions(
-                NANOS_PER_MILLI / 20,
-                maxLatencyMillis * NANOS_PER_MILLI,
-                unreliable ? random.nextDouble() * 0.15 : 0,
-                unreliable ? random.nextDouble() * 0.2 : 0,
-                unreliable ? random.nextDouble() * 0.5 : 0,
-                maxReplyDelay));
+            Network.Conditions.RELIABLE
+                .withMaxLatency(Duration.ofMillis(maxLatencyMillis))
+                .withLossProbability(unreliable ? random.nextDouble() * 0.15 : 0)
+                .withDuplicationProbability(unreliable ? random.nextDouble() * 0.2 : 0)
+                .withReplyDelayProbability(unreliable ? random.nextDouble() * 0.5 : 0)
+                .withMaxReplyDelay(maxReplyDelay));
   }
 
   private void drawDiskConditions() {
@@ -183,8 +182,9 @@ public final class Chaos {
       cluster
           .disk(id)
           .conditions(
-              new Disk.Conditions(
-                  NANOS_PER_MILLI / 10, maxLatencyMillis * NANOS_PER_MILLI, failureProbability));
+              Disk.Conditions.FAST
+                  .withMaxLatency(Duration.ofMillis(maxLatencyMillis))
+                  .withFailureProbability(failureProbability));
     }
   }
 

@@ -254,8 +254,8 @@ public final class Cluster {
 
   /** From now on, a sync of any disk takes between {@code min} and three times {@code min}. */
   public void slowDisks(Duration min) {
-    var nanos = min.toNanos();
-    ids.forEach(id -> disk(id).conditions(new Disk.Conditions(nanos, 3 * nanos, 0)));
+    var slow = Disk.Conditions.FAST.withMinLatency(min).withMaxLatency(min.multipliedBy(3));
+    ids.forEach(id -> disk(id).conditions(slow));
   }
 
   // Clients.

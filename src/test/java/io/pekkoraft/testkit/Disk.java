@@ -116,7 +116,20 @@ public final class Disk {
    *     reached the disk
    */
   record Conditions(long minNanos, long maxNanos, double failureProbability) {
+    /** A sync takes 0.1 to 1 ms, and no write fails. */
     static final Conditions FAST = new Conditions(NANOS_PER_MILLI / 10, NANOS_PER_MILLI, 0);
+
+    Conditions withMinLatency(Duration latency) {
+      return new Conditions(latency.toNanos(), maxNanos, failureProbability);
+    }
+
+    Conditions withMaxLatency(Duration latency) {
+      return new Conditions(minNanos, latency.toNanos(), failureProbability);
+    }
+
+    Conditions withFailureProbability(double probability) {
+      return new Conditions(minNanos, maxNanos, probability);
+    }
   }
 
   Disk(World world, PeerId peer, Oracles oracles) {

@@ -73,15 +73,80 @@ public final class Network {
       double duplicationProbability,
       double replyDelayProbability,
       long maxReplyDelayNanos) {
+    /** A latency of 0.05 to 0.25 ms. No message is lost, duplicated or delayed further. */
     static final Conditions RELIABLE =
         new Conditions(NANOS_PER_MILLI / 20, NANOS_PER_MILLI / 4, 0, 0, 0, 1);
 
     /** The unreliable network of the MIT lab: up to 27 ms latency and 10% message loss. */
-    static final Conditions UNRELIABLE = new Conditions(0, 27 * NANOS_PER_MILLI, 0.1, 0, 0, 1);
+    static final Conditions UNRELIABLE =
+        RELIABLE
+            .withMinLatency(Duration.ZERO)
+            .withMaxLatency(Duration.ofMillis(27))
+            .withLossProbability(0.1);
 
     /** Like {@link #UNRELIABLE}, and two thirds of the replies are delayed by up to 2.2 s. */
     static final Conditions LONG_REORDERING =
-        new Conditions(0, 27 * NANOS_PER_MILLI, 0.1, 0, 0.66, 2200 * NANOS_PER_MILLI);
+        UNRELIABLE.withReplyDelayProbability(0.66).withMaxReplyDelay(Duration.ofMillis(2200));
+
+    Conditions withMinLatency(Duration latency) {
+      return new Conditions(
+          latency.toNanos(),
+          maxLatencyNanos,
+          lossProbability,
+          duplicationProbability,
+          replyDelayProbability,
+          maxReplyDelayNanos);
+    }
+
+    Conditions withMaxLatency(Duration latency) {
+      return new Conditions(
+          minLatencyNanos,
+          latency.toNanos(),
+          lossProbability,
+          duplicationProbability,
+          replyDelayProbability,
+          maxReplyDelayNanos);
+    }
+
+    Conditions withLossProbability(double probability) {
+      return new Conditions(
+          minLatencyNanos,
+          maxLatencyNanos,
+          probability,
+          duplicationProbability,
+          replyDelayProbability,
+          maxReplyDelayNanos);
+    }
+
+    Conditions withDuplicationProbability(double probability) {
+      return new Conditions(
+          minLatencyNanos,
+          maxLatencyNanos,
+          lossProbability,
+          probability,
+          replyDelayProbability,
+          maxReplyDelayNanos);
+    }
+
+    Conditions withReplyDelayProbability(double probability) {
+      return new Conditions(
+          minLatencyNanos,
+          maxLatencyNanos,
+          lossProbability,
+          duplicationProbability,
+          probability,
+          maxReplyDelayNanos);
+    }
+
+    Conditions withMaxReplyDelay(Duration delay) {
+      return new Conditions(
+          minLatencyNanos,
+          maxLatencyNanos,
+          lossProbability,
+          duplicationProbability,
+          replyDelayProbability,
+          delay.toNanos());
+    }
   }
 
   /**
@@ -124,14 +189,7 @@ public final class Network {
 
   /** From now on, each message has a random latency of up to {@code maxLatency}. */
   public void varyLatency(Duration maxLatency) {
-    conditions(
-        new Conditions(
-            1,
-            maxLatency.toNanos(),
-            conditions.lossProbability(),
-            conditions.duplicationProbability(),
-            conditions.replyDelayProbability(),
-            conditions.maxReplyDelayNanos()));
+    conditions(conditions.withMinLatency(Duration.ofNanos(1)).withMaxLatency(maxLatency));
   }
 
   /**
@@ -141,17 +199,12 @@ public final class Network {
    * @param maxDelay the longest additional delay of a reply
    */
   public void delayReplies(Duration maxDelay) {
-    var lossProbability = 0.02;
-    var duplicationProbability = 0.2;
-    var replyDelayProbability = 0.5;
     conditions(
-        new Conditions(
-            conditions.minLatencyNanos(),
-            conditions.maxLatencyNanos(),
-            lossProbability,
-            duplicationProbability,
-            replyDelayProbability,
-            maxDelay.toNanos()));
+        conditions
+            .withLossProbability(0.02)
+            .withDuplicationProbability(0.2)
+            .withReplyDelayProbability(0.5)
+            .withMaxReplyDelay(maxDelay));
   }
 
   /**

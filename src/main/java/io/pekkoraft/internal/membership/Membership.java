@@ -152,7 +152,7 @@ public final class Membership {
     }
     if (!change.baseVersion().equals(version())) {
       throw new ChangeRefused(
-          ChangeRefused.Reason.STALE,
+          ChangeRefused.Reason.OUTDATED,
           "The change is based on version "
               + change.baseVersion()
               + ", but the current version is "

@@ -144,7 +144,7 @@ final class LeaderCommands {
     var failedEntry = peer.applyRetry().failedEntry();
     if (!failedEntry.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
-          ChangeRefused.Reason.STALE,
+          ChangeRefused.Reason.OUTDATED,
           state.id()
               + " leads and "
               + failedEntry

@@ -220,7 +220,7 @@ class RaftClientActorTest {
     @DisplayName(
         "a command that waits for a session fails with the error of the peer that refused the"
             + " session")
-    void neverSent() {
+    void waitingCommandFailsIfSessionIsRefused() {
       var client = new ClientUnderTest();
       var caller = client.proposes("a");
       client.getsError(client.sends(OpenSession.class), new Overloaded("full"));
@@ -337,7 +337,7 @@ class RaftClientActorTest {
 
     @Test
     @DisplayName("a command whose attempts certainly had no effect is sent again in a new session")
-    void refusedBefore() {
+    void commandWithoutEffectIsResentInNewSession() {
       var client = ClientUnderTest.withSession("");
       var caller = client.proposes("a");
       client.getsError(client.sends(ProposeOnce.class), notLeader(P3));

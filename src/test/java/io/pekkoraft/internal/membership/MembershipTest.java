@@ -167,8 +167,8 @@ class MembershipTest {
   void outdatedBaseVersion() {
     membership.appended(index(12), Configuration.of(AB.voters()).withLearners(setOf("c")));
 
-    assertRefused(removeA(0), index(12), Reason.STALE);
-    assertRefused(removeA(13), index(12), Reason.STALE);
+    assertRefused(removeA(0), index(12), Reason.OUTDATED);
+    assertRefused(removeA(13), index(12), Reason.OUTDATED);
     assertThat(membership.next(removeA(12), index(12), index(10)).isJoint()).isTrue();
   }
 
@@ -222,7 +222,7 @@ class MembershipTest {
   @DisplayName(
       "thesis figure 4.6: a removed peer may become a candidate until it knows that its removal"
           + " is committed")
-  void onlyPeerWithRemoval() {
+  void removedPeerMayCampaignUntilRemovalIsCommitted() {
     membership.appended(index(12), AB_TO_B);
     membership.appended(index(13), ONLY_B);
 

@@ -140,7 +140,7 @@ class ChangeMembershipTest {
       assertRefused(
           requestChange(leader, change().remove("p1").remove("p2").remove("p3")),
           Reason.NO_VOTER_LEFT);
-      assertRefused(requestChange(leader, changeFrom(7).remove("p3")), Reason.STALE);
+      assertRefused(requestChange(leader, changeFrom(7).remove("p3")), Reason.OUTDATED);
       assertThat(leader.lastIndex()).isEqualTo(1);
       assertThat(configurationOf(leader).peers()).isEqualTo(FOUNDERS.peers());
     }

@@ -83,7 +83,7 @@ class PeerSnapshotsTest {
 
     @Test
     @DisplayName("entries that are not committed do not make a snapshot due")
-    void onlyCommittedEntries() {
+    void uncommittedEntriesMakeNoSnapshotDue() {
       var peer = follower(FREQUENT_SNAPSHOTS);
       peer.receives(
           append(1, P2, at(term(0), index(0)), 2, entries(1, 1, 1, 1).toArray(LogEntry[]::new)));

@@ -225,7 +225,7 @@ class ClientMessageFormatTest {
         List.of(
             new NotLeader("p2 is the leader", Optional.of(P2)),
             new NotLeader("no leader", Optional.empty()),
-            new ChangeRefused(ChangeRefused.Reason.STALE, "stale"),
+            new ChangeRefused(ChangeRefused.Reason.OUTDATED, "stale"),
             new RaftException.Overloaded("full"),
             new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large"),
             new RaftException.OutcomeUnknown("unknown outcome"),

@@ -40,7 +40,7 @@ class TableAnnouncementsTest {
 
   @Test
   @DisplayName("all nodes need the table at once when a group begins to move its only replica")
-  void onlyReplica() {
+  void moveOfOnlyReplicaIsAnnouncedAtOnce() {
     var previous = MOVING.withGroup("Show-1", new TreeSet<>(Set.of(2)));
     var next = previous.withMoves(List.of(new Move("Show-1", 2, 5)));
 
