@@ -343,4 +343,20 @@ class PlacementOverNodesTest {
       nodes.depositInEachAccount("n2", 1);
     }
   }
+
+  @Test
+  @DisplayName("a copy of a data directory is refused even if it has no placement table yet")
+  void refusesCopiedStoreWithoutTable() throws Exception {
+    try (var nodes = new ClusterNodes(directory, SETTINGS)) {
+      nodes.startThree();
+      nodes.initAll();
+      var copy = directory.resolve("copy");
+      Files.createDirectories(copy.resolve("sharding"));
+      Files.copy(directory.resolve("n1/sharding/store-id"), copy.resolve("sharding/store-id"));
+
+      nodes.start("n4", copy);
+
+      assertThatThrownBy(() -> await(nodes.init("n4"))).hasMessageContaining("copy of the other");
+    }
+  }
 }

@@ -36,7 +36,16 @@ final class GroupClients {
     this.defaults = defaults;
   }
 
+  /**
+   * The settings of a group's peers and clients. The placement group never becomes quiescent: the
+   * driver runs with that group's leader, so if the leader stopped, no request would wake the
+   * group.
+   */
   RaftSettings settingsOf(String group) {
+    if (group.equals(PlacementTable.GROUP)) {
+      return defaults.withQuiescence(
+          new RaftSettings.Quiescence(Optional.empty(), defaults.quiescence().heartbeatInterval()));
+    }
     return types.of(group).map(StartedType::raft).orElse(defaults);
   }
 

@@ -85,9 +85,10 @@ final class LeaderPlanner {
   }
 
   /**
-   * Returns the transfer to make next while replicas are moving: directly from a store that leads
-   * more than its share of all groups to a store that leads less. Chains and transfers between
-   * other stores would be wasted, because later moves give the stores further groups in common.
+   * Returns the transfer to make next while new moves keep beginning: directly from a store that
+   * leads more than its share of all groups to a store that leads less. Chains and transfers
+   * between other stores would be wasted, because later moves give the stores further groups in
+   * common.
    */
   Optional<Transfer> nextDirect() {
     return storesByLoadDescending()

@@ -438,11 +438,21 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
       placementView.setProblem(Optional.empty());
       setup.types().updateReadiness(table.get());
       setup.ownStore().ifPresent(this::startPeers);
-    } else if (startedWithoutTable) {
-      // The table is from the other nodes, so this node can send commands before it is up. A table
-      // from this node's disk could belong to a store that is refused later.
+    } else if (maySendCommandsBeforeUp()) {
+      placementView.setProblem(
+          Optional.of(ReadinessProblem.external("this node is not up in the cluster yet.")));
       setup.types().updateReadiness(table.get());
     }
+  }
+
+  /**
+   * Whether this node has received its table from the other nodes, and none of them has the same
+   * store. A table from this node's own disk is not enough, because the node may not have reached
+   * the cluster yet.
+   */
+  private boolean maySendCommandsBeforeUp() {
+    return startedWithoutTable
+        && new StoreCheck(ownInfo).decide(directory, true) instanceof Decision.Open;
   }
 
   private void startPeers(OwnStore ownStore) {

@@ -44,14 +44,15 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration ROUND_INTERVAL = TICK_INTERVAL.dividedBy(2);
 
   /**
-   * The time from the start of a round to its leadership transfers. A round's change of the table,
-   * its transfers and its moves each keep several nodes busy for a moment. They run one after the
-   * other, because together they would delay the requests of that moment more.
+   * The time from a round's planning to its leadership transfers. The change of the table, the
+   * transfers and the moves each keep several nodes busy for a moment. They begin at different
+   * times, because together they would delay the requests of that moment more.
    */
   private static final Duration TRANSFER_DELAY = Duration.ofMillis(70);
 
   /**
-   * The time from the start of a round to the next step of each move; see {@link #TRANSFER_DELAY}.
+   * The time from the start of a round to the next step of each move. The steps don't wait for the
+   * planning, so that moves continue while the table can't be read.
    */
   private static final Duration MOVE_STEP_DELAY = Duration.ofMillis(140);
 
@@ -472,8 +473,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       readyStores.removeIf(store -> rateLimiter.isNew(store, now));
       var recentlyMoved = announcements.groupsWithUnknownPeers(now);
       var planner = new LeaderPlanner(current, readyStores, leaders).excluding(recentlyMoved);
-      if (current.moves().isEmpty() && recentlyMoved.isEmpty()) {
-        planner.next(MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
+      if (recentlyMoved.isEmpty()) {
+        planner
+            .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
+            .forEach(this::transfer);
       } else {
         planner.nextDirect().ifPresent(this::transfer);
       }
