@@ -400,6 +400,15 @@
                     <exclude>META-INF/maven/**</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
+                    <exclude>META-INF/io.netty.versions.properties</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- scala-library has files of the same names, which cover both jars. -->
+                  <artifact>org.scala-lang:scala-reflect</artifact>
+                  <excludes>
+                    <exclude>LICENSE</exclude>
+                    <exclude>NOTICE</exclude>
                   </excludes>
                 </filter>
               </filters>
