@@ -71,7 +71,6 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private final Cluster cluster;
   private final String self;
   private final ThrottledLog throttledLog;
-  private final boolean startedWithoutTable;
 
   /** For each peer that was moved away, why the last attempt to delete it failed. */
   private final Map<RemovedPeer, Throwable> deletionFailures = new LinkedHashMap<>();
@@ -137,7 +136,6 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
             setup.ownStore().map(own -> NodeDirectory.storeOf(own.id(), setup.settings())),
             false);
     this.table = setup.ownStore().flatMap(OwnStore::savedTable);
-    this.startedWithoutTable = table.isEmpty();
     this.throttledLog =
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
@@ -434,25 +432,12 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     if (table.isEmpty() || refusalReason.isPresent()) {
       return;
     }
-    if (setup.ownStore().isEmpty() || ownInfo.open()) {
-      placementView.setProblem(Optional.empty());
-      setup.types().updateReadiness(table.get());
-      setup.ownStore().ifPresent(this::startPeers);
-    } else if (maySendCommandsBeforeUp()) {
-      placementView.setProblem(
-          Optional.of(ReadinessProblem.external("this node is not up in the cluster yet.")));
-      setup.types().updateReadiness(table.get());
+    if (setup.ownStore().isPresent() && !ownInfo.open()) {
+      return;
     }
-  }
-
-  /**
-   * Whether this node has received its table from the other nodes, and none of them has the same
-   * store. A table from this node's own disk is not enough, because the node may not have reached
-   * the cluster yet.
-   */
-  private boolean maySendCommandsBeforeUp() {
-    return startedWithoutTable
-        && new StoreCheck(ownInfo).decide(directory, true) instanceof Decision.Open;
+    placementView.setProblem(Optional.empty());
+    setup.types().updateReadiness(table.get());
+    setup.ownStore().ifPresent(this::startPeers);
   }
 
   private void startPeers(OwnStore ownStore) {
