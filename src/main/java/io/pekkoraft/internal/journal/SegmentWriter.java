@@ -15,7 +15,10 @@ final class SegmentWriter implements AutoCloseable {
    */
   private static final int PREALLOCATION_BYTES = 1024 * 1024;
 
-  private static final ByteBuffer ZEROS = ByteBuffer.allocate(BatchFormat.ALIGNMENT);
+  /** The usual size of a file system's blocks. */
+  static final int BLOCK_BYTES = 4096;
+
+  private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES + BatchFormat.ALIGNMENT);
 
   private final Segment segment;
   private final int segmentBytes;
@@ -79,11 +82,21 @@ final class SegmentWriter implements AutoCloseable {
       put(record.bytes());
     }
     end += BatchFormat.size(recordBytes);
-    put(ZEROS.slice(0, (int) (end - bufferStart - buffer.position())));
+    put(ZEROS.slice(0, (int) (paddedEnd() - bufferStart - buffer.position())));
     flush();
     preallocate();
     channel.force(false);
     return position + BatchFormat.HEADER_BYTES;
+  }
+
+  /**
+   * The offset up to which zeros follow the last batch: the end of its last block, unless the file
+   * ends earlier. Before the operating system overwrites only a part of a block, it reads the block
+   * from the disk. That read would delay most writes to a recycled file that is no longer cached.
+   */
+  private long paddedEnd() {
+    long endOfBlock = (end + BLOCK_BYTES - 1L) / BLOCK_BYTES * BLOCK_BYTES;
+    return Math.max(end, Math.min(endOfBlock, fileBytes));
   }
 
   /**
