@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /**
  * Maps the persistence id and sequence number of each event to its byte position in the journal's
@@ -41,6 +42,11 @@ final class EventIndex {
 
     private long last() {
       return Math.max(deletedThrough, first + count - 1);
+    }
+
+    /** The positions of the events and of the deletion record; some may be {@link #MISSING}. */
+    private LongStream neededPositions() {
+      return LongStream.concat(Arrays.stream(positions, 0, count), LongStream.of(deletionPosition));
     }
 
     private void put(long sequenceNr, long position, int size) {
@@ -166,13 +172,14 @@ final class EventIndex {
     return byId.computeIfAbsent(persistenceId, id -> new Events());
   }
 
-  /** Whether the journal still needs the record at {@code position}. */
-  synchronized boolean isNeeded(LogRecord record, long position) {
-    Events events = eventsOf(record.persistenceId());
-    long slot = record.sequenceNr() - events.first;
-    return record.kind() == LogRecord.Kind.DELETION
-        ? events.deletionPosition == position
-        : slot >= 0 && slot < events.count && events.positions[(int) slot] == position;
+  /** The positions of a segment's records that are still needed, in ascending order. */
+  synchronized long[] neededPositions(Segment segment) {
+    long end = segments.after(segment).map(Segment::start).orElse(Long.MAX_VALUE);
+    return byId.values().stream()
+        .flatMapToLong(Events::neededPositions)
+        .filter(position -> position != MISSING && position >= segment.start() && position < end)
+        .sorted()
+        .toArray();
   }
 
   /** The highest sequence number on disk, even if its event is deleted; 0 if there is none. */

@@ -217,23 +217,4 @@ final class LogScan {
     }
     return -1;
   }
-
-  /**
-   * Visits all records of a segment that is no longer written to.
-   *
-   * @throws JournalException.Damaged if a batch is invalid
-   */
-  static void read(Segment segment, BatchFormat.Visitor visitor) throws IOException {
-    ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(segment.file()));
-    int offset = Segment.HEADER_BYTES;
-    int batchOffset;
-    do {
-      if (!BatchFormat.isBatch(segment, content, offset)) {
-        throw new JournalException.Damaged(
-            "the file [" + segment + "] is damaged from byte offset " + offset + " on", null);
-      }
-      batchOffset = offset;
-      offset = BatchFormat.read(segment, content, offset, visitor);
-    } while (offset > batchOffset + BatchFormat.END_BYTES);
-  }
 }

@@ -64,6 +64,29 @@ final class RecordReader implements AutoCloseable {
     }
   }
 
+  /**
+   * Reads a record of any kind.
+   *
+   * @throws JournalException.Damaged if the log has no valid record at {@code position}
+   */
+  LogRecord readRecord(long position) throws IOException {
+    LogRecord record;
+    try {
+      record = read(position);
+    } catch (JournalException.Damaged damaged) {
+      throw new JournalException.Damaged(
+          "the file ["
+              + segment
+              + "] is damaged at byte offset "
+              + (position - segment.start())
+              + ": "
+              + damaged.getMessage(),
+          damaged);
+    }
+    var bytes = ByteBuffer.allocate(record.size()).put(record.bytes()).flip();
+    return new LogRecord(record.kind(), record.persistenceId(), record.sequenceNr(), bytes);
+  }
+
   /** The record at {@code position}. The next read may overwrite its bytes. */
   private LogRecord read(long position) throws IOException {
     open(segments.containing(position));

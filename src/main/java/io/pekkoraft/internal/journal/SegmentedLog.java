@@ -246,13 +246,11 @@ final class SegmentedLog implements AutoCloseable {
       return;
     }
     List<LogRecord> needed = new ArrayList<>();
-    LogScan.read(
-        oldest,
-        (record, position) -> {
-          if (index.isNeeded(record, position)) {
-            needed.add(record);
-          }
-        });
+    try (var reader = new RecordReader(segments)) {
+      for (long position : index.neededPositions(oldest)) {
+        needed.add(reader.readRecord(position));
+      }
+    }
     if (!needed.isEmpty()) {
       write(needed);
     }

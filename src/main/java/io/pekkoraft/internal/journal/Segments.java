@@ -42,6 +42,11 @@ final class Segments {
     return Optional.ofNullable(byStart.lowerEntry(segment.start())).map(entry -> entry.getValue());
   }
 
+  /** The segment after {@code segment}; empty for the newest one. */
+  Optional<Segment> after(Segment segment) {
+    return Optional.ofNullable(byStart.higherEntry(segment.start())).map(entry -> entry.getValue());
+  }
+
   Lock readLock() {
     return inUse.readLock();
   }

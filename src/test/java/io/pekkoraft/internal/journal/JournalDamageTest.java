@@ -24,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class JournalDamageTest {
   private static final int PAGE_BYTES = 4096;
+  private static final int OFFSET_IN_FIRST_EVENT = 100;
+  private static final int OFFSET_IN_LARGE_EVENT = 10_000;
 
   @TempDir Path directory;
   private int copies;
@@ -187,6 +189,54 @@ class JournalDamageTest {
     }
     // The listener receives the 21 intact events and one report of damage.
     assertThat(read).hasSize(22).contains("a1", "a20", "b1", "b2", "the events 9 to 9 are lost");
+  }
+
+  @Test
+  @DisplayName("damage to deleted events does not prevent the deletion of their segment")
+  void damageToDeletedEvents() throws IOException {
+    try (EventStore store = open(directory)) {
+      Path oldest = writeIdleEventAndDamage(store, OFFSET_IN_LARGE_EVENT);
+
+      writeAndDeleteSegments(store);
+
+      assertThat(oldest).doesNotExist();
+      assertThat(replayed(store, "idle")).containsExactly(1L);
+    }
+  }
+
+  @Test
+  @DisplayName("a damaged event is not copied to a newer segment, and the journal fails instead")
+  void damageToCopiedEvent() throws IOException {
+    try (EventStore store = open(directory)) {
+      Path oldest = writeIdleEventAndDamage(store, OFFSET_IN_FIRST_EVENT);
+
+      assertThatThrownBy(() -> writeAndDeleteSegments(store))
+          .hasCauseInstanceOf(JournalException.Failed.class)
+          .hasMessageContaining(oldest + "] is damaged at byte offset");
+    }
+  }
+
+  /**
+   * Fills the first segment with an event of the actor "idle" and with deleted events, and flips a
+   * bit in the segment's file.
+   *
+   * @return that file
+   */
+  private Path writeIdleEventAndDamage(EventStore store, int offset) throws IOException {
+    append(store, "idle", 1, 1);
+    appendLarge(store, "deleted", 1, 10);
+    await(store.deleteThrough("deleted", 10));
+    Path file = LogScan.file(directory, 1);
+    Files.write(file, flipped(read(file), offset));
+    return file;
+  }
+
+  /** Writes so many segments that the journal copies the needed events of the first one. */
+  private static void writeAndDeleteSegments(EventStore store) {
+    for (int last = 10; last <= 100; last += 10) {
+      appendLarge(store, "busy", last - 9, last);
+      await(store.deleteThrough("busy", last));
+    }
   }
 
   private static EventStore open(Path directory) {
