@@ -52,14 +52,14 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
       Function<ActorRef<StatusReply<A>>, Request<A>> request,
       Duration timeout,
       Consumer<StatusReply<A>> onReply) {
-    return PeerRegistry.get(system)
-        .<StatusReply<A>>ask(
-            group,
-            to,
-            request,
-            timeout,
-            RaftDispatchers.clients(system),
-            (reply, failure) -> onReply.accept(replyOrError(to, reply, failure)));
+    var registry = PeerRegistry.get(system);
+    return registry.<StatusReply<A>>ask(
+        group,
+        to,
+        request,
+        registry.deadlineAfter(timeout),
+        RaftDispatchers.clients(system),
+        (reply, failure) -> onReply.accept(replyOrError(to, reply, failure)));
   }
 
   /**

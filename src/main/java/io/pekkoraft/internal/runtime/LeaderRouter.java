@@ -14,6 +14,7 @@ import io.pekkoraft.internal.client.PendingRequest.Retry;
 import io.pekkoraft.internal.client.PendingRequest.Target;
 import io.pekkoraft.internal.client.RequestRetrier;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.Ask.Deadline;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -223,7 +224,7 @@ public final class LeaderRouter {
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var timeout = hasKnownLeader ? requestTimeout : requestTimeout.plus(startTimeLeft());
-    var call = new Call<>(target, retry, request, timeout, callback);
+    var call = new Call<>(target, retry, request, registry.deadlineAfter(timeout), callback);
     var knownLeader = leader;
     if (target == Target.ANY_PEER
         || knownLeader.isEmpty()
@@ -249,11 +250,11 @@ public final class LeaderRouter {
   private <R> boolean trySend(
       PeerId to,
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
-      Duration timeout,
+      Deadline deadline,
       Executor executor,
       BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> onReply) {
     try {
-      return registry.ask(peers.group(), to, request, timeout, executor, onReply);
+      return registry.ask(peers.group(), to, request, deadline, executor, onReply);
     } catch (RuntimeException e) { // Sending can throw while the actor system is terminating.
       onReply.accept(StatusReply.error(e), null);
       return true;
@@ -265,34 +266,32 @@ public final class LeaderRouter {
     private final Target target;
     private final Retry retry;
     private final Function<ActorRef<StatusReply<R>>, Request<R>> request;
-    private final Duration timeout;
-    private final long deadlineNanos;
+    private final Deadline deadline;
     private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
 
     private Call(
         Target target,
         Retry retry,
         Function<ActorRef<StatusReply<R>>, Request<R>> request,
-        Duration timeout,
+        Deadline deadline,
         BiConsumer<@Nullable R, @Nullable Throwable> callback) {
       this.target = target;
       this.retry = retry;
       this.request = request;
-      this.timeout = timeout;
-      this.deadlineNanos = registry.nanoTime() + timeout.toNanos();
+      this.deadline = deadline;
       this.callback = callback;
     }
 
     /** Converts this call into a request that {@link RequestRetrier} can take over. */
     private PendingRequest<R> pending() {
-      return new PendingRequest<>(request, target, retry, deadlineNanos, this);
+      return new PendingRequest<>(request, target, retry, deadline.nanos(), this);
     }
 
     /** Makes the first attempt without the lock; false if the peer can't be reached. */
     private boolean trySend(PeerId to, Executor executor) {
       return !registry.hasTerminated()
           && LeaderRouter.this.trySend(
-              to, request, timeout, executor, (reply, failure) -> onReply(to, reply, failure));
+              to, request, deadline, executor, (reply, failure) -> onReply(to, reply, failure));
     }
 
     private void onReply(PeerId from, @Nullable StatusReply<R> reply, @Nullable Throwable failure) {
@@ -338,7 +337,7 @@ public final class LeaderRouter {
           + all
           + (all.stream().anyMatch(peers::isReachable)
               ? " has served the request within "
-                  + timeout.toMillis()
+                  + deadline.timeout().toMillis()
                   + " ms. Check that a quorum of them is running."
               : " runs in this actor system or on a reachable node. If this node runs no peer of"
                   + " the group, the peers' nodes may need pekko-raft.node.accept-newcomers = on.");
@@ -361,7 +360,7 @@ public final class LeaderRouter {
             if (!trySend(
                 to,
                 request,
-                timeout,
+                registry.deadlineAfter(timeout),
                 clientDispatcher(),
                 (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
               onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.Ask.Deadline;
 import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
@@ -85,6 +86,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /** The clock for timeouts of requests, in nanoseconds. */
   public long nanoTime() {
     return ask.nanoTime();
+  }
+
+  /** See {@link Ask#deadlineAfter}. */
+  Deadline deadlineAfter(Duration timeout) {
+    return ask.deadlineAfter(timeout);
   }
 
   /**
@@ -174,7 +180,12 @@ public final class PeerRegistry implements Extension, LocalPeers {
       Duration timeout) {
     var reply = new CompletableFuture<R>();
     return ask(
-            group, peer, message, timeout, RaftDispatchers.clients(system), Ask.completing(reply))
+            group,
+            peer,
+            message,
+            deadlineAfter(timeout),
+            RaftDispatchers.clients(system),
+            Ask.completing(reply))
         ? Optional.of(reply)
         : Optional.empty();
   }
@@ -183,21 +194,22 @@ public final class PeerRegistry implements Extension, LocalPeers {
    * Sends a request to a peer on any node.
    *
    * @param callback called once, on {@code executor}, with the reply, or with a {@link
-   *     java.util.concurrent.TimeoutException} after {@code timeout}
+   *     java.util.concurrent.TimeoutException} at the deadline
    * @return whether the peer can be reached; otherwise the callback is not called
    */
   public <R> boolean ask(
       String group,
       PeerId peer,
       Function<ActorRef<R>, ? extends ClientMessage> message,
-      Duration timeout,
+      Deadline deadline,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var local = find(group, peer);
     if (local.isPresent()) {
-      ask.<RaftMessage, R>ask(local.get(), message::apply, timeout, executor, callback);
+      ask.<RaftMessage, R>ask(local.get(), message::apply, deadline, executor, callback);
       return true;
     }
+    var timeout = deadline.timeout();
     var address =
         remoteNodeOf(group, peer).filter(remote -> node().orElseThrow().uidOf(remote).isPresent());
     address.ifPresent(

@@ -37,6 +37,14 @@ public final class Ask implements Extension {
   /** A scheduled check for timeouts; {@code dueAtNanos} is its due time, see {@link #nanoTime}. */
   private record TimeoutCheck(long dueAtNanos) {}
 
+  /**
+   * The end of the wait for a reply.
+   *
+   * @param nanos the time at which the request times out, see {@link #nanoTime}
+   * @param timeout the length of the wait, for error messages
+   */
+  public record Deadline(long nanos, Duration timeout) {}
+
   private Ask(ActorSystem<?> system) {
     this.system = system;
     system.getWhenTerminated().thenRun(this::terminated);
@@ -50,6 +58,11 @@ public final class Ask implements Extension {
   /** The clock for timeouts of requests, in nanoseconds. */
   public long nanoTime() {
     return clock.getAsLong();
+  }
+
+  /** The deadline of a request that begins now. */
+  public Deadline deadlineAfter(Duration timeout) {
+    return new Deadline(nanoTime() + timeout.toNanos(), timeout);
   }
 
   /**
@@ -84,7 +97,8 @@ public final class Ask implements Extension {
       Duration timeout,
       Executor executor) {
     var future = new CompletableFuture<R>();
-    in(system).ask(actor, message, timeout, executor, completing(future));
+    var ask = in(system);
+    ask.ask(actor, message, ask.deadlineAfter(timeout), executor, completing(future));
     return future;
   }
 
@@ -108,10 +122,10 @@ public final class Ask implements Extension {
   public <M, R> void ask(
       ActorRef<M> actor,
       Function<ActorRef<R>, M> message,
-      Duration timeout,
+      Deadline deadline,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var replyTo = new Pending<>(actor, callback, executor, timeout);
+    var replyTo = new Pending<>(actor, callback, executor, deadline);
     var request = message.apply(replyTo);
     add(replyTo);
     if (hasStopped(actor)) {
@@ -136,7 +150,7 @@ public final class Ask implements Extension {
    */
   public <R> BiConsumer<@Nullable R, @Nullable Throwable> expect(
       Duration timeout, Executor executor, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var request = new Pending<>(null, callback, executor, timeout);
+    var request = new Pending<>(null, callback, executor, deadlineAfter(timeout));
     add(request);
     return (reply, failure) -> request.end(failure == null ? reply : new Failure(failure));
   }
@@ -227,12 +241,12 @@ public final class Ask implements Extension {
         @Nullable ActorRef<?> actor,
         BiConsumer<@Nullable R, @Nullable Throwable> callback,
         Executor executor,
-        Duration timeout) {
+        Deadline deadline) {
       this.actor = actor;
       this.callback = callback;
       this.executor = executor;
-      this.timeout = timeout;
-      this.deadline = nanoTime() + timeout.toNanos();
+      this.timeout = deadline.timeout();
+      this.deadline = deadline.nanos();
     }
 
     @Override
