@@ -20,6 +20,12 @@ import java.util.stream.Stream;
  * Leadership may move along a chain of stores, each of which shares a group with the next.
  */
 final class LeaderPlanner {
+  /**
+   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
+   * While replicas move, the limit is one transfer per round.
+   */
+  static final int MAX_TRANSFERS_PER_ROUND = 4;
+
   private final PlacementTable table;
   private final Set<Integer> readyStores;
 
@@ -53,10 +59,17 @@ final class LeaderPlanner {
         .forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
   }
 
-  /** Keeps the current leaders of the given groups. */
-  LeaderPlanner excluding(Set<String> groups) {
-    excludedGroups.addAll(groups);
-    return this;
+  /**
+   * Returns the transfers of a planning round. Call it once for each planner.
+   *
+   * @param recentlyMoved the groups in which a move has just begun. They keep their leaders
+   */
+  List<Transfer> nextRound(Set<String> recentlyMoved) {
+    if (recentlyMoved.isEmpty()) {
+      return next(table.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1);
+    }
+    excludedGroups.addAll(recentlyMoved);
+    return nextDirect().stream().toList();
   }
 
   private boolean canLead(int store) {
@@ -90,7 +103,7 @@ final class LeaderPlanner {
    * between other stores would be wasted, because later moves give the stores further groups in
    * common.
    */
-  Optional<Transfer> nextDirect() {
+  private Optional<Transfer> nextDirect() {
     return storesByLoadDescending()
         .filter(from -> load(from) > evenLoad())
         .flatMap(from -> chainFrom(from).stream())

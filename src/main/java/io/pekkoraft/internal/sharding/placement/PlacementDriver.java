@@ -57,12 +57,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration MOVE_STEP_DELAY = Duration.ofMillis(140);
 
   /**
-   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
-   * While replicas move, the limit is one transfer per round.
-   */
-  private static final int MAX_TRANSFERS_PER_ROUND = 4;
-
-  /**
    * How long a driver runs before it refuses a node that joined earlier and has the data of another
    * cluster. See {@link #mayRefuse}.
    */
@@ -471,15 +465,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       var leaders = observer.leaders(current, directory(), now);
       var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
       readyStores.removeIf(store -> rateLimiter.isNew(store, now));
-      var recentlyMoved = announcements.groupsWithUnknownPeers(now);
-      var planner = new LeaderPlanner(current, readyStores, leaders).excluding(recentlyMoved);
-      if (recentlyMoved.isEmpty()) {
-        planner
-            .next(current.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1)
-            .forEach(this::transfer);
-      } else {
-        planner.nextDirect().ifPresent(this::transfer);
-      }
+      new LeaderPlanner(current, readyStores, leaders)
+          .nextRound(announcements.groupsWithUnknownPeers(now))
+          .forEach(this::transfer);
     }
     return this;
   }

@@ -4,6 +4,8 @@ import static io.pekkoraft.internal.sharding.placement.SamplePlacement.tableWith
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.LeaderPlanner.Transfer;
+import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -15,6 +17,7 @@ class LeaderPlannerTest {
   private static final int NO_LIMIT = 1000;
   private static final Set<String> SEVEN_GROUPS =
       Set.of("Show-0", "Show-1", "Show-2", "Show-3", "Show-4", "Show-5", "Show-6");
+  private static final Set<String> OTHER_GROUP_JUST_MOVED = Set.of("Other-0");
 
   private static PlacementTable table(int stores, Map<String, Set<Integer>> groups) {
     var table = tableWithStores(stores);
@@ -36,12 +39,20 @@ class LeaderPlannerTest {
   }
 
   /** Store 1 leads two groups and store 3 leads none, but the two have no group in common. */
-  private static LeaderPlanner plannerThatNeedsChain() {
+  private static LeaderPlanner plannerThatNeedsChain(Move... moves) {
     var table =
         table(
-            3,
-            Map.of(
-                "a-0", Set.of(1, 2), "a-1", Set.of(1, 2), "a-2", Set.of(2, 3), "a-3", Set.of(2)));
+                3,
+                Map.of(
+                    "a-0",
+                    Set.of(1, 2),
+                    "a-1",
+                    Set.of(1, 2),
+                    "a-2",
+                    Set.of(2, 3),
+                    "a-3",
+                    Set.of(2)))
+            .withMoves(List.of(moves));
     return new LeaderPlanner(table, Set.of(1, 2, 3), Map.of("a-0", 1, "a-1", 1, "a-2", 2));
   }
 
@@ -68,11 +79,9 @@ class LeaderPlannerTest {
   }
 
   @Test
-  @DisplayName("leadership of an excluded group is not transferred")
-  void skipsExcludedGroups() {
-    var planner = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).excluding(SEVEN_GROUPS);
-
-    assertThat(planner.next(NO_LIMIT)).isEmpty();
+  @DisplayName("a group in which a move has just begun keeps its leader")
+  void skipsRecentlyMovedGroups() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).nextRound(SEVEN_GROUPS)).isEmpty();
   }
 
   @Test
@@ -87,14 +96,29 @@ class LeaderPlannerTest {
   @Test
   @DisplayName("while replicas move, leadership goes to a store that leads less than its share")
   void transfersDirectly() {
-    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2)).nextDirect())
-        .contains(new Transfer("Show-0", 2));
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2)).nextRound(OTHER_GROUP_JUST_MOVED))
+        .containsExactly(new Transfer("Show-0", 2));
   }
 
   @Test
   @DisplayName("while replicas move, leadership is not transferred along a chain of stores")
   void noChainWhileReplicasMove() {
-    assertThat(plannerThatNeedsChain().nextDirect()).isEmpty();
+    assertThat(plannerThatNeedsChain().nextRound(OTHER_GROUP_JUST_MOVED)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a move that is stuck does not prevent transfers along a chain of stores")
+  void chainBesideStuckMove() {
+    var planner = plannerThatNeedsChain(new Move("a-3", 2, 3));
+
+    assertThat(planner.nextRound(Set.of())).hasSize(2).contains(new Transfer("a-2", 3));
+  }
+
+  @Test
+  @DisplayName("while no replica moves, a round has several transfers")
+  void severalTransfersWithoutMoves() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).nextRound(Set.of()))
+        .hasSize(LeaderPlanner.MAX_TRANSFERS_PER_ROUND);
   }
 
   @Test
@@ -109,7 +133,9 @@ class LeaderPlannerTest {
     }
     leaders.putAll(Map.of("Show-0", 2, "Show-1", 2));
 
-    assertThat(new LeaderPlanner(table(4, groups), Set.of(1, 2, 3, 4), leaders).nextDirect())
+    assertThat(
+            new LeaderPlanner(table(4, groups), Set.of(1, 2, 3, 4), leaders)
+                .nextRound(OTHER_GROUP_JUST_MOVED))
         .isEmpty();
   }
 }
