@@ -327,7 +327,7 @@ final class EntityProcessor<Command, Event, State> {
     }
     var entityLoaded = (EntityLoaded) result;
     try {
-      state = load(entityLoaded);
+      state = new EntityLoader<>(handlers, payloadCodec, group::report).load(id, entityLoaded);
     } catch (CommandRefused refused) {
       onLoadFailed(refused);
       return;
@@ -355,37 +355,6 @@ final class EntityProcessor<Command, Event, State> {
   /** While the group has no leader, commands wait until their deadline. */
   private static boolean mayWait(CommandDelivery delivery, Throwable reason) {
     return reason instanceof NotLeader && !delivery.isExpired();
-  }
-
-  /**
-   * Restores the entity's state. If this fails in a way that would recur on every node, the entity
-   * is set aside until a later attempt succeeds.
-   */
-  private State load(EntityLoaded entityLoaded) {
-    try {
-      var loadedState = handlers.load(entityLoaded.state(), entityLoaded.events(), payloadCodec);
-      if (!entityLoaded.setAsideReason().isEmpty()) {
-        group.report(new SetAside(id, entityLoaded.current(), "")); // Clears the set-aside mark.
-      }
-      return loadedState;
-    } catch (ApplicationFailure failure) {
-      if (failure.isDeterministic() && entityLoaded.setAsideReason().isEmpty()) {
-        group.report(new SetAside(id, entityLoaded.current(), failure.getMessage()));
-      }
-      throw new CommandRefused(
-          CommandRefused.Reason.SET_ASIDE,
-          "Entity "
-              + id
-              + " can't be loaded, so its commands are refused. No data is lost. "
-              + (failure.isDeterministic()
-                  ? "Other entities are not affected. Deploy code that can read the entity, or"
-                      + " repair or delete it with `pekko-raft ctl replace-entity` or"
-                      + " `delete-entity`. "
-                  : "Another node may be able to load it. Fix this error on the node that leads"
-                      + " the entity's group: ")
-              + failure.getMessage(),
-          failure);
-    }
   }
 
   /**
