@@ -57,6 +57,12 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <!-- The JDBC journal of the demo depends on an older version than that of Pekko's scala-library. -->
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala-reflect</artifactId>
+        <version>2.13.18</version>
+      </dependency>
+      <dependency>
         <!-- Pekko Management depends on an older version, and Pekko HTTP fails to start with different versions. -->
         <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-http-spray-json_${scala.binary.version}</artifactId>
