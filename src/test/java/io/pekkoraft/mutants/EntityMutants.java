@@ -41,7 +41,7 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/sharding/EntityRegion.java",
+                "internal/sharding/RemoteSender.java",
                 "if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {",
                 "if (false) {")),
         mutant(

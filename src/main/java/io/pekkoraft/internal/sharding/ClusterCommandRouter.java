@@ -42,6 +42,7 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
   public void start(ActorRef<EntityRegion.Message> region) {
     this.region = region;
     node.serve(service, this);
+    placement.placed().thenRun(() -> region.tell(new EntityRegion.Started(Optional.empty())));
     placement.begin();
   }
 

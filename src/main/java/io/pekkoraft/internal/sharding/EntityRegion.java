@@ -18,7 +18,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -43,15 +42,6 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /** The maximum number of commands to entities of one type that may wait on this node. */
   private static final int MAX_WAITING = 10_000;
 
-  /** The stream id for commands from this node to a leader on this node. */
-  private static final long LOCAL_STREAM = 0;
-
-  /**
-   * How long the command that opens a {@link CommandStream} may be unanswered. After this time the
-   * command may be lost, so the next waiting command opens a new stream.
-   */
-  private static final Duration OPENING_TIMEOUT = Duration.ofMillis(500);
-
   /** How long to wait before the next attempt when no peer knows the leader. */
   private static final Duration LEADER_SEARCH_BACKOFF = Duration.ofMillis(10);
 
@@ -73,11 +63,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   private final CommandBuffer commandBuffer = new CommandBuffer(MAX_WAITING);
   private long lastArrivalNumber;
-
-  /** The id of the last stream that this node has opened; unique among all nodes. */
-  private long lastStreamId = ThreadLocalRandom.current().nextLong();
-
-  private final InFlightCommands inFlightCommands = new InFlightCommands();
+  private final RemoteSender remoteSender;
   private Optional<Started> started = Optional.empty();
 
   public sealed interface Message {}
@@ -104,7 +90,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   record Released(int group, String entityId) implements Message {}
 
   /**
-   * The entity type has started, or can't start.
+   * The entity type has started, or can't start. A failure may follow a start, because a node sends
+   * commands before it has checked its store. A failure is final.
    *
    * @param failure why the type can't start; empty when the type has started
    */
@@ -120,7 +107,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * @param status the other node's reply; null if there is a {@code failure}
    * @param failure why there is no reply, or null
    */
-  private record RemoteOutcome(
+  record RemoteOutcome(
       int group,
       PeerId receiver,
       long stream,
@@ -142,6 +129,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     this.groupNamePrefix = groupNamePrefix;
     this.commandRouter = commandRouter;
     this.registry = PeerRegistry.get(context.getSystem());
+    this.remoteSender =
+        new RemoteSender(commandRouter, registry::nanoTime, context.getSelf()::tell);
     this.groups =
         IntStream.range(0, processors.size())
             .mapToObj(group -> new GroupRoute(group, processors.get(group), leaderCache(group)))
@@ -239,7 +228,9 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   private Behavior<Message> onStarted(Started message) {
-    started = Optional.of(message);
+    if (started.flatMap(Started::failure).isEmpty()) {
+      started = Optional.of(message);
+    }
     while (!waitingForStart.isEmpty()) {
       var delivery = waitingForStart.removeFirst();
       if (!delivery.isExpired()) {
@@ -293,102 +284,26 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       return SendResult.WAIT_FOR_EARLIER;
     }
     if (!group.isLedHere()) {
-      return sendToOtherNode(group, delivery);
+      return remoteSender.send(group, delivery);
     }
-    if (!inFlightCommands.allows(id, LOCAL_STREAM)) {
+    if (remoteSender.hasCommandsInFlight(id)) {
       return SendResult.WAIT_FOR_EARLIER;
     }
     group.processor().tell(new GroupProcessor.Deliver(delivery));
     return SendResult.DONE;
   }
 
-  private SendResult sendToOtherNode(GroupRoute group, CommandDelivery delivery) {
-    var leaderCache = group.leaderCache();
-    var stream = group.streamFor(lastStreamId + 1);
-    if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {
-      return SendResult.WAIT_FOR_EARLIER;
-    }
-    var now = registry.nanoTime();
-    var receiver = leaderCache.peerToAsk(now);
-    if (receiver.isEmpty()) {
-      return SendResult.WAIT_FOR_LEADER; // A probe for the leader is unanswered, or not due yet.
-    }
-    if (!commandRouter.isReachable(receiver.get())) {
-      leaderCache.markSilent(receiver.get(), now);
-      return sendToOtherNode(group, delivery);
-    }
-    if (!commandRouter.hasCapacity(receiver.get())) {
-      return SendResult.WAIT_FOR_CAPACITY;
-    }
-    if (!delivery.start()) {
-      return SendResult.DONE; // It was cancelled at its deadline.
-    }
-    var reply = commandRouter.send(receiver.get(), stream, delivery);
-    if (reply.isEmpty()) {
-      // The node has just become unreachable, or the command timed out. Forget the leader, because
-      // otherwise later commands would be sent to it and overtake this one.
-      leaderCache.mayHaveSteppedDown(receiver.get(), now);
-      delivery.waitsFor(DeliveryState.WAITS_FOR_LEADER);
-      return SendResult.WAIT_FOR_LEADER;
-    }
-    inFlightCommands.sent(delivery.entityId(), stream.id());
-    leaderCache.requestSent(now, OPENING_TIMEOUT);
-    if (stream.isFirstCommand()) {
-      lastStreamId = stream.id();
-      group.streamOpened(stream.id());
-    }
-    var self = getContext().getSelf();
-    reply
-        .get()
-        .whenComplete(
-            (status, failure) ->
-                self.tell(
-                    new RemoteOutcome(
-                        group.number(), receiver.get(), stream.id(), delivery, status, failure)));
-    return SendResult.DONE;
-  }
-
   private Behavior<Message> onRemoteOutcome(RemoteOutcome outcome) {
     var group = groups.get(outcome.group());
-    var entityId = outcome.delivery().entityId();
-    inFlightCommands.finished(entityId);
-    var isCurrent = group.isCurrent(outcome.stream());
-    var previousLeader = group.leaderCache().known();
-    if (isCurrent) {
-      updateLeader(group, outcome);
-    }
+    var mayHaveNewLeader = remoteSender.finished(group, outcome);
     reportOrBuffer(group, outcome);
-    var isSameLeader =
-        previousLeader.isPresent() && previousLeader.equals(group.leaderCache().known());
     // A leader change or free capacity in the send queue may unblock the commands to all entities.
-    if (isCurrent && !isSameLeader || group.isWaitingForCapacity()) {
+    if (mayHaveNewLeader || group.isWaitingForCapacity()) {
       sendWaiting(group);
     } else {
-      sendWaiting(group, entityId);
+      sendWaiting(group, outcome.delivery().entityId());
     }
     return this;
-  }
-
-  private void updateLeader(GroupRoute group, RemoteOutcome outcome) {
-    var leaderCache = group.leaderCache();
-    var receiver = outcome.receiver();
-    var now = registry.nanoTime();
-    if (outcome.failure() != null) {
-      if (leaderCache.known().isEmpty()) {
-        leaderCache.markSilent(receiver, now);
-      }
-    } else if (outcome.status().isSuccess()) {
-      leaderCache.markLeader(receiver);
-    } else if (outcome.status().getError() instanceof NotLeader notLeader) {
-      group.streamRefused();
-      leaderCache.doesNotLead(receiver, notLeader.leader(), now);
-    } else if (outcome.status().getError() instanceof Overloaded) {
-      leaderCache.markOverloaded(receiver, now);
-    } else if (outcome.status().getError() instanceof OutcomeUnknown) {
-      leaderCache.mayHaveSteppedDown(receiver, now);
-    } else {
-      leaderCache.markLeader(receiver);
-    }
   }
 
   /** Reports the outcome of a command, or buffers the command if its receiver does not lead. */

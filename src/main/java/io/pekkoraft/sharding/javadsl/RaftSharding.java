@@ -121,9 +121,10 @@ public class RaftSharding implements Extension {
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
    * Without a cluster, all peers run in this actor system.
    *
-   * @return completes when the entities are available; commands that are sent earlier wait. If the
-   *     type cannot start, the future fails with an {@link IllegalStateException}, for example a
-   *     {@link GroupCountMismatchException}, and all commands fail as well
+   * @return completes when the type has started on this node. Commands may be sent earlier: they
+   *     wait until this node knows where the entities are. If the type cannot start, the future
+   *     fails with an {@link IllegalStateException}, for example a {@link
+   *     GroupCountMismatchException}, and all commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas

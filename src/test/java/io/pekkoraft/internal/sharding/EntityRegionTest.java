@@ -497,6 +497,19 @@ class EntityRegionTest {
   }
 
   @Test
+  @DisplayName("if the node's store is refused after the start, later commands fail")
+  void failureAfterStart() throws Exception {
+    var refusal = new IllegalStateException("The store is a copy.");
+
+    region.tell(new EntityRegion.Started(Optional.of(refusal)));
+    region.tell(new EntityRegion.Started(Optional.empty())); // A late report changes nothing.
+    route("later", Duration.ofSeconds(20));
+
+    assertThat(nextFailure()).isEqualTo(refusal);
+    assertThat(router.sent()).isEmpty();
+  }
+
+  @Test
   @DisplayName("a command that times out before it is sent fails with NotLeader")
   void timeoutBeforeSending() throws Exception {
     router.disconnect(R2, R3);

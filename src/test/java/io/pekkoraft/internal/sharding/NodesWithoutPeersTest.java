@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,6 +112,24 @@ class NodesWithoutPeersTest {
       await(nodes.init("web"));
       depositInEachGroup(nodes, "web", 1);
       awaitReadinessProblems(nodes, "web", "[]"::equals);
+    }
+  }
+
+  @Test
+  @DisplayName("a node with a new store sends commands before it is up and before init completes")
+  void newStoreSendsBeforeItIsUp() throws Exception {
+    var noDowning = FOUR_GROUPS + ", pekko-raft.sharding.down-unreachable-after = 1h";
+    try (var nodes = new ClusterNodes(directory, noDowning)) {
+      nodes.startThree();
+      nodes.initAll();
+      nodes.kill("n3"); // No node becomes up while a member is unreachable.
+      var added = nodes.start("n4");
+      var init = nodes.init("n4");
+
+      depositInEachGroup(nodes, "n4", 1);
+
+      assertThat(Cluster.get(added).selfMember().status()).isNotEqualTo(MemberStatus.up());
+      assertThat(init).isNotDone();
     }
   }
 

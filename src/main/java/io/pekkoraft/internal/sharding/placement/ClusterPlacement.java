@@ -110,8 +110,7 @@ public final class ClusterPlacement {
       PeerFactory.validateAndOpenJournal(
           system, PlacementTable.groupName(type, 0), machine.get(), raft);
     }
-    return new TypePlacement(
-        new StartedType(type, settings, machine, raft, new CompletableFuture<>()));
+    return new TypePlacement(new StartedType(type, settings, machine, raft));
   }
 
   /**
@@ -142,7 +141,17 @@ public final class ClusterPlacement {
     }
 
     /**
-     * Tells when the type is ready for commands.
+     * Tells when this node can send commands to the type's groups, which may be before the node is
+     * up in the cluster.
+     *
+     * @return completes when this node knows the peers of the groups. Callbacks must not block
+     */
+    public CompletionStage<Done> placed() {
+      return type.placed();
+    }
+
+    /**
+     * Tells when the type has started on this node.
      *
      * @return completes when the groups have peers; fails with an {@link IllegalStateException}
      *     that names the cause. Callbacks may block, because they do not run in the actor that

@@ -7,7 +7,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.runtime.PeerStorage;
-import io.pekkoraft.internal.sharding.placement.StoreFiles.Saved;
+import io.pekkoraft.internal.sharding.placement.SavedPlacement.RemovedPeer;
 import io.pekkoraft.internal.util.Causes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +15,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -39,40 +38,16 @@ final class OwnStore {
   private static final int MAX_CONCURRENT_DELETIONS = 8;
 
   private final ActorSystem<?> system;
-  private final StoreFiles files;
-
-  /** The permanent id of this store, which is saved in its directory. */
-  private final String id;
-
+  private final SavedPlacement saved;
   private final PlacementView placementView;
   private final StartedTypes types;
   private final GroupClients groups;
   private final PeerShards shards;
   private final StartThrottle startThrottle =
       new StartThrottle(MAX_PEERS_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
-  private Optional<Saved> saved;
 
   /** The peers that are being deleted. */
   private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
-
-  /**
-   * A peer that was moved away from this store. {@link #toString} returns the name under which
-   * {@link Saved#removed} lists the peer.
-   *
-   * @param store the number that this store had in the table when it had the peer
-   */
-  record RemovedPeer(String group, int store) {
-    private static RemovedPeer parse(String name) {
-      var separator = name.lastIndexOf('/');
-      return new RemovedPeer(
-          name.substring(0, separator), Integer.parseInt(name.substring(separator + 1)));
-    }
-
-    @Override
-    public String toString() {
-      return group + "/" + store;
-    }
-  }
 
   OwnStore(
       ActorSystem<?> system,
@@ -82,9 +57,7 @@ final class OwnStore {
       GroupClients groups,
       PeerShards shards) {
     this.system = system;
-    this.files = files;
-    this.id = files.id();
-    this.saved = files.saved();
+    this.saved = new SavedPlacement(files);
     this.placementView = placementView;
     this.types = types;
     this.groups = groups;
@@ -92,42 +65,16 @@ final class OwnStore {
   }
 
   String id() {
-    return id;
+    return saved.storeId();
   }
 
   Optional<PlacementTable> savedTable() {
-    return saved.map(Saved::table);
+    return saved.table();
   }
 
-  /**
-   * Saves the table. A peer that the table adds to this store may start only after the table is
-   * saved.
-   *
-   * @throws java.io.UncheckedIOException when the table can't be written
-   */
+  /** See {@link SavedPlacement#save}. */
   void save(PlacementTable table) {
-    var removed = new TreeSet<String>(saved.map(Saved::removed).orElseGet(TreeSet::new));
-    savedTable().ifPresent(before -> removed.addAll(peersIn(before)));
-    removed.removeAll(peersIn(table));
-    save(new Saved(table, removed));
-  }
-
-  private void save(Saved next) {
-    files.save(next);
-    saved = Optional.of(next);
-  }
-
-  /** The names of the peers on this store, as in {@link Saved}. */
-  private SortedSet<String> peersIn(PlacementTable table) {
-    var peers = new TreeSet<String>();
-    table
-        .storeNumberOf(id)
-        .ifPresent(
-            store ->
-                table
-                    .groupsOn(store)
-                    .forEach(group -> peers.add(new RemovedPeer(group, store).toString())));
-    return peers;
+    saved.save(table);
   }
 
   /**
@@ -207,8 +154,7 @@ final class OwnStore {
    * @param onEnded called on any thread when an attempt to delete a peer has ended
    */
   void deleteRemovedPeers(Consumer<DeletionResult> onEnded) {
-    var removed = new ArrayList<RemovedPeer>();
-    saved.ifPresent(last -> last.removed().forEach(name -> removed.add(RemovedPeer.parse(name))));
+    var removed = new ArrayList<>(saved.removedPeers());
     removed.removeIf(peer -> !isTypeStarted(peer.group()));
     Collections.shuffle(removed); // Groups that do not answer must not hold up the others.
     for (var peer : removed) {
@@ -237,16 +183,7 @@ final class OwnStore {
   void deletionEnded(DeletionResult result) {
     deletions.remove(result.peer());
     if (result.isDeleted()) {
-      var remaining = new TreeSet<>(saved.orElseThrow().removed());
-      remaining.remove(result.peer().toString());
-      var next = new Saved(saved.get().table(), remaining);
-      if (next.table().moves().isEmpty()) {
-        save(next);
-      } else {
-        // Another table follows, and is saved together with this change. After a crash before
-        // that, the peer is deleted again, which does no harm.
-        saved = Optional.of(next);
-      }
+      saved.recordDeleted(result.peer());
     }
   }
 

@@ -6,12 +6,12 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
-import io.pekkoraft.internal.sharding.placement.OwnStore.RemovedPeer;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.GetReport;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Hello;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.HelloReply;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.TableChanged;
+import io.pekkoraft.internal.sharding.placement.SavedPlacement.RemovedPeer;
 import io.pekkoraft.internal.sharding.placement.StoreCheck.Decision;
 import io.pekkoraft.internal.sharding.placement.ThrottledLog.Topic;
 import java.io.UncheckedIOException;
@@ -432,6 +432,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     if (table.isEmpty() || refusalReason.isPresent()) {
       return;
     }
+    setup.types().updatePlacement(table.get());
     if (setup.ownStore().isPresent() && !ownInfo.open()) {
       return;
     }

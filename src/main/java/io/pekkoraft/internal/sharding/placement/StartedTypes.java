@@ -25,27 +25,45 @@ final class StartedTypes {
    * An entity type that this node has started.
    *
    * @param machine creates the state machine of a peer
-   * @param ready completes when the placement table contains the type; fails if the table has a
-   *     different number of groups, or if this node must not use its store
+   * @param placed completes when this node has a placement table that contains the type with the
+   *     configured number of groups; never fails
+   * @param ready completes when the type is placed and this node's store, if it has one, is open;
+   *     fails if the table has a different number of groups, or if this node must not use its store
    */
   record StartedType(
       String name,
       ShardingSettings settings,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings raft,
+      CompletableFuture<Done> placed,
       CompletableFuture<Done> ready) {
+    StartedType(
+        String name,
+        ShardingSettings settings,
+        Supplier<? extends StateMachine<?>> machine,
+        RaftSettings raft) {
+      this(name, settings, machine, raft, new CompletableFuture<>(), new CompletableFuture<>());
+    }
+
     /** The numbers of groups and replicas that this node is configured for. */
     EntityType layout() {
       return new EntityType(settings.groups(), settings.replicas());
     }
 
-    void updateReadiness(PlacementTable table) {
-      var placed = table.types().get(name);
-      if (placed != null && placed.groups() == settings.groups()) {
+    private void updatePlacement(PlacementTable table) {
+      var stored = table.types().get(name);
+      if (stored != null && stored.groups() == settings.groups()) {
+        placed.complete(Done.done());
+      }
+    }
+
+    private void updateReadiness(PlacementTable table) {
+      var stored = table.types().get(name);
+      if (stored != null && stored.groups() == settings.groups()) {
         ready.complete(Done.done());
-      } else if (placed != null) {
+      } else if (stored != null) {
         ready.completeExceptionally(
-            new GroupCountMismatchException(name, placed.groups(), settings));
+            new GroupCountMismatchException(name, stored.groups(), settings));
       }
     }
 
@@ -81,6 +99,12 @@ final class StartedTypes {
     types.values().forEach(type -> type.refuse(reason));
   }
 
+  /** Completes the {@code placed} future of each type that the table contains. */
+  void updatePlacement(PlacementTable table) {
+    types.values().forEach(type -> type.updatePlacement(table));
+  }
+
+  /** Completes or fails the {@code ready} future of each type that the table contains. */
   void updateReadiness(PlacementTable table) {
     types.values().forEach(type -> type.updateReadiness(table));
   }
