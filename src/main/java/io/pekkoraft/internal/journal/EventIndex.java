@@ -172,14 +172,22 @@ final class EventIndex {
     return byId.computeIfAbsent(persistenceId, id -> new Events());
   }
 
-  /** The positions of a segment's records that are still needed, in ascending order. */
-  synchronized long[] neededPositions(Segment segment) {
+  /**
+   * The positions of a segment's records that are still needed, in ascending order. Only the thread
+   * that calls {@link #put} may call this method. The search holds no lock, because it visits every
+   * event of the journal.
+   */
+  long[] neededPositions(Segment segment) {
     long end = segments.after(segment).map(Segment::start).orElse(Long.MAX_VALUE);
-    return byId.values().stream()
+    return allEvents().stream()
         .flatMapToLong(Events::neededPositions)
         .filter(position -> position != MISSING && position >= segment.start() && position < end)
         .sorted()
         .toArray();
+  }
+
+  private synchronized List<Events> allEvents() {
+    return List.copyOf(byId.values());
   }
 
   /** The highest sequence number on disk, even if its event is deleted; 0 if there is none. */

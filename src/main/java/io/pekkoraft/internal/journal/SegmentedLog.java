@@ -254,6 +254,11 @@ final class SegmentedLog implements AutoCloseable {
     if (!needed.isEmpty()) {
       write(needed);
     }
+    if (oldest.neededBytes() != 0) { // A lost write has left an old record of a recycled file.
+      throw new JournalException.Damaged(
+          "the file [" + oldest + "] is damaged: it has other records than were written to it",
+          null);
+    }
   }
 
   @Override

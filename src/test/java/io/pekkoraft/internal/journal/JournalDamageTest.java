@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class JournalDamageTest {
   private static final int PAGE_BYTES = 4096;
+  private static final int FIRST_RECORD_OFFSET = Segment.HEADER_BYTES + BatchFormat.HEADER_BYTES;
   private static final int OFFSET_IN_FIRST_EVENT = 100;
   private static final int OFFSET_IN_LARGE_EVENT = 10_000;
 
@@ -195,7 +196,7 @@ class JournalDamageTest {
   @DisplayName("damage to deleted events does not prevent the deletion of their segment")
   void damageToDeletedEvents() throws IOException {
     try (EventStore store = open(directory)) {
-      Path oldest = writeIdleEventAndDamage(store, OFFSET_IN_LARGE_EVENT);
+      Path oldest = writeIdleEventAndDamage(store, bytes -> flipped(bytes, OFFSET_IN_LARGE_EVENT));
 
       writeAndDeleteSegments(store);
 
@@ -208,7 +209,7 @@ class JournalDamageTest {
   @DisplayName("a damaged event is not copied to a newer segment, and the journal fails instead")
   void damageToCopiedEvent() throws IOException {
     try (EventStore store = open(directory)) {
-      Path oldest = writeIdleEventAndDamage(store, OFFSET_IN_FIRST_EVENT);
+      Path oldest = writeIdleEventAndDamage(store, bytes -> flipped(bytes, OFFSET_IN_FIRST_EVENT));
 
       assertThatThrownBy(() -> writeAndDeleteSegments(store))
           .hasCauseInstanceOf(JournalException.Failed.class)
@@ -216,18 +217,37 @@ class JournalDamageTest {
     }
   }
 
+  @Test
+  @DisplayName("the journal fails if it finds another valid record in place of an event to copy")
+  void otherRecordInPlaceOfCopiedEvent() throws IOException {
+    var otherRecord = event("gone", 1).bytes();
+    try (EventStore store = open(directory)) {
+      Path oldest =
+          writeIdleEventAndDamage(
+              store,
+              bytes -> {
+                otherRecord.get(bytes, FIRST_RECORD_OFFSET, otherRecord.remaining());
+                return bytes;
+              });
+
+      assertThatThrownBy(() -> writeAndDeleteSegments(store))
+          .hasMessageContaining(oldest + "] is damaged: it has other records");
+    }
+  }
+
   /**
-   * Fills the first segment with an event of the actor "idle" and with deleted events, and flips a
-   * bit in the segment's file.
+   * Fills the first segment with an event of the actor "idle" and with deleted events, and damages
+   * the segment's file.
    *
    * @return that file
    */
-  private Path writeIdleEventAndDamage(EventStore store, int offset) throws IOException {
+  private Path writeIdleEventAndDamage(EventStore store, UnaryOperator<byte[]> damage)
+      throws IOException {
     append(store, "idle", 1, 1);
     appendLarge(store, "deleted", 1, 10);
     await(store.deleteThrough("deleted", 10));
     Path file = LogScan.file(directory, 1);
-    Files.write(file, flipped(read(file), offset));
+    Files.write(file, damage.apply(read(file)));
     return file;
   }
 
