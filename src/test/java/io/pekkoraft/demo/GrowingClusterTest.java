@@ -216,7 +216,9 @@ class GrowingClusterTest {
             .skip(latencies.size() * 99L / 100)
             .findFirst()
             .orElse(Duration.ZERO);
-    System.out.println("p99 " + phase + ": " + p99.toMillis() + " ms");
+    var longest = latencies.stream().max(Duration::compareTo).orElse(Duration.ZERO);
+    System.out.printf(
+        "p99 %s: %d ms (longest: %d ms)%n", phase, p99.toMillis(), longest.toMillis());
   }
 
   private static void injectRandomFaults(NodeCluster cluster) throws Exception {

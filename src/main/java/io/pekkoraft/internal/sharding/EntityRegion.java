@@ -207,8 +207,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     }
     if (started.isEmpty()) {
       awaitStart(delivery);
-    } else if (started.get().failure().isPresent()) {
-      delivery.fail(started.get().failure().get());
+    } else if (startFailure().isPresent()) {
+      delivery.fail(startFailure().get());
     } else {
       forward(delivery);
     }
@@ -228,7 +228,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   private Behavior<Message> onStarted(Started message) {
-    if (started.flatMap(Started::failure).isEmpty()) {
+    if (startFailure().isEmpty()) {
       started = Optional.of(message);
     }
     while (!waitingForStart.isEmpty()) {
@@ -238,6 +238,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       }
     }
     return this;
+  }
+
+  private Optional<Throwable> startFailure() {
+    return started.flatMap(Started::failure);
   }
 
   private static void refuse(CommandDelivery delivery, String awaited) {
@@ -332,7 +336,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private Behavior<Message> onFromOtherNode(FromOtherNode message) {
     var delivery = message.delivery();
     var group = groupOf(delivery);
-    var isStarted = started.isPresent() && started.get().failure().isEmpty();
+    var isStarted = started.isPresent() && startFailure().isEmpty();
     if (isStarted && group.isLedHere() && group.admit(message.stream())) {
       group.processor().tell(new GroupProcessor.Deliver(delivery));
     } else {
@@ -372,7 +376,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    */
   private void sendWaiting(GroupRoute group) {
     var lastResult =
-        commandBuffer.sendWaiting(group.number(), delivery -> sendOrExpire(group, delivery));
+        commandBuffer.sendWaiting(group.number(), delivery -> sendOrFail(group, delivery));
     group.setWaitingForCapacity(lastResult == SendResult.WAIT_FOR_CAPACITY);
   }
 
@@ -383,13 +387,17 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private void sendWaiting(GroupRoute group, String entityId) {
     var lastResult =
         commandBuffer.sendWaiting(
-            group.number(), entityId, delivery -> sendOrExpire(group, delivery));
+            group.number(), entityId, delivery -> sendOrFail(group, delivery));
     if (lastResult == SendResult.WAIT_FOR_CAPACITY) {
       group.setWaitingForCapacity(true);
     }
   }
 
-  private SendResult sendOrExpire(GroupRoute group, CommandDelivery delivery) {
+  private SendResult sendOrFail(GroupRoute group, CommandDelivery delivery) {
+    if (startFailure().isPresent()) {
+      delivery.fail(startFailure().get());
+      return SendResult.DONE;
+    }
     return delivery.isExpired() ? expire(delivery) : send(group, delivery);
   }
 

@@ -124,7 +124,7 @@ public class RaftSharding implements Extension {
    * @return completes when the type has started on this node. Commands may be sent earlier: they
    *     wait until this node knows where the entities are. If the type cannot start, the future
    *     fails with an {@link IllegalStateException}, for example a {@link
-   *     GroupCountMismatchException}, and all commands fail as well
+   *     GroupCountMismatchException}, and all waiting and later commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas

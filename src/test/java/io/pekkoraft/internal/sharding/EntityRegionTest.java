@@ -510,6 +510,19 @@ class EntityRegionTest {
   }
 
   @Test
+  @DisplayName(
+      "if the node's store is refused after the start, commands that wait for a leader fail")
+  void failureWhileCommandsWait() throws Exception {
+    var refusal = new IllegalStateException("The store is a copy.");
+    router.disconnect(R2, R3);
+    route("waiting", Duration.ofSeconds(20));
+
+    region.tell(new EntityRegion.Started(Optional.of(refusal)));
+
+    assertThat(nextFailure()).isEqualTo(refusal);
+  }
+
+  @Test
   @DisplayName("a command that times out before it is sent fails with NotLeader")
   void timeoutBeforeSending() throws Exception {
     router.disconnect(R2, R3);

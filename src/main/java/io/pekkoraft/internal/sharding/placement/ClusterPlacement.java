@@ -153,9 +153,9 @@ public final class ClusterPlacement {
     /**
      * Tells when the type has started on this node.
      *
-     * @return completes when the groups have peers; fails with an {@link IllegalStateException}
-     *     that names the cause. Callbacks may block, because they do not run in the actor that
-     *     starts the peers
+     * @return completes when the groups have peers and this node's store, if it has one, is open;
+     *     fails with an {@link IllegalStateException} that names the cause. Callbacks may block,
+     *     because they do not run in the actor that starts the peers
      */
     public CompletionStage<Done> ready() {
       var ready = new CompletableFuture<Done>();

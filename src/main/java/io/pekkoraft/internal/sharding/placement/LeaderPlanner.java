@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class LeaderPlanner {
   /**
    * Limits leadership transfers, because each transfer briefly delays the commands of its group.
-   * While replicas move, the limit is one transfer per round.
+   * While replicas move, a round has one transfer, or one chain of transfers.
    */
   static final int MAX_TRANSFERS_PER_ROUND = 4;
 

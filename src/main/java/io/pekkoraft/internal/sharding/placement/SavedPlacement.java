@@ -3,8 +3,10 @@ package io.pekkoraft.internal.sharding.placement;
 import io.pekkoraft.internal.sharding.placement.StoreFiles.Saved;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The placement table that a store has saved, and the peers that were moved away from the store but
@@ -101,11 +103,11 @@ final class SavedPlacement {
   }
 
   /** The names of the peers on this store, as in {@link Saved}. */
-  private List<String> peersIn(PlacementTable table) {
+  private Set<String> peersIn(PlacementTable table) {
     return table.storeNumberOf(storeId).stream()
         .flatMap(
             store -> table.groupsOn(store).stream().map(group -> new RemovedPeer(group, store)))
         .map(RemovedPeer::toString)
-        .toList();
+        .collect(Collectors.toSet());
   }
 }

@@ -28,14 +28,15 @@ class LeaderPlannerTest {
   }
 
   /** A planner for {@link #SEVEN_GROUPS} on the stores 1 to 3, while store 1 leads all groups. */
-  private static LeaderPlanner plannerWithAllLeadersOnStore1(Set<Integer> readyStores) {
+  private static LeaderPlanner plannerWithAllLeadersOnStore1(
+      Set<Integer> readyStores, Move... moves) {
     var groups = new TreeMap<String, Set<Integer>>();
     var leaders = new TreeMap<String, Integer>();
     for (var group : SEVEN_GROUPS) {
       groups.put(group, Set.of(1, 2, 3));
       leaders.put(group, 1);
     }
-    return new LeaderPlanner(table(3, groups), readyStores, leaders);
+    return new LeaderPlanner(table(3, groups).withMoves(List.of(moves)), readyStores, leaders);
   }
 
   /** Store 1 leads two groups and store 3 leads none, but the two have no group in common. */
@@ -112,6 +113,14 @@ class LeaderPlannerTest {
     var planner = plannerThatNeedsChain(new Move("a-3", 2, 3));
 
     assertThat(planner.nextRound(Set.of())).hasSize(2).contains(new Transfer("a-2", 3));
+  }
+
+  @Test
+  @DisplayName("beside a move that is stuck, a round has only one direct transfer")
+  void oneTransferBesideStuckMove() {
+    var planner = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3), new Move("Show-0", 3, 4));
+
+    assertThat(planner.nextRound(Set.of())).hasSize(1);
   }
 
   @Test
