@@ -32,6 +32,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 public final class ClusterPlacement {
   private final ActorSystem<?> system;
   private final RaftNode node;
+  private final PlacementSettings settings;
   private final PlacementView placementView = new PlacementView();
   private final StartedTypes types = new StartedTypes();
   private final GroupClients groups;
@@ -46,7 +47,7 @@ public final class ClusterPlacement {
     this.system = system;
     this.node = RaftNode.get(system);
     var config = system.settings().config().getConfig("pekko-raft");
-    var settings = PlacementSettings.create(config, node.address());
+    this.settings = PlacementSettings.create(config, node.address());
     this.groups = new GroupClients(system, placementView, types, RaftSettings.create(system));
     this.placement = new PlacementGroup(groups);
     var hasStore =
@@ -123,7 +124,7 @@ public final class ClusterPlacement {
 
   /** The operations with which an operator inspects and changes the placement. */
   public PlacementOperations operations() {
-    return new PlacementOperations(system, placementView, groups, placement);
+    return new PlacementOperations(system, settings, placementView, groups, placement);
   }
 
   /** The groups of one entity type. */

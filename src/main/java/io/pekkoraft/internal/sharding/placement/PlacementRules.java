@@ -6,6 +6,7 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -83,7 +84,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   }
 
   /**
-   * Whether nothing has to be moved.
+   * Whether no replica has to be moved.
    *
    * @param presentIds the ids of the stores that are present, even if they are not in the table yet
    * @param leaders the number of the store that leads each group, if the group has a leader
@@ -106,6 +107,20 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
             .withLeaders(leaders, Set.of())
             .next(MoveLimits.UNLIMITED)
             .isEmpty();
+  }
+
+  /**
+   * Whether no leadership transfer would spread the leaders of the entity groups more evenly.
+   *
+   * @param leaders the number of the store that leads each group, if the group has a leader
+   */
+  static boolean areLeadersBalanced(PlacementTable table, Map<String, Integer> leaders) {
+    var entityLeaders = new HashMap<>(leaders);
+    entityLeaders.remove(PlacementTable.GROUP);
+    entityLeaders
+        .keySet()
+        .retainAll(table.groups().keySet()); // A report may be newer than the table.
+    return new LeaderPlanner(table, table.stores().keySet(), entityLeaders).next(1).isEmpty();
   }
 
   /** The stores in the order in which new ones get their numbers. */

@@ -89,6 +89,27 @@ class PlacementRulesTest {
   }
 
   @Test
+  @DisplayName("the leaders are balanced once no transfer would spread them more evenly")
+  void leadersBalanced() {
+    var bothStores = new TreeSet<>(Set.of(1, 2));
+    var table =
+        SamplePlacement.tableWithStores(2)
+            .withGroup(PlacementTable.GROUP, bothStores)
+            .withGroup("a-0", bothStores)
+            .withGroup("a-1", bothStores);
+
+    assertThat(PlacementRules.areLeadersBalanced(table, Map.of("a-0", 1, "a-1", 2))).isTrue();
+    assertThat(
+            PlacementRules.areLeadersBalanced(
+                table, Map.of("a-0", 1, "a-1", 1, PlacementTable.GROUP, 2)))
+        .as("the leader of the placement group does not count")
+        .isFalse();
+    assertThat(PlacementRules.areLeadersBalanced(table, Map.of("a-0", 1, "unknown-0", 1)))
+        .as("a group that the table does not have yet does not count")
+        .isTrue();
+  }
+
+  @Test
   @DisplayName("a placement is not balanced while a store is away, new or draining")
   void balanced() {
     var table = fourStores();
