@@ -53,10 +53,7 @@ enum Scenario {
       case ENTITIES ->
           List.of(
               RaftSystem.PEKKO_RAFT_ENTITIES.withName("entities"),
-              RaftSystem.PEKKO_RAFT
-                  .withName("plain group")
-                  // As for the replies of entities.
-                  .withProperty("bench.client-dispatcher", "true"));
+              RaftSystem.PEKKO_RAFT.withName("plain group"));
       case CLUSTER_SIZE ->
           Stream.of(3, 5, 7)
               .map(count -> RaftSystem.PEKKO_RAFT.withName(count + " peers").withPeers(count))

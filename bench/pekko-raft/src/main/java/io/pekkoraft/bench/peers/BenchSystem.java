@@ -17,13 +17,6 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** The actor system of a process, and the groups that it leads. */
 final class BenchSystem {
-  /**
-   * Whether futures are completed by the library's dispatcher for clients, as they are by default.
-   * The callbacks of a benchmark do not block, so they can run on the leader's thread, as in the
-   * other systems.
-   */
-  static final boolean USES_CLIENT_DISPATCHER = Boolean.getBoolean("bench.client-dispatcher");
-
   private static final String NAME = "bench";
   private static final String HOST = "127.0.0.1";
 

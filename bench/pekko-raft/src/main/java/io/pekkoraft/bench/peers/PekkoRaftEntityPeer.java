@@ -47,9 +47,7 @@ public final class PekkoRaftEntityPeer implements RaftPeer {
     entities =
         IntStream.range(0, ENTITIES)
             .mapToObj(number -> sharding.entityRefFor(EntityCounter.KEY, "e" + number))
-            .map(
-                entity ->
-                    BenchSystem.USES_CLIENT_DISPATCHER ? entity : entity.withDirectCallbacks())
+            .map(EntityRef::withDirectCallbacks)
             .toList();
   }
 

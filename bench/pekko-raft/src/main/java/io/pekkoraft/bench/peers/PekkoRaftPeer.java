@@ -42,7 +42,8 @@ public final class PekkoRaftPeer implements RaftPeer {
                         nodes,
                         CommandCounter::new,
                         settings))
-            .map(group -> BenchSystem.USES_CLIENT_DISPATCHER ? group : group.withDirectCallbacks())
+            // As in the other systems, the callbacks run on the leader's thread.
+            .map(RaftGroup::withDirectCallbacks)
             .toArray(RaftGroup[]::new);
     for (var group : groups) {
       while (isRecovering(group, self)) {
