@@ -186,6 +186,15 @@ final class EventIndex {
         .toArray();
   }
 
+  /** Whether {@code record} is the one that the journal needs at {@code position}. */
+  synchronized boolean isNeeded(LogRecord record, long position) {
+    Events events = byId.getOrDefault(record.persistenceId(), new Events());
+    long slot = record.sequenceNr() - events.first;
+    return record.kind() == LogRecord.Kind.DELETION
+        ? events.deletionPosition == position
+        : slot >= 0 && slot < events.count && events.positions[(int) slot] == position;
+  }
+
   private synchronized List<Events> allEvents() {
     return List.copyOf(byId.values());
   }

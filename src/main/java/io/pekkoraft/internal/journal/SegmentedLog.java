@@ -248,16 +248,17 @@ final class SegmentedLog implements AutoCloseable {
     List<LogRecord> needed = new ArrayList<>();
     try (var reader = new RecordReader(segments)) {
       for (long position : index.neededPositions(oldest)) {
-        needed.add(reader.readRecord(position));
+        LogRecord record = reader.readRecord(position);
+        if (!index.isNeeded(record, position)) { // A lost write has left a recycled file's record.
+          throw new JournalException.Damaged(
+              "the file [" + oldest + "] is damaged: it has other records than were written to it",
+              null);
+        }
+        needed.add(record);
       }
     }
     if (!needed.isEmpty()) {
       write(needed);
-    }
-    if (oldest.neededBytes() != 0) { // A lost write has left an old record of a recycled file.
-      throw new JournalException.Damaged(
-          "the file [" + oldest + "] is damaged: it has other records than were written to it",
-          null);
     }
   }
 

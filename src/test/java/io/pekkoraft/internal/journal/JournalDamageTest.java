@@ -233,6 +233,9 @@ class JournalDamageTest {
       assertThatThrownBy(() -> writeAndDeleteSegments(store))
           .hasMessageContaining(oldest + "] is damaged: it has other records");
     }
+    try (var journal = ReadOnlyJournal.open(directory)) {
+      assertThat(journal.persistenceIds()).as("the record was not copied").doesNotContain("gone");
+    }
   }
 
   /**
