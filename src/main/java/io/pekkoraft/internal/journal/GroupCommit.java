@@ -10,7 +10,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -36,15 +35,6 @@ final class GroupCommit implements AutoCloseable {
   /** A batch has at most this size, unless a single write is larger. */
   private static final long MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
-  /**
-   * The disk counts as slow while a sync takes longer than this on average. Commits then run on
-   * {@link JournalExecutors#slowWriter}, because the sync costs more than the thread switch.
-   */
-  private static final long SLOW_SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
-
-  /** The moving average of the sync time covers roughly this many syncs. */
-  private static final int AVERAGE_WINDOW_SYNCS = 16;
-
   /** A write without records. Its future completes after all earlier writes. */
   private static final AtomicWrite BARRIER = List::of;
 
@@ -63,15 +53,11 @@ final class GroupCommit implements AutoCloseable {
   private final JournalExecutors executors;
   private final Consumer<JournalException.Failed> onFailure;
   private final AtomicLong syncedBatches = new AtomicLong();
-  private volatile boolean isDiskSlow;
+  private final SyncSpeed syncSpeed = new SyncSpeed();
   private volatile boolean canWriterBlock = true;
 
-  // The monitor of this object is held during a commit. It guards the next three fields.
+  // The monitor of this object is held during a commit. It guards the next two fields.
   private JournalMetrics metrics;
-
-  /** The exponential moving average of the time to write and sync a batch. */
-  private long averageSyncNanos;
-
   private List<PendingWrite> currentBatch = List.of();
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -168,9 +154,10 @@ final class GroupCommit implements AutoCloseable {
     return pendingWrite.done();
   }
 
+  /** On a slow disk, commits run on {@code slowWriter}: a sync costs more than a thread switch. */
   private void schedule() {
     try {
-      if (isDiskSlow || !canWriterBlock) {
+      if (syncSpeed.isSlow() || !canWriterBlock) {
         executors.slowWriter().execute(this::commitAndReschedule);
       } else {
         executors.writer().execute(this::commitOnWriter);
@@ -316,8 +303,7 @@ final class GroupCommit implements AutoCloseable {
       long startNanos = System.nanoTime();
       log.append(records);
       long nanos = System.nanoTime() - startNanos;
-      averageSyncNanos += (nanos - averageSyncNanos) / AVERAGE_WINDOW_SYNCS;
-      isDiskSlow = averageSyncNanos > SLOW_SYNC_NANOS;
+      syncSpeed.record(nanos);
       syncedBatches.incrementAndGet();
       int batchWrites = count;
       long batchBytes = size;
