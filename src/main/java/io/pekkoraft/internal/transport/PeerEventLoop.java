@@ -6,6 +6,7 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -47,14 +48,18 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private final StandbyThread standby = new StandbyThread();
   private volatile boolean hasBlockingCallReturned;
 
-  /** Whether {@link #runIo} is in progress. Only the thread that runs the loop uses this field. */
+  // Only the thread that runs the loop uses the following fields.
+  private final BusyPolling busyPolling;
+  private long workingSinceNanos = System.nanoTime();
   private boolean isRunningIo;
+  private boolean isPolling;
 
   /**
    * @param primary starts the primary thread. Tasks may block only if that thread comes from the
    *     factory {@link #threads}
+   * @param busyPoll the longest time of {@link BusyPolling} before the loop sleeps
    */
-  PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io) {
+  PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io, Duration busyPoll) {
     super(
         parent,
         primary,
@@ -62,6 +67,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         Integer.MAX_VALUE,
         RejectedExecutionHandlers.reject(),
         MAX_TASK_MILLIS);
+    this.busyPolling = new BusyPolling(busyPoll);
   }
 
   static DefaultThreadFactory threads(String name) {
@@ -91,10 +97,52 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   protected int runIo() {
     isRunningIo = true;
     try {
-      return super.runIo();
+      return hasWork() ? super.runIo() : awaitWork();
     } finally {
       isRunningIo = false;
     }
+  }
+
+  private boolean hasWork() {
+    return super.hasTasks() || hasScheduledTasks();
+  }
+
+  /**
+   * Waits until a connection is ready or a task is due: first by polling, then by sleeping.
+   *
+   * @return the number of connections that were ready and have been handled
+   */
+  private int awaitWork() {
+    var start = System.nanoTime();
+    busyPolling.worked(start - workingSinceNanos);
+    var pollUntil = start + busyPolling.allowedNanos();
+    var handled = 0;
+    while (handled == 0 && !hasWork() && System.nanoTime() - pollUntil < 0) {
+      Thread.yield(); // Other threads that are ready to run on this core go first.
+      handled = poll();
+    }
+    if (handled == 0 && !hasWork()) {
+      handled = super.runIo();
+    }
+    workingSinceNanos = System.nanoTime();
+    busyPolling.waited(workingSinceNanos - start);
+    return handled;
+  }
+
+  /** Handles the connections that are ready, without sleeping. */
+  private int poll() {
+    isPolling = true;
+    try {
+      return super.runIo();
+    } finally {
+      isPolling = false;
+    }
+  }
+
+  /** Netty sleeps in {@link #runIo} only if there are no tasks, so polling counts as a task. */
+  @Override
+  protected boolean hasTasks() {
+    return isPolling || super.hasTasks();
   }
 
   /** Runs a call that may block, on the primary thread. */

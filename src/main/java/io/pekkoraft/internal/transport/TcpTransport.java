@@ -22,6 +22,7 @@ import io.pekkoraft.tls.NodeTls;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -97,7 +98,7 @@ final class TcpTransport implements NodeTransport {
     this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
     this.tls = NodeTls.of(system.settings().config(), blockingExecutor);
     this.loops = EventLoops.acquire(system.settings());
-    this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
+    this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1, Duration.ZERO);
     system.registerOnTermination(this::disconnect);
   }
 

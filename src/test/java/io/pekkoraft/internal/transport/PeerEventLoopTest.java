@@ -10,6 +10,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +21,7 @@ import scala.concurrent.BlockContext;
 
 class PeerEventLoopTest {
   private final Sockets sockets = Sockets.best();
-  private final EventLoopGroup group = sockets.newLoops("test", 1);
+  private final EventLoopGroup group = sockets.newLoops("test", 1, Duration.ofMillis(1));
   private final EventLoop loop = group.next();
 
   @AfterEach
