@@ -7,14 +7,14 @@ import java.util.concurrent.TimeUnit;
  * record durations; any thread may call {@link #isSlow}.
  */
 final class SyncSpeed {
-  /** The disk counts as slow while a sync takes longer than this on average. */
+  /** The disk counts as slow while the moving average exceeds this time. */
   private static final long SLOW_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   /**
    * A longer sync counts as this long. Even a fast disk has rare syncs of many milliseconds, and a
    * single one would otherwise make the disk count as slow for dozens of syncs.
    */
-  private static final long MAX_COUNTED_NANOS = 2 * SLOW_NANOS;
+  private static final long MAX_COUNTED_NANOS = 4 * SLOW_NANOS;
 
   /** The moving average covers roughly this many syncs. */
   private static final int WINDOW_SYNCS = 16;

@@ -8,12 +8,12 @@ import java.util.concurrent.TimeUnit;
  * sleeping thread can take as long as handling a message, especially on a virtual machine, and a
  * request wakes several threads in turn.
  *
- * <p>Polling uses processor time, so the loop has to earn it: work adds to a budget, and all
- * waiting subtracts from it. A loop therefore polls only while it works at least a third of the
- * time, and a lightly loaded loop never polls. Not thread-safe.
+ * <p>Polling uses processor time, so it has a budget: work adds to the budget, and all waiting
+ * subtracts from it. A loop therefore polls only if it has worked at least a third of the last few
+ * milliseconds. Not thread-safe.
  */
 final class BusyPolling {
-  /** A nanosecond of work earns this many nanoseconds of waiting. */
+  /** Each nanosecond of work adds this many nanoseconds to the budget. */
   private static final int WAIT_PER_WORK = 2;
 
   /** The budget stays within plus or minus this value, so that only the recent past counts. */
@@ -29,12 +29,12 @@ final class BusyPolling {
     this.maxPollNanos = maxPoll.toNanos();
   }
 
-  /** Records that the loop has handled messages or tasks, or has synced the journal. */
+  /** Records the time between two waits, in which the loop has run actors or synced the journal. */
   void worked(long nanos) {
     budgetNanos = Math.min(MAX_BUDGET_NANOS, budgetNanos + WAIT_PER_WORK * nanos);
   }
 
-  /** Records that the loop has polled or slept. */
+  /** Records a wait: polling, sleeping, and reading the connections that have ended the wait. */
   void waited(long nanos) {
     budgetNanos = Math.max(-MAX_BUDGET_NANOS, budgetNanos - nanos);
   }

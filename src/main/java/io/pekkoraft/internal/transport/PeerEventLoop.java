@@ -57,7 +57,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   /**
    * @param primary starts the primary thread. Tasks may block only if that thread comes from the
    *     factory {@link #threads}
-   * @param busyPoll the longest time of {@link BusyPolling} before the loop sleeps
+   * @param busyPoll how long the loop may poll before it sleeps; zero turns {@link BusyPolling} off
    */
   PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io, Duration busyPoll) {
     super(

@@ -37,10 +37,20 @@ class SyncSpeedTest {
   }
 
   @Test
-  @DisplayName("a fast disk becomes slow after ten long syncs in a row")
+  @DisplayName("a disk is slow if every fourth sync is long")
+  void detectsFrequentLongSyncs() {
+    for (var i = 0; i < 20; i++) {
+      sync(3, 100);
+      sync(1, 8000);
+    }
+    assertThat(speed.isSlow()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a fast disk becomes slow after four long syncs in a row")
   void detectsSlowDiskSoon() {
     sync(100, 150);
-    sync(10, 5000);
+    sync(4, 5000);
     assertThat(speed.isSlow()).isTrue();
   }
 }

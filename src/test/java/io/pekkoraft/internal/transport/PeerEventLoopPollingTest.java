@@ -5,21 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.nio.NioIoHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Observes when an event loop allows its {@link IoHandler} to sleep. */
 @Timeout(60)
 class PeerEventLoopPollingTest {
   private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration BUSY_POLL = Duration.ofMillis(10);
+
+  /** Other processes can delay the loop, which changes for how long it polls in one attempt. */
+  private static final int MAX_ATTEMPTS = 100;
 
   private final AtomicInteger polls = new AtomicInteger();
 
@@ -27,10 +36,15 @@ class PeerEventLoopPollingTest {
   private final BlockingQueue<Integer> pollsBeforeSleep = new LinkedBlockingQueue<>();
 
   private volatile boolean hasWorked;
+  private volatile Runnable onPoll = () -> {};
   private PeerEventLoop loop;
 
-  private void startLoop(Duration busyPoll) {
-    IoHandlerFactory handlers = thread -> observed(Sockets.best().ioHandlers().newHandler(thread));
+  private static Stream<IoHandlerFactory> sockets() {
+    return Stream.of(Sockets.best().ioHandlers(), NioIoHandler.newFactory());
+  }
+
+  private void startLoop(IoHandlerFactory sockets, Duration busyPoll) {
+    IoHandlerFactory handlers = thread -> observed(sockets.newHandler(thread));
     var threads = PeerEventLoop.threads("test");
     loop = new PeerEventLoop(null, task -> threads.newThread(task).start(), handlers, busyPoll);
   }
@@ -54,6 +68,7 @@ class PeerEventLoopPollingTest {
       pollsBeforeSleep.add(polls.getAndSet(0));
     } else {
       polls.incrementAndGet();
+      onPoll.run();
     }
   }
 
@@ -74,22 +89,52 @@ class PeerEventLoopPollingTest {
     loop.shutdownGracefully(0, 60, TimeUnit.SECONDS).sync();
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource("sockets")
   @DisplayName("a loop that has been busy polls its connections, and then sleeps")
-  void pollsAndThenSleeps() throws InterruptedException {
-    startLoop(Duration.ofMillis(10));
+  void pollsAndThenSleeps(IoHandlerFactory sockets) throws InterruptedException {
+    startLoop(sockets, BUSY_POLL);
+    assertThat(workUntilLoopPolls()).isPositive();
+  }
+
+  private int workUntilLoopPolls() throws InterruptedException {
     var count = 0;
-    // On a busy machine, the time for polling may end while other threads run.
-    for (var attempt = 0; attempt < 100 && count == 0; attempt++) {
+    for (var attempt = 0; attempt < MAX_ATTEMPTS && count == 0; attempt++) {
       count = workAndCountPolls();
     }
-    assertThat(count).isPositive();
+    return count;
+  }
+
+  @Test
+  @DisplayName("a task that arrives while the loop polls runs before the next poll")
+  void taskEndsPolling() throws Exception {
+    startLoop(Sockets.best().ioHandlers(), BUSY_POLL);
+    var pollsBeforeTask = new CompletableFuture<Integer>();
+    onPoll =
+        () -> {
+          onPoll = () -> {};
+          loop.execute(() -> pollsBeforeTask.complete(polls.get()));
+        };
+    workUntilLoopPolls();
+    assertThat(pollsBeforeTask.get()).isOne();
+  }
+
+  @Test
+  @DisplayName("a loop that has been idle for a while sleeps at once after a short task")
+  void stopsPollingWhenIdle() throws InterruptedException {
+    startLoop(Sockets.best().ioHandlers(), BUSY_POLL);
+    var count = workUntilLoopPolls();
+    for (var attempt = 0; attempt < MAX_ATTEMPTS && count > 0; attempt++) {
+      loop.schedule(() -> hasWorked = true, 50, TimeUnit.MILLISECONDS);
+      count = pollsBeforeSleep.take();
+    }
+    assertThat(count).isZero();
   }
 
   @Test
   @DisplayName("without busy polling, a loop sleeps as soon as it has no work")
   void sleepsAtOnce() throws InterruptedException {
-    startLoop(Duration.ZERO);
+    startLoop(Sockets.best().ioHandlers(), Duration.ZERO);
     assertThat(workAndCountPolls()).isZero();
   }
 }
