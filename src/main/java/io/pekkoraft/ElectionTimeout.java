@@ -54,22 +54,21 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
 
   /**
    * How long a peer waits before it becomes a candidate, after it was told that its group has no
-   * leader. If the leader is in fact still running, its next message can arrive during this wait.
-   * The peers that become candidates earlier can also win an election in this time.
+   * leader. The peers that become candidates earlier can win an election in this time.
    *
-   * <p>The wait is half of {@code min}, plus a quarter of {@code current.min} for each earlier
+   * <p>The wait is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
    * candidate, plus a random time of up to an eighth of {@code min}.
    *
+   * @param initialWait the time for which even the first candidate waits
    * @param place the number of peers that become candidates before this one
    * @param current the timeout in use, which may be extended on a busy machine
    */
   @InternalApi
-  public Duration staggeredDelay(int place, ElectionTimeout current, RandomGenerator random) {
-    var quarter = min.dividedBy(4);
-    return quarter
-        .multipliedBy(2)
+  public Duration staggeredDelay(
+      Duration initialWait, int place, ElectionTimeout current, RandomGenerator random) {
+    return initialWait
         .plus(current.min.dividedBy(4).multipliedBy(place))
-        .plusNanos(random.nextLong(quarter.toNanos() / 2 + 1));
+        .plusNanos(random.nextLong(min.toNanos() / 8 + 1));
   }
 
   /**

@@ -67,11 +67,12 @@ class ElectionTimeoutTest {
   void staggeredDelay() {
     var timeout = new ElectionTimeout(ofMillis(1000), ofMillis(2000));
     var random = new Random(1);
-    // The first candidate waits for half of the minimum, plus a random time of up to an eighth.
+    // The first candidate waits for the initial wait, plus a random time of up to an eighth of the
+    // minimum.
     for (var i = 0; i < 1000; i++) {
-      assertThat(timeout.staggeredDelay(0, timeout, random))
+      assertThat(timeout.staggeredDelay(ofMillis(500), 0, timeout, random))
           .isBetween(ofMillis(500), ofMillis(625));
-      assertThat(timeout.staggeredDelay(1, timeout, random))
+      assertThat(timeout.staggeredDelay(ofMillis(500), 1, timeout, random))
           .isBetween(ofMillis(750), ofMillis(875));
     }
   }

@@ -22,6 +22,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 final class ElectionTimer {
   private static final SelfMessage TIMEOUT = new SelfMessage.ElectionTimeout();
 
+  /** How much later than this peer another voter is expected to notice that a process has ended. */
+  private static final Duration MAX_DETECTION_DELAY = Duration.ofMillis(100);
+
   private final ActorRef<RaftMessage> self;
   private final TimerScheduler<RaftMessage> timers;
   private final MailboxClock clock;
@@ -84,15 +87,33 @@ final class ElectionTimer {
 
   /**
    * Restarts the timer for a staggered election, in which the voters become candidates one after
-   * the other.
+   * the other. The first one waits for half of the minimum timeout: if there is a leader after all,
+   * its next message can arrive in this time.
    *
-   * @param firstTimeout the election timeout from which the wait of the first candidate is derived
    * @param place how many peers become candidates before this peer
    */
-  void restartStaggered(ElectionTimeout firstTimeout, int place) {
+  void restartStaggered(int place) {
+    var current = timeout.get();
+    restartStaggered(current, current.min().dividedBy(2), place);
+  }
+
+  /**
+   * Like {@link #restartStaggered(int)}, after the leader's process has ended. The first candidate
+   * waits only until the other voters have noticed the end, because until then they refuse
+   * pre-votes.
+   *
+   * @param configured the election timeout without its extension on a busy machine
+   */
+  void restartAfterLeaderEnded(ElectionTimeout configured, int place) {
+    var half = configured.min().dividedBy(2);
+    restartStaggered(
+        configured, half.compareTo(MAX_DETECTION_DELAY) < 0 ? half : MAX_DETECTION_DELAY, place);
+  }
+
+  private void restartStaggered(ElectionTimeout firstTimeout, Duration initialWait, int place) {
     var wait =
         firstTimeout
-            .staggeredDelay(place, timeout.get(), random)
+            .staggeredDelay(initialWait, place, timeout.get(), random)
             .plus(firstTimeout.priorityDelay(rank.getAsInt()));
     setDeadline(wait);
     start(wait);

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.role;
 
 import io.pekkoraft.ClientMessage.ReadRequest;
-import io.pekkoraft.ElectionTimeout;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
@@ -217,7 +216,9 @@ final class Follower extends Role {
     var hasEnded = report.hasEnded() && !quiescence.hasSameUid(report.peer());
     if (hasEnded && !peer.leasePromise().isValid()) {
       var nextRole = become.toFollowerWithoutLeader();
-      scheduleStaggeredElection(report.peer(), peer.settings().electionTimeout());
+      peer.electionTimer()
+          .restartAfterLeaderEnded(
+              peer.settings().electionTimeout(), placeAmongCandidates(report.peer()));
       return nextRole;
     }
     if (hasEnded) {
@@ -226,22 +227,17 @@ final class Follower extends Role {
     if (quiescence.isQuiescent()) {
       wakeLeader();
       if (!peer.leaderContact().isRecent() && !peer.leasePromise().isValid()) {
-        scheduleStaggeredElection(report.peer(), peer.electionTimeout());
+        peer.electionTimer().restartStaggered(placeAmongCandidates(report.peer()));
       }
     }
     return this;
   }
 
-  /**
-   * Restarts the election timer, so that the remaining voters become candidates one after another.
-   *
-   * @param timeout the election timeout from which the wait of the first candidate is derived
-   */
-  private void scheduleStaggeredElection(PeerId formerLeader, ElectionTimeout timeout) {
+  /** How many of the remaining voters become candidates before this peer. */
+  private int placeAmongCandidates(PeerId formerLeader) {
     var candidates = new TreeSet<>(state.configuration().voters());
     candidates.remove(formerLeader);
-    peer.electionTimer()
-        .restartStaggered(timeout, StaggeredElection.place(state.group(), candidates, state.id()));
+    return StaggeredElection.place(state.group(), candidates, state.id());
   }
 
   @Override

@@ -23,7 +23,10 @@ final class LeaderContact {
   /** When the leader's silence began, in nanoseconds of {@code clock}. */
   private long heardAt;
 
-  /** When this peer last voted, in nanoseconds of {@code clock}. */
+  /**
+   * When this peer last voted, in nanoseconds of {@code clock}; empty once it has heard from a
+   * leader.
+   */
   private Optional<Long> votedAt = Optional.empty();
 
   /**
@@ -56,6 +59,7 @@ final class LeaderContact {
       recordDelay(clock.now() - heardAt);
     }
     lastSender = sender;
+    votedAt = Optional.empty();
     resetSilence();
   }
 
@@ -111,8 +115,9 @@ final class LeaderContact {
   }
 
   /**
-   * Whether this peer has voted within the minimum election timeout. Another election would then
-   * probably only depose the winner, whose first heartbeat may not have arrived yet.
+   * Whether this peer has voted within the minimum election timeout, and has not heard from a
+   * leader since. Another election would then probably only depose the winner, whose first
+   * heartbeat has not arrived yet.
    */
   boolean hasJustVoted() {
     return votedAt

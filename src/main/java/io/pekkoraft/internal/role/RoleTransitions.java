@@ -46,8 +46,7 @@ final class RoleTransitions {
       peer.electionTimer().expireNow();
     } else if (state.term().equals(Term.ZERO) && voters.contains(state.id())) {
       peer.electionTimer()
-          .restartStaggered(
-              peer.electionTimeout(), StaggeredElection.place(state.group(), voters, state.id()));
+          .restartStaggered(StaggeredElection.place(state.group(), voters, state.id()));
     } else {
       peer.electionTimer().restart();
     }

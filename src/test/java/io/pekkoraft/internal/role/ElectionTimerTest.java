@@ -123,6 +123,24 @@ class ElectionTimerTest {
   }
 
   @Test
+  @DisplayName(
+      "with a long election timeout, a follower whose leader has certainly stopped waits for less"
+          + " than half of the timeout")
+  void stoppedLeaderLimitsTheInitialWait() {
+    var follower =
+        given().withSettings("election-timeout { min = 2s, max = 4s }").inTerm(3).follower();
+    follower.receives(append(3, P3, at(term(0), index(0))));
+    follower.receivesEndOf(P3);
+    follower.receivesNothingFor(Duration.ofMillis(99));
+    assertThat(follower.role())
+        .as("the other follower may not know yet")
+        .isEqualTo(RaftStatus.Role.FOLLOWER);
+    // The wait also has a random part of up to 250 ms, and 500 ms for an earlier candidate.
+    follower.receivesNothingFor(Duration.ofMillis(800));
+    assertThat(follower.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
+  }
+
+  @Test
   @DisplayName("a follower that has promised a lease keeps its leader after a PeerDown report")
   void keepsItsLeaderDuringALease() {
     var follower = given().inTerm(3).havingPromised(Duration.ofSeconds(1)).follower();

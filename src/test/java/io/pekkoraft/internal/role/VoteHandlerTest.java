@@ -169,6 +169,17 @@ class VoteHandlerTest {
     }
 
     @Test
+    @DisplayName("a voter grants pre-votes soon after its vote if the winner has led and crashed")
+    void grantsAfterTheWinnerHasCrashed() {
+      var voter = given().inTerm(3).follower();
+      voter.receives(requestVote(P3, 4, at(term(0), index(0))));
+      voter.receives(append(4, P3, at(term(0), index(0))));
+      voter.receivesEndOf(P3);
+      voter.receives(preVote(4, at(term(9), index(9))));
+      voter.sends(P2, preVoteReply(P1, Term.of(4)).granting(Term.of(4)));
+    }
+
+    @Test
     @DisplayName(
         "after a process pause, a voter refuses pre-votes, because a leader's messages may be in"
             + " its mailbox")
