@@ -115,10 +115,9 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private int awaitWork() {
     var start = System.nanoTime();
     busyPolling.worked(start - workingSinceNanos);
-    var pollUntil = start + busyPolling.allowedNanos();
     var handled = 0;
-    while (handled == 0 && !hasWork() && System.nanoTime() - pollUntil < 0) {
-      Thread.yield(); // Other threads that are ready to run on this core go first.
+    while (handled == 0 && !hasWork() && System.nanoTime() - start < busyPolling.allowedNanos()) {
+      yieldCore();
       handled = poll();
     }
     if (handled == 0 && !hasWork()) {
@@ -127,6 +126,13 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     workingSinceNanos = System.nanoTime();
     busyPolling.waited(workingSinceNanos - start);
     return handled;
+  }
+
+  /** Lets other threads that are ready to run on this core go first. */
+  private void yieldCore() {
+    var start = System.nanoTime();
+    Thread.yield();
+    busyPolling.yielded(System.nanoTime() - start);
   }
 
   /** Handles the connections that are ready, without sleeping. */

@@ -62,6 +62,19 @@ class BusyPollingTest {
   }
 
   @Test
+  @DisplayName("polling pauses for 250 ms after another thread has used the core for a time slice")
+  void pausesAfterLongYield() {
+    workAndWait(100, 900, 100);
+    polling.yielded(TimeUnit.MICROSECONDS.toNanos(900));
+    assertThat(polling.allowedNanos()).isPositive();
+    polling.yielded(TimeUnit.MILLISECONDS.toNanos(3));
+    workAndWait(249, 900, 100);
+    assertThat(polling.allowedNanos()).isZero();
+    workAndWait(1, 900, 100);
+    assertThat(polling.allowedNanos()).isPositive();
+  }
+
+  @Test
   @DisplayName("the setting is a duration or off")
   void readsSetting() {
     assertThat(setting("500us")).isEqualTo(MAX_POLL);
