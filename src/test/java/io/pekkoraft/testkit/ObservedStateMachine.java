@@ -136,9 +136,19 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       @Override
       public void write(ObservedState<S> observed, OutputStream out) throws IOException {
         oracles.applied().wroteSnapshot(peer, observed.commandHistory());
-        oracles.states().snapshotWritten(observed.commandHistory().lastIndex(), observed.state());
         new DataOutputStream(out).writeLong(observed.commandHistory().lastIndex().value());
         format.write(observed.state(), out);
+      }
+
+      @Override
+      public ObservedState<S> freeze(ObservedState<S> observed) {
+        oracles.states().frozen(observed.commandHistory().lastIndex(), observed.state(), format);
+        return new ObservedState<>(format.freeze(observed.state()), observed.commandHistory());
+      }
+
+      @Override
+      public void release(ObservedState<S> frozen) {
+        format.release(frozen.state());
       }
 
       @Override

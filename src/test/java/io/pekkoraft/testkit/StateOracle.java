@@ -12,7 +12,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Checks that peers which applied the same commands hold equal states. */
+/**
+ * Checks that peers which applied the same commands hold equal states. It keeps {@linkplain
+ * SnapshotFormat#freeze frozen} copies of the states, and does not release them.
+ */
 final class StateOracle {
   private static final int ENTRIES_PER_COMPARISON = 16;
   private static final long MAX_STATE_BYTES = 64 << 20;
@@ -80,9 +83,12 @@ final class StateOracle {
       SnapshotFormat<S> format,
       String when) {
     var commandCount = observed.commandHistory().size();
-    var other =
-        firstStates.putIfAbsent(index, new FirstState(peer, observed.state(), commandCount));
-    if (other == null || areEqual(other.state(), observed.state(), format)) {
+    var other = firstStates.get(index);
+    if (other == null) {
+      firstStates.put(index, new FirstState(peer, format.freeze(observed.state()), commandCount));
+      return;
+    }
+    if (areEqual(other.state(), observed.state(), format)) {
       return;
     }
     var commands =
@@ -127,9 +133,9 @@ final class StateOracle {
             reason));
   }
 
-  /** Records the state that a peer writes to a snapshot. */
-  void snapshotWritten(LogIndex last, Object state) {
-    snapshotStates.putIfAbsent(last, state);
+  /** Records a state that a peer has frozen, and may write to a snapshot. */
+  <S> void frozen(LogIndex last, S state, SnapshotFormat<S> format) {
+    snapshotStates.computeIfAbsent(last, index -> format.freeze(state));
   }
 
   /** Checks that the state that a peer has read from a snapshot equals the one that was written. */
