@@ -45,7 +45,9 @@ final class HandlerCases<State, Message, Result> {
   }
 
   BiFunction<State, Message, Result> build() {
-    var fixedCases = List.copyOf(cases);
+    // Each entity has its own cases. A list would add a cache miss to each message.
+    @SuppressWarnings("unchecked")
+    Case<State, Message, Result>[] fixedCases = cases.toArray(Case[]::new);
     return (state, message) -> {
       for (var each : fixedCases) {
         if (each.stateCondition().test(state) && each.messageCondition().test(message)) {

@@ -69,21 +69,20 @@ final class EntityProcessor<Command, Event, State> {
   private long lastRequest;
   private long lastRequestBeforeStop;
 
-  /**
-   * The latest version that is known to be committed. It is updated after each committed write, not
-   * only when the entity is loaded. Otherwise it would stay {@code NONE} in a processor that has
-   * created the entity. A deleted entity also has the version {@code NONE}, so that processor would
-   * not notice a deletion by another node.
-   */
-  private EntityVersion committedVersion = EntityVersion.NONE;
+  /** The version that the entity had when it was loaded. */
+  private EntityVersion loadedVersion = EntityVersion.NONE;
 
-  /** The version after all events that were decided here, committed or not. */
-  private EntityVersion decidedVersion = EntityVersion.NONE;
+  /** The number of writes that were decided since the entity was loaded, committed or not. */
+  private long decidedWrites;
+
+  /** Whether one of these writes is known to be committed. */
+  private boolean hasCommittedWrite;
 
   private WriterEpoch writerEpoch = EntityVersion.NONE.writerEpoch();
   private State state;
   private final EntityWriter writer;
   private boolean usedSinceCheck;
+  private boolean hasSecondChance;
 
   private enum Phase {
     UNLOADED,
@@ -162,6 +161,17 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
+   * Returns whether the entity has had a command since the last call, other than the command that
+   * loaded it. That one does not count, so that entities with a single command are passivated
+   * first.
+   */
+  boolean takeSecondChance() {
+    var result = hasSecondChance;
+    hasSecondChance = false;
+    return result;
+  }
+
+  /**
    * Whether this node has lost the leadership ({@link #stopDeciding}) and the processor has no
    * command left.
    */
@@ -195,8 +205,15 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   void deliver(CommandDelivery delivery) {
-    returnToSender = Optional.empty();
+    if (returnToSender.isPresent()) {
+      returnToSender = Optional.empty();
+    }
     usedSinceCheck = true;
+    hasSecondChance = phase != Phase.UNLOADED;
+    if (undecided.isEmpty() && mayDecide()) {
+      decide(delivery);
+      return;
+    }
     if (undecided.size() >= settings.maxWaiting()) {
       delivery.fail(
           new Overloaded(
@@ -225,9 +242,7 @@ final class EntityProcessor<Command, Event, State> {
       var command = decidedCommand(request);
       command.failure = command.isWrite ? asWriteFailure(failure) : asReadFailure(failure);
       command.outcome = failure == null ? outcomeOf(result) : Outcome.FAILED;
-      if (result instanceof Persisted persisted) {
-        committedVersion = persisted.current();
-      }
+      hasCommittedWrite |= result instanceof Persisted;
       if (command.outcome != Outcome.DONE) {
         phase = Phase.UNLOADING;
       }
@@ -285,8 +300,24 @@ final class EntityProcessor<Command, Event, State> {
     return isAsExpected ? Outcome.DONE : Outcome.MISMATCH;
   }
 
+  /**
+   * After a committed write, the loaded version counts as a change. If this processor has created
+   * the entity, that version is {@code NONE}, which means that another node has deleted the entity.
+   */
   private boolean isUnchangedByOthers(EntityVersion current) {
-    return current.equals(committedVersion) || current.writerEpoch().equals(writerEpoch);
+    return current.writerEpoch().equals(writerEpoch)
+        || !hasCommittedWrite && current.equals(loadedVersion);
+  }
+
+  /** The version after all events that were decided here, committed or not. */
+  private EntityVersion decidedVersion() {
+    return decidedWrites == 0
+        ? loadedVersion
+        : new EntityVersion(loadedVersion.number() + decidedWrites, writerEpoch);
+  }
+
+  private boolean mayDecide() {
+    return phase == Phase.READY && decided.size() < settings.maxInFlight();
   }
 
   /**
@@ -309,10 +340,8 @@ final class EntityProcessor<Command, Event, State> {
       undecided.clear();
       returned.forEach(returnToSender.get());
     }
-    if (phase == Phase.READY) {
-      while (!undecided.isEmpty() && decided.size() < settings.maxInFlight()) {
-        decide(undecided.removeFirst());
-      }
+    while (!undecided.isEmpty() && mayDecide()) {
+      decide(undecided.removeFirst());
     }
     if (phase == Phase.UNLOADED && !undecided.isEmpty()) {
       phase = Phase.LOADING;
@@ -332,8 +361,9 @@ final class EntityProcessor<Command, Event, State> {
       onLoadFailed(refused);
       return;
     }
-    committedVersion = entityLoaded.current();
-    decidedVersion = committedVersion;
+    loadedVersion = entityLoaded.current();
+    decidedWrites = 0;
+    hasCommittedWrite = false;
     writerEpoch = writerEpochs.get();
     writer.reset(entityLoaded);
     phase = Phase.READY;
@@ -401,7 +431,7 @@ final class EntityProcessor<Command, Event, State> {
       return;
     }
     state = after;
-    decidedVersion = write.next();
+    decidedWrites++;
     decided.addLast(
         new DecidedCommand(
             ++lastRequest, delivery, true, () -> sendReply(delivery, true, effect, after)));
@@ -453,7 +483,7 @@ final class EntityProcessor<Command, Event, State> {
    */
   private Write toWrite(ReplyEffect<Event, State> effect, State after) {
     try {
-      return writer.write(decidedVersion, writerEpoch, effect.events(), state, after);
+      return writer.write(decidedVersion(), writerEpoch, effect.events(), state, after);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,

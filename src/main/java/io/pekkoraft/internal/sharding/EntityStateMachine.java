@@ -5,6 +5,7 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.sharding.EntityTable.Transaction;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
 import io.pekkoraft.internal.sharding.GroupCommand.EntityChange;
 import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
@@ -14,7 +15,6 @@ import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Persist;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupCommand.SetAside;
-import io.pekkoraft.internal.sharding.GroupCommand.Write;
 import io.pekkoraft.internal.sharding.GroupCommand.WriteBatch;
 import io.pekkoraft.internal.sharding.GroupResult.AllSetAside;
 import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
@@ -23,7 +23,6 @@ import io.pekkoraft.internal.sharding.GroupResult.EntityLoaded;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.sharding.GroupResult.Persisted;
 import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
-import io.pekkoraft.sharding.EntityVersion;
 import java.util.ArrayList;
 import java.util.SortedMap;
 import java.util.function.BiFunction;
@@ -35,43 +34,29 @@ import org.apache.pekko.serialization.Serialization;
  * serialized result.
  */
 public final class EntityStateMachine extends StateMachine<EntityTable> {
-  private final BiFunction<EntityTable, Write, Effect<GroupResult, EntityTable>> writeIfCurrent =
-      ifCurrent(this::write);
-
   @Override
   public EntityTable emptyState() {
-    return EntityTable.EMPTY;
+    return new EntityTable();
   }
 
   @Override
   public CommandHandler<EntityTable> commandHandler() {
     return newCommandHandlerBuilder()
-        .onCommand(Persist.class, writeIfCurrent::apply)
-        .onCommand(Replace.class, writeIfCurrent::apply)
-        .onCommand(WriteBatch.class, this::writeBatch)
-        .onCommand(InitGroupCount.class, this::initGroupCount)
-        .onCommand(SetAside.class, ifCurrent(this::setAside))
-        .onCommand(Delete.class, ifCurrent(this::delete))
+        .onCommand(WriteBatch.class, atomically(EntityStateMachine::writeBatch))
+        .onCommand(Persist.class, atomically(EntityStateMachine::change))
+        .onCommand(Replace.class, atomically(EntityStateMachine::change))
+        .onCommand(SetAside.class, atomically(EntityStateMachine::change))
+        .onCommand(Delete.class, atomically(EntityStateMachine::change))
+        .onCommand(InitGroupCount.class, atomically(EntityStateMachine::initGroupCount))
         .build();
   }
 
-  private interface ChangeHandler<C> {
-    Effect<GroupResult, EntityTable> handle(EntityTable table, StoredEntity current, C change);
-  }
-
-  /**
-   * Wraps a handler so that it refuses a change whose base version is not the entity's current
-   * version.
-   */
-  private <C extends EntityChange>
-      BiFunction<EntityTable, C, Effect<GroupResult, EntityTable>> ifCurrent(
-          ChangeHandler<C> handler) {
-    return (table, change) -> {
-      var current = table.find(change.entityId());
-      return current.version().equals(change.base())
-          ? handler.handle(table, current, change)
-          : Effect().reply(new Mismatch(current.version()));
-    };
+  /** Wraps a handler so that it changes nothing if it fails. */
+  private <C, R> BiFunction<EntityTable, C, Effect<R, EntityTable>> atomically(
+      BiFunction<Transaction, C, R> handler) {
+    return (table, command) ->
+        table.update(
+            transaction -> Effect().persist(table).thenReply(handler.apply(transaction, command)));
   }
 
   @Override
@@ -85,52 +70,41 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
         .build();
   }
 
-  private Effect<GroupResult, EntityTable> write(
-      EntityTable table, StoredEntity current, Write write) {
-    var id = write.entityId();
-    var next = write.next();
-    var newTable =
-        write instanceof Replace replace
-            ? table
-                .with(id, StoredEntity.of(next, replace.state(), replace.events()))
-                // The new state can be loaded, so the entity is no longer set aside.
-                .withSetAsideReason(id, "")
-            : table.with(id, current.withAppended(next, write.events()));
-    return Effect().persist(newTable).thenReply(new Persisted(next));
+  /** Applies a change if its base version is the entity's current version. */
+  private static GroupResult change(Transaction table, EntityChange change) {
+    var id = change.entityId();
+    var current = table.find(id);
+    if (!current.version().equals(change.base())) {
+      return new Mismatch(current.version());
+    }
+    if (change instanceof SetAside setAside) {
+      table.setAside(id, setAside.reason());
+      return new CurrentVersion(current.version());
+    }
+    StoredEntity next;
+    if (change instanceof Persist persist) {
+      next = current.withAppended(persist.next(), persist.events());
+    } else {
+      next =
+          change instanceof Replace replace
+              ? StoredEntity.of(replace.next(), replace.state(), replace.events())
+              : StoredEntity.NONE;
+      table.setAside(id, ""); // The content that could not be loaded is gone.
+    }
+    table.put(id, next);
+    return new Persisted(next.version());
   }
 
-  private Effect<GroupResult, EntityTable> writeBatch(EntityTable table, WriteBatch batch) {
-    var newTable = table;
+  private static GroupResult writeBatch(Transaction table, WriteBatch batch) {
     var results = new ArrayList<GroupResult>(batch.writes().size());
     for (var write : batch.writes()) {
-      var effect = writeIfCurrent.apply(newTable, write);
-      newTable = effect.newState().orElse(newTable);
-      results.add(effect.result());
+      results.add(change(table, write));
     }
-    return Effect().persist(newTable).thenReply(new BatchResults(results));
+    return new BatchResults(results);
   }
 
-  private Effect<GroupResult, EntityTable> delete(
-      EntityTable table, StoredEntity current, Delete delete) {
-    return Effect()
-        .persist(table.without(delete.entityId()))
-        .thenReply(new Persisted(EntityVersion.NONE));
-  }
-
-  private Effect<GroupResult, EntityTable> setAside(
-      EntityTable table, StoredEntity current, SetAside setAside) {
-    return Effect()
-        .persist(table.withSetAsideReason(setAside.entityId(), setAside.reason()))
-        .thenReply(new CurrentVersion(current.version()));
-  }
-
-  private Effect<StoredGroupCount, EntityTable> initGroupCount(
-      EntityTable table, InitGroupCount initGroupCount) {
-    return table.groups() == 0
-        ? Effect()
-            .persist(table.withGroups(initGroupCount.groups()))
-            .thenReply(new StoredGroupCount(initGroupCount.groups()))
-        : Effect().reply(new StoredGroupCount(table.groups()));
+  private static StoredGroupCount initGroupCount(Transaction table, InitGroupCount init) {
+    return new StoredGroupCount(table.initGroups(init.groups()));
   }
 
   private static EntityLoaded load(EntityTable table, LoadEntity loadEntity) {

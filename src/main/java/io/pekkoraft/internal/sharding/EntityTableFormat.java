@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.TreeMap;
+import scala.collection.immutable.HashMap;
 
 /**
  * Writes and reads snapshots of all entities of a group. Below, {@code size:4} is a field of 4
@@ -29,8 +31,9 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
   public void write(EntityTable table, OutputStream out) throws IOException {
     var data = new DataOutputStream(out);
     data.writeInt(table.groups());
-    data.writeInt(table.byId().size());
-    for (var entry : table.all().entrySet()) {
+    var entities = table.all();
+    data.writeInt(entities.size());
+    for (var entry : entities.entrySet()) {
       data.writeLong(entry.getValue().version().number());
       data.writeLong(entry.getValue().version().writerEpoch().value());
       writeSized(data, entry.getKey().getBytes(StandardCharsets.UTF_8));
@@ -52,7 +55,8 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
   @Override
   public EntityTable read(InputStream in) throws IOException {
     var data = new DataInputStream(in);
-    var table = EntityTable.EMPTY.withGroups(data.readInt());
+    var groups = data.readInt();
+    var entities = new HashMap<String, StoredEntity>();
     for (var left = data.readInt(); left > 0; left--) {
       var version = new EntityVersion(data.readLong(), new WriterEpoch(data.readLong()));
       var id = readText(data);
@@ -61,12 +65,18 @@ final class EntityTableFormat implements SnapshotFormat<EntityTable> {
       for (var eventsLeft = data.readInt(); eventsLeft > 0; eventsLeft--) {
         events.add(readSized(data));
       }
-      table = table.with(id, StoredEntity.of(version, state, events));
+      entities = entities.updated(id, StoredEntity.of(version, state, events));
     }
+    var setAsideReasons = new TreeMap<String, String>();
     for (var left = data.readInt(); left > 0; left--) {
-      table = table.withSetAsideReason(readText(data), readText(data));
+      setAsideReasons.put(readText(data), readText(data));
     }
-    return table;
+    return new EntityTable(groups, entities, setAsideReasons);
+  }
+
+  @Override
+  public EntityTable freeze(EntityTable table) {
+    return table.freeze();
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.sharding;
 
-import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.pekkoraft.internal.serialization.ManifestSerializer;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
 import io.pekkoraft.internal.sharding.GroupCommand.GetVersion;
@@ -22,12 +21,12 @@ import io.pekkoraft.internal.sharding.GroupResult.StoredGroupCount;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.sharding.EntityVersion;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -71,6 +70,7 @@ final class GroupCommandSerializer extends ManifestSerializer {
   private static final int MAX_WRITE_OVERHEAD = 40;
 
   private static final int MAX_UTF_8_BYTES_PER_CHAR = 3;
+  private static final int INITIAL_BUFFER_BYTES = 256;
 
   private static final Map<Class<?>, String> MANIFESTS =
       Map.ofEntries(
@@ -107,13 +107,22 @@ final class GroupCommandSerializer extends ManifestSerializer {
   // Serialization.
 
   @Override
-  protected byte[] write(Object object) throws IOException {
-    var out = new ByteArrayBuilder(); // Unlike a ByteArrayOutputStream, it takes no locks.
-    write(object, new DataOutputStream(out));
-    return out.toByteArray();
+  protected byte[] write(Object object) {
+    var out =
+        new Output(object instanceof WriteBatch batch ? maxSize(batch) : INITIAL_BUFFER_BYTES);
+    write(object, out);
+    return out.toArray();
   }
 
-  private static void write(Object object, DataOutputStream out) throws IOException {
+  private static int maxSize(WriteBatch batch) {
+    var size = (long) MAX_BATCH_OVERHEAD;
+    for (var write : batch.writes()) {
+      size += maxSizeInBatch(write);
+    }
+    return Math.toIntExact(size);
+  }
+
+  private static void write(Object object, Output out) {
     if (object instanceof Persist persist) {
       writeText(out, persist.entityId());
       write(out, persist.base());
@@ -149,7 +158,7 @@ final class GroupCommandSerializer extends ManifestSerializer {
     }
   }
 
-  private static void writeResult(GroupResult result, DataOutputStream out) throws IOException {
+  private static void writeResult(GroupResult result, Output out) {
     if (result instanceof Persisted persisted) {
       write(out, persisted.current());
     } else if (result instanceof Mismatch mismatch) {
@@ -178,25 +187,61 @@ final class GroupCommandSerializer extends ManifestSerializer {
     }
   }
 
-  private static void writeEvents(DataOutputStream out, List<byte[]> events) throws IOException {
+  private static void writeEvents(Output out, List<byte[]> events) {
     out.writeInt(events.size());
     for (var event : events) {
       write(out, event);
     }
   }
 
-  private static void writeText(DataOutputStream out, String text) throws IOException {
+  private static void writeText(Output out, String text) {
     write(out, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static void write(DataOutputStream out, EntityVersion version) throws IOException {
+  private static void write(Output out, EntityVersion version) {
     out.writeLong(version.number());
     out.writeLong(version.writerEpoch().value());
   }
 
-  private static void write(DataOutputStream out, byte[] bytes) throws IOException {
+  private static void write(Output out, byte[] bytes) {
     out.writeInt(bytes.length);
     out.write(bytes);
+  }
+
+  /** A buffer that grows. A {@code DataOutputStream} would write each int byte by byte. */
+  private static final class Output {
+    private ByteBuffer buffer;
+
+    private Output(int capacity) {
+      buffer = ByteBuffer.allocate(capacity);
+    }
+
+    private void writeBoolean(boolean value) {
+      reserve(1).put((byte) (value ? 1 : 0));
+    }
+
+    private void writeInt(int value) {
+      reserve(Integer.BYTES).putInt(value);
+    }
+
+    private void writeLong(long value) {
+      reserve(Long.BYTES).putLong(value);
+    }
+
+    private void write(byte[] bytes) {
+      reserve(bytes.length).put(bytes);
+    }
+
+    private ByteBuffer reserve(int bytes) {
+      if (buffer.remaining() < bytes) {
+        buffer = ByteBuffer.allocate(2 * buffer.capacity() + bytes).put(buffer.flip());
+      }
+      return buffer;
+    }
+
+    private byte[] toArray() {
+      return Arrays.copyOf(buffer.array(), buffer.position());
+    }
   }
 
   // Deserialization.
@@ -273,8 +318,12 @@ final class GroupCommandSerializer extends ManifestSerializer {
   }
 
   private static List<byte[]> readEvents(ByteBuffer in) throws IOException {
+    var count = in.getInt();
+    if (count == 0) {
+      return List.of();
+    }
     var events = new ArrayList<byte[]>();
-    for (var left = in.getInt(); left > 0; left--) {
+    for (var left = count; left > 0; left--) {
       events.add(readBytes(in));
     }
     return events;

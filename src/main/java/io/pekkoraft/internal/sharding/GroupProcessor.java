@@ -46,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Message> {
   private static final PassivateIdle PASSIVATE_IDLE = new PassivateIdle();
 
+  /** Limits the work for each command while many entities have unanswered commands. */
+  private static final int MAX_BUSY_SKIPPED = 8;
+
   private final TimerScheduler<Message> timers;
   private final LeaderRouter leaderRouter;
   private final Function<String, ? extends EntityHandlers<?, ?, ?>> handlersById;
@@ -55,9 +58,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private final WriteBatcher<Request> batcher;
   private final EntityProcessor.GroupClient groupClient = new RaftGroupClient();
 
-  /** By entity id, least recently used first. */
-  private final Map<String, EntityProcessor<?, ?, ?>> processors =
-      new LinkedHashMap<>(16, 0.75f, true);
+  /** By entity id, in the order in which {@link #passivateExcessEntities} checks them. */
+  private final Map<String, EntityProcessor<?, ?, ?>> processors = new LinkedHashMap<>();
 
   /** Entities with decided commands from before the last leader change. */
   private final Set<String> busyEntities = new HashSet<>();
@@ -163,12 +165,12 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     }
     processor.deliver(delivery);
     passivateExcessEntities();
-    schedulePassivation();
     return this;
   }
 
   private EntityProcessor<?, ?, ?> newProcessor(String id) {
     var handlers = ApplicationCode.call(() -> handlersById.apply(id));
+    schedulePassivation();
     return new EntityProcessor<>(
         id,
         handlers,
@@ -228,14 +230,19 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   /**
-   * Removes the least recently used processors beyond {@code max-active-entities}, except those
-   * with unanswered commands.
+   * Removes processors beyond {@code max-active-entities}, except those with unanswered commands. A
+   * processor that was reused since its last check moves to the end instead (the second-chance
+   * algorithm). An exact order of use would cost several writes to memory for each command.
    */
   private void passivateExcessEntities() {
-    var eldest = processors.values().iterator();
-    for (var left = processors.size() - settings.maxActiveEntities(); left > 0; left--) {
-      if (eldest.next().isIdle()) {
-        eldest.remove();
+    var busy = 0;
+    while (processors.size() > settings.maxActiveEntities() && busy < MAX_BUSY_SKIPPED) {
+      var eldest = processors.remove(processors.keySet().iterator().next());
+      if (!eldest.isIdle()) {
+        processors.put(eldest.id(), eldest);
+        busy++;
+      } else if (eldest.takeSecondChance()) {
+        processors.put(eldest.id(), eldest);
       }
     }
   }

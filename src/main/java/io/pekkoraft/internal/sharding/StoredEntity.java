@@ -20,10 +20,14 @@ record StoredEntity(EntityVersion version, byte[] state, @Nullable EventNode las
    * A node in a linked list of serialized events, newest first. Consecutive versions of an entity
    * share the nodes, so appending copies nothing.
    */
-  private record EventNode(byte[] bytes, @Nullable EventNode previous) {}
+  record EventNode(byte[] bytes, @Nullable EventNode previous) {}
 
   static StoredEntity of(EntityVersion version, byte[] state, List<byte[]> events) {
     return new StoredEntity(version, state, null).withAppended(version, events);
+  }
+
+  boolean exists() {
+    return !version.equals(EntityVersion.NONE);
   }
 
   /** Returns a copy with the version {@code next} and with {@code newEvents} appended. */

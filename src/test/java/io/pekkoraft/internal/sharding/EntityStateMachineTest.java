@@ -95,6 +95,19 @@ class EntityStateMachineTest {
   }
 
   @Test
+  @DisplayName("§7 a snapshot does not contain the commands that are applied while it is written")
+  void snapshotIsOfFrozenState() throws IOException {
+    var table = persist(machine.emptyState(), "a", EVENT);
+
+    var frozen = new EntityTableFormat().freeze(table);
+    persist(persist(table, "a", new byte[] {4}), "b", EVENT);
+
+    var restored = restored(frozen);
+    assertThat(restored.all()).containsOnlyKeys("a");
+    assertThat(load(restored, "a").events()).containsExactly(EVENT);
+  }
+
+  @Test
   @DisplayName("§7 a snapshot contains all entities and the number of groups")
   void snapshotContainsWholeTable() throws IOException {
     var table = apply(machine.emptyState(), new InitGroupCount(4));
@@ -158,8 +171,12 @@ class EntityStateMachineTest {
   void deletesEntity() {
     var table = persist(machine.emptyState(), "a", EVENT);
 
+    table = apply(table, new SetAside("a", table.find("a").version(), "unreadable"));
+
     table = apply(table, new Delete("a", table.find("a").version()));
 
-    assertThat(table).isEqualTo(machine.emptyState());
+    assertThat(table.all()).isEmpty();
+    assertThat(table.setAsideReasons()).isEmpty();
+    assertThat(table.find("a").version()).isEqualTo(EntityVersion.NONE);
   }
 }

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -209,6 +210,33 @@ class RaftShardingTest {
         assertThat(await(replies.get(i))).isEqualTo(new Balance((long) i * round, round));
       }
     }
+  }
+
+  @Test
+  @DisplayName("an entity in constant use stays active while others are passivated")
+  void passivatesUnusedEntitiesFirst() throws Exception {
+    var key = EntityTypeKey.create(Account.Command.class, "SecondChance");
+    var activations = new CopyOnWriteArrayList<String>();
+    var entity =
+        Entity.of(
+            key,
+            context -> {
+              activations.add(context.entityId());
+              return new Account();
+            });
+    await(
+        sharding.init(
+            entity, oneGroup.withMaxActiveEntities(5), RaftSettings.create(kit.system())));
+
+    for (var i = 0; i < 30; i++) {
+      await(deposit(sharding.entityRefFor(key, "e" + i), 1));
+      if (i >= 5) {
+        await(deposit(sharding.entityRefFor(key, "popular"), 1));
+      }
+    }
+    await(deposit(sharding.entityRefFor(key, "e20"), 1));
+
+    assertThat(activations).containsOnlyOnce("popular").endsWith("e29", "e20");
   }
 
   @Test

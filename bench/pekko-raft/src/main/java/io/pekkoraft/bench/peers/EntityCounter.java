@@ -7,7 +7,10 @@ import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** An entity that counts its {@link Add} commands. Each is persisted as an event with its bytes. */
+/**
+ * An entity that counts its {@link Add} commands. Each command yields an event with its bytes. The
+ * state is small, so the group stores the state, serialized with Jackson, instead of the event.
+ */
 final class EntityCounter
     extends RaftEntity<EntityCounter.EntityCommand, BytesCommand, EntityCounter.Count> {
   static final EntityTypeKey<EntityCommand> KEY =
