@@ -304,7 +304,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.3</version>
         <configuration>
-          <argLine>-Xmx2g -XX:+UseSerialGC ${tests.compiler}</argLine>
+          <!-- With only the C1 compiler, the code cache would have 48 MiB, which the tests fill. -->
+          <argLine>-Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${tests.compiler}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sim.soak>${sim.soak}</sim.soak>
