@@ -172,8 +172,7 @@ final class EntityTable {
       overwritten.add(new Overwritten(slot, before));
       slot.set(entity);
       // Ids enter and leave the map at once. Otherwise the order of ids with equal hash codes, and
-      // so
-      // the bytes of a snapshot, would depend on when this peer writes the cache back.
+      // so the bytes of a snapshot, would depend on when this peer writes the cache back.
       if (!entity.exists()) {
         stored = stored.removed(id);
       } else if (!before.exists()) {
