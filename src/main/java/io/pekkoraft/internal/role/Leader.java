@@ -65,6 +65,9 @@ final class Leader extends Role {
   /** How long each other voter had been silent at the last heartbeat tick. */
   private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
 
+  /** The number of commands that had no reply when the last batch ended. */
+  private int pendingAtLastBatch;
+
   Leader(Peer peer, RoleTransitions become) {
     super(peer, become);
     this.term = state.term();
@@ -215,7 +218,9 @@ final class Leader extends Role {
   @Override
   Role onRead(ReadRequest<?> request) {
     quiescence.recordUse();
-    heartbeatIfDue();
+    if (!reads.joinsOthers(request.consistency())) { // Joining costs less than reading the clock.
+      heartbeatIfDue();
+    }
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       answer(request);
       return this;
@@ -266,9 +271,25 @@ final class Leader extends Role {
 
   @Override
   Role onFlush() {
+    if (expectsMoreCommands() && peer.postponeFlush()) {
+      pendingAtLastBatch = 0; // A batch is postponed only once.
+      return this;
+    }
+    if (replicator.hasOpenBatch()) {
+      pendingAtLastBatch = commands.pendingCount();
+    }
     replicator.endBatch();
     reads.beginRound(this::answer);
     return super.onFlush();
+  }
+
+  /**
+   * Whether more commands are likely to arrive at once, because some clients have had a reply since
+   * the last batch and have not sent their next command yet. These commands would otherwise form a
+   * second batch, which needs its own messages and syncs.
+   */
+  private boolean expectsMoreCommands() {
+    return replicator.hasOpenBatch() && commands.pendingCount() < pendingAtLastBatch;
   }
 
   /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */

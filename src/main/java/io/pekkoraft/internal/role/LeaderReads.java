@@ -66,6 +66,11 @@ final class LeaderReads {
     return reads.size() >= peer.settings().reads().maxPending();
   }
 
+  /** Whether a read with this consistency would only join others that wait for the next round. */
+  boolean joinsOthers(ReadConsistency consistency) {
+    return consistency instanceof ReadConsistency.Linearizable && reads.waiting() > 0 && !isFull();
+  }
+
   /**
    * Whether a read with this consistency can be answered at once from the current state.
    *

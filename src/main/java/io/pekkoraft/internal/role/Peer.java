@@ -19,6 +19,7 @@ import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreWriter;
+import io.pekkoraft.internal.util.IdleTasks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -290,6 +291,18 @@ final class Peer {
       flushRequested = true;
       context.getSelf().tell(FLUSH);
     }
+  }
+
+  /**
+   * Postpones the {@code Flush} that is being handled until the peer's event loop is idle.
+   *
+   * @return false if the peer does not run on an event loop; the flush is then not postponed
+   */
+  boolean postponeFlush() {
+    var self = context.getSelf();
+    var idleTasks = IdleTasks.ofCurrentThread();
+    idleTasks.ifPresent(tasks -> tasks.add(() -> self.tell(FLUSH)));
+    return idleTasks.isPresent();
   }
 
   void flush() {

@@ -144,6 +144,11 @@ final class Replicator {
     return index;
   }
 
+  /** Whether entries have been appended since the last batch ended. */
+  boolean hasOpenBatch() {
+    return state.log().lastIndex().isAfter(lastBatchedIndex);
+  }
+
   /** Passes the new entries to the store and sends them to the followers. */
   void endBatch() {
     stageNew();
@@ -156,7 +161,7 @@ final class Replicator {
    */
   void stageNew() {
     unbatchedBytes = 0;
-    while (state.log().lastIndex().isAfter(lastBatchedIndex)) {
+    while (hasOpenBatch()) {
       var first = lastBatchedIndex.next();
       var batch = pack(first, state.log().lastIndex());
       state.write(first, batch);

@@ -6,6 +6,7 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
+import io.pekkoraft.internal.util.IdleTasks;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -33,6 +34,15 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
    */
   private static final long MAX_TASK_MILLIS = 1;
 
+  /**
+   * The loop counts as idle when no work has arrived for this time. A thread that the loop has just
+   * woken with a reply needs about this long to send its next request.
+   */
+  private static final long IDLE_AFTER_NANOS = TimeUnit.MICROSECONDS.toNanos(15);
+
+  /** A busy loop starts its {@link IdleTasks} in its first turn after this time. */
+  private static final long MAX_IDLE_TASK_DELAY_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+
   /** When a blocking call has taken this long, the standby thread takes over the loop. */
   private static final long LONG_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -49,6 +59,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private volatile boolean hasBlockingCallReturned;
 
   // Only the thread that runs the loop uses the following fields.
+  private final IdleTasks idleTasks = new IdleTasks();
   private final BusyPolling busyPolling;
   private long workingSinceNanos = System.nanoTime();
   private boolean isRunningIo;
@@ -84,7 +95,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     if (Thread.currentThread() instanceof PrimaryThread primary) {
       primary.loop = this;
     }
-    super.run();
+    idleTasks.bindWhile(super::run);
   }
 
   @Override
@@ -97,6 +108,9 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   protected int runIo() {
     isRunningIo = true;
     try {
+      if (!idleTasks.isEmpty()) {
+        return pollBeforeIdleTasks();
+      }
       return hasWork() ? super.runIo() : awaitWork();
     } finally {
       isRunningIo = false;
@@ -115,16 +129,48 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private int awaitWork() {
     var start = System.nanoTime();
     busyPolling.worked(start - workingSinceNanos);
-    var handled = 0;
-    while (handled == 0 && !hasWork() && System.nanoTime() - start < busyPolling.allowedNanos()) {
-      yieldCore();
-      handled = poll();
-    }
+    var handled = busyPoll(start, Long.MAX_VALUE);
     if (handled == 0 && !hasWork()) {
       handled = super.runIo();
     }
     workingSinceNanos = System.nanoTime();
     busyPolling.waited(workingSinceNanos - start);
+    return handled;
+  }
+
+  /**
+   * Handles the connections that are ready, and starts the idle tasks if no other work arrives or
+   * if they are overdue.
+   *
+   * @return the number of connections that were ready and have been handled
+   */
+  private int pollBeforeIdleTasks() {
+    var start = System.nanoTime();
+    var isOverdue = start - idleTasks.firstAddedAtNanos() >= MAX_IDLE_TASK_DELAY_NANOS;
+    var handled = poll();
+    if (handled == 0 && !isOverdue) {
+      handled = busyPoll(start, IDLE_AFTER_NANOS);
+    }
+    if (isOverdue || handled == 0 && !hasWork()) {
+      execute(idleTasks::runAll);
+    }
+    return handled;
+  }
+
+  /**
+   * Polls until there is work, for at most {@code maxNanos} after {@code start}, and only as long
+   * as {@link BusyPolling} allows.
+   *
+   * @return the number of connections that were ready and have been handled
+   */
+  private int busyPoll(long start, long maxNanos) {
+    var handled = 0;
+    while (handled == 0
+        && !hasWork()
+        && System.nanoTime() - start < Math.min(maxNanos, busyPolling.allowedNanos())) {
+      yieldCore();
+      handled = poll();
+    }
     return handled;
   }
 
@@ -220,7 +266,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         if (waitNanos > 0) {
           LockSupport.parkNanos(this, waitNanos);
         } else if (runner.compareAndSet(NO_RUNNER, this)) {
-          runLoop();
+          idleTasks.bindWhile(this::runLoop);
         } else {
           isParked = true;
           if (runner.get() == null) {

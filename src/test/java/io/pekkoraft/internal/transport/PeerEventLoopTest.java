@@ -9,10 +9,12 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.ReferenceCountUtil;
+import io.pekkoraft.internal.util.IdleTasks;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -99,6 +101,59 @@ class PeerEventLoopTest {
               return received.await(60, TimeUnit.SECONDS);
             });
     assertThat(isReceived).isTrue();
+  }
+
+  /** Adds an idle task. Must be called on the loop. */
+  private static void whenIdle(Runnable task) {
+    IdleTasks.ofCurrentThread().orElseThrow().add(task);
+  }
+
+  @Test
+  @DisplayName("an idle task runs after the tasks that were queued later, before the loop sleeps")
+  void idleTaskRunsLast() throws Exception {
+    var order = new LinkedBlockingQueue<String>();
+    loop.execute(
+        () -> {
+          whenIdle(() -> order.add("idle"));
+          loop.execute(() -> order.add("ordinary"));
+        });
+    assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("ordinary");
+    assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("idle");
+  }
+
+  @Test
+  @DisplayName("an idle task also runs on a loop that is never idle")
+  void idleTaskRunsOnBusyLoop() throws Exception {
+    var ran = new CountDownLatch(1);
+    loop.execute(
+        () -> {
+          whenIdle(ran::countDown);
+          keepBusyUntil(ran);
+        });
+    try {
+      assertThat(ran.await(60, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      ran.countDown();
+    }
+  }
+
+  private void keepBusyUntil(CountDownLatch done) {
+    if (done.getCount() > 0) {
+      loop.execute(() -> keepBusyUntil(done));
+    }
+  }
+
+  @Test
+  @DisplayName("while a task blocks, the standby thread accepts and runs idle tasks")
+  void idleTaskRunsWhileOneBlocks() throws Exception {
+    var ran = new CountDownLatch(1);
+    var hasRun =
+        runBlocking(
+            () -> {
+              loop.execute(() -> whenIdle(ran::countDown));
+              return ran.await(30, TimeUnit.SECONDS);
+            });
+    assertThat(hasRun).isTrue();
   }
 
   @Test
