@@ -65,8 +65,11 @@ final class Leader extends Role {
   /** How long each other voter had been silent at the last heartbeat tick. */
   private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
 
-  /** The number of commands that had no reply when the last batch ended. */
-  private int pendingAtLastBatch;
+  /**
+   * The number of commands that had no reply when a flush last ended a batch. It is set to 0 when a
+   * flush is postponed, so that the next flush is not postponed again.
+   */
+  private int pendingAtLastFlush;
 
   Leader(Peer peer, RoleTransitions become) {
     super(peer, become);
@@ -218,7 +221,7 @@ final class Leader extends Role {
   @Override
   Role onRead(ReadRequest<?> request) {
     quiescence.recordUse();
-    if (!reads.joinsOthers(request.consistency())) { // Joining costs less than reading the clock.
+    if (reads.needsHeartbeatCheck(request.consistency())) {
       heartbeatIfDue();
     }
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
@@ -271,12 +274,12 @@ final class Leader extends Role {
 
   @Override
   Role onFlush() {
-    if (expectsMoreCommands() && peer.postponeFlush()) {
-      pendingAtLastBatch = 0; // A batch is postponed only once.
+    if (expectsMoreCommands() && !reads.needsRound() && peer.postponeFlush()) {
+      pendingAtLastFlush = 0;
       return this;
     }
     if (replicator.hasOpenBatch()) {
-      pendingAtLastBatch = commands.pendingCount();
+      pendingAtLastFlush = commands.pendingCount();
     }
     replicator.endBatch();
     reads.beginRound(this::answer);
@@ -289,7 +292,7 @@ final class Leader extends Role {
    * second batch, which needs its own messages and syncs.
    */
   private boolean expectsMoreCommands() {
-    return replicator.hasOpenBatch() && commands.pendingCount() < pendingAtLastBatch;
+    return replicator.hasOpenBatch() && commands.pendingCount() < pendingAtLastFlush;
   }
 
   /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */

@@ -29,6 +29,8 @@ final class LeaderReads {
    */
   private static final int MIN_READS_FOR_QUORUM_ONLY = 16;
 
+  private static final int READS_PER_HEARTBEAT_CHECK = 64;
+
   private final Peer peer;
   private final PeerState state;
   private final Replicator replicator;
@@ -66,9 +68,19 @@ final class LeaderReads {
     return reads.size() >= peer.settings().reads().maxPending();
   }
 
-  /** Whether a read with this consistency would only join others that wait for the next round. */
-  boolean joinsOthers(ReadConsistency consistency) {
-    return consistency instanceof ReadConsistency.Linearizable && reads.waiting() > 0 && !isFull();
+  /**
+   * Whether the leader should check for a due heartbeat before it handles a read. The check costs
+   * more than adding a read to the next round, so most of those reads skip it.
+   */
+  boolean needsHeartbeatCheck(ReadConsistency consistency) {
+    return !(consistency instanceof ReadConsistency.Linearizable)
+        || reads.waiting() % READS_PER_HEARTBEAT_CHECK == 0
+        || isFull();
+  }
+
+  /** Whether reads wait for a round that can begin now. */
+  boolean needsRound() {
+    return reads.needsRound();
   }
 
   /**

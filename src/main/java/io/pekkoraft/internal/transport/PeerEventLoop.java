@@ -35,8 +35,9 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private static final long MAX_TASK_MILLIS = 1;
 
   /**
-   * The loop counts as idle when no work has arrived for this time. A thread that the loop has just
-   * woken with a reply needs about this long to send its next request.
+   * How long the loop polls for other work before it starts its {@link IdleTasks}, if {@link
+   * BusyPolling} allows polling. A thread that the loop has just woken with a reply needs about
+   * this long to send its next request.
    */
   private static final long IDLE_AFTER_NANOS = TimeUnit.MICROSECONDS.toNanos(15);
 
@@ -122,34 +123,16 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   }
 
   /**
-   * Waits until a connection is ready or a task is due: first by polling, then by sleeping.
-   *
-   * @return the number of connections that were ready and have been handled
-   */
-  private int awaitWork() {
-    var start = System.nanoTime();
-    busyPolling.worked(start - workingSinceNanos);
-    var handled = busyPoll(start, Long.MAX_VALUE);
-    if (handled == 0 && !hasWork()) {
-      handled = super.runIo();
-    }
-    workingSinceNanos = System.nanoTime();
-    busyPolling.waited(workingSinceNanos - start);
-    return handled;
-  }
-
-  /**
    * Handles the connections that are ready, and starts the idle tasks if no other work arrives or
    * if they are overdue.
    *
    * @return the number of connections that were ready and have been handled
    */
   private int pollBeforeIdleTasks() {
-    var start = System.nanoTime();
-    var isOverdue = start - idleTasks.firstAddedAtNanos() >= MAX_IDLE_TASK_DELAY_NANOS;
+    var isOverdue = System.nanoTime() - idleTasks.firstAddedAtNanos() >= MAX_IDLE_TASK_DELAY_NANOS;
     var handled = poll();
-    if (handled == 0 && !isOverdue) {
-      handled = busyPoll(start, IDLE_AFTER_NANOS);
+    if (handled == 0 && !hasWork() && !isOverdue) {
+      handled = awaitWork();
     }
     if (isOverdue || handled == 0 && !hasWork()) {
       execute(idleTasks::runAll);
@@ -158,19 +141,28 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   }
 
   /**
-   * Polls until there is work, for at most {@code maxNanos} after {@code start}, and only as long
-   * as {@link BusyPolling} allows.
+   * Waits until a connection is ready or a task is due: first by polling, then by sleeping. While
+   * there are idle tasks, the loop polls only briefly and does not sleep.
    *
    * @return the number of connections that were ready and have been handled
    */
-  private int busyPoll(long start, long maxNanos) {
+  private int awaitWork() {
+    var start = System.nanoTime();
+    busyPolling.worked(start - workingSinceNanos);
+    var maySleep = idleTasks.isEmpty();
+    var maxPollNanos = maySleep ? Long.MAX_VALUE : IDLE_AFTER_NANOS;
     var handled = 0;
     while (handled == 0
         && !hasWork()
-        && System.nanoTime() - start < Math.min(maxNanos, busyPolling.allowedNanos())) {
+        && System.nanoTime() - start < Math.min(maxPollNanos, busyPolling.allowedNanos())) {
       yieldCore();
       handled = poll();
     }
+    if (handled == 0 && !hasWork() && maySleep) {
+      handled = super.runIo();
+    }
+    workingSinceNanos = System.nanoTime();
+    busyPolling.waited(workingSinceNanos - start);
     return handled;
   }
 

@@ -43,6 +43,10 @@ class ReplicatorTest {
     return leader.status().followers().get(follower);
   }
 
+  private static Read<String> read() {
+    return new Read<>(new Text("?"), TestInbox.<StatusReply<String>>create().getRef());
+  }
+
   private static List<LogEntry> entriesSentTo(PeerUnderTest leader, PeerId follower) {
     return leader.sentTo(follower, AppendEntries.class).stream()
         .flatMap(message -> message.entries().entries().stream())
@@ -116,6 +120,14 @@ class ReplicatorTest {
       assertThat(leader.sentTo(P2, AppendAccepted.class))
           .extracting(AppendAccepted::matchIndex)
           .contains(index(5));
+    }
+
+    @Test
+    @DisplayName("a batch does not wait if a read needs a heartbeat round")
+    void readDoesNotWait() {
+      leaderAnswersThreeCommands();
+      leaderReceives(proposal("d"), read());
+      assertThat(batchSizes()).containsExactly(1, 0);
     }
 
     @Test
@@ -259,7 +271,19 @@ class ReplicatorTest {
     void heartbeatDueAtARead() {
       var leader = given().replicatingLeader();
       leader.advanceTime(Duration.ofMillis(51));
-      leader.kit().run(new Read<>(new Text("?"), TestInbox.<StatusReply<String>>create().getRef()));
+      leader.kit().run(read());
+      assertThat(leader.sent(AppendEntries.class)).hasSize(2);
+    }
+
+    @Test
+    @DisplayName("in a backlog of reads, a heartbeat that is due waits for at most 64 reads")
+    void heartbeatDueInBacklogOfReads() {
+      var leader = given().replicatingLeader();
+      leader.kit().run(read());
+      leader.advanceTime(Duration.ofMillis(51));
+      for (var i = 0; i < 64; i++) {
+        leader.kit().run(read());
+      }
       assertThat(leader.sent(AppendEntries.class)).hasSize(2);
     }
 

@@ -6,8 +6,10 @@ import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.nio.NioIoHandler;
+import io.pekkoraft.internal.util.IdleTasks;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -129,6 +131,49 @@ class PeerEventLoopPollingTest {
       count = pollsBeforeSleep.take();
     }
     assertThat(count).isZero();
+  }
+
+  /** Adds an idle task, and returns how often the loop has polled until that task runs. */
+  private int pollsBeforeIdleTask() throws Exception {
+    var count = new CompletableFuture<Integer>();
+    loop.execute(
+        () -> {
+          IdleTasks.ofCurrentThread().orElseThrow().add(() -> count.complete(polls.get()));
+          hasWorked = true;
+        });
+    pollsBeforeSleep.take();
+    return count.get();
+  }
+
+  @Test
+  @DisplayName("without busy polling, an idle task runs after one poll that finds no work")
+  void idleTaskRunsWhenIdle() throws Exception {
+    startLoop(Sockets.best().ioHandlers(), Duration.ZERO);
+    var counts = new int[MAX_ATTEMPTS];
+    for (var attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      counts[attempt] = pollsBeforeIdleTask();
+    }
+    // A poll may also find the loop's own wake-up signal, so only the median is certain.
+    Arrays.sort(counts);
+    assertThat(counts[MAX_ATTEMPTS / 2]).isOne();
+  }
+
+  @Test
+  @DisplayName("an idle task waits while other work arrives")
+  void idleTaskWaitsForOtherWork() throws Exception {
+    startLoop(Sockets.best().ioHandlers(), Duration.ZERO);
+    onPoll =
+        () -> {
+          if (polls.get() == 1) {
+            loop.execute(() -> {});
+          }
+        };
+    var count = 0;
+    // If the loop is delayed, the task is overdue at the first poll.
+    for (var attempt = 0; attempt < MAX_ATTEMPTS && count < 2; attempt++) {
+      count = pollsBeforeIdleTask();
+    }
+    assertThat(count).isGreaterThan(1);
   }
 
   @Test

@@ -14,7 +14,6 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -109,20 +108,7 @@ class PeerEventLoopTest {
   }
 
   @Test
-  @DisplayName("an idle task runs after the tasks that were queued later, before the loop sleeps")
-  void idleTaskRunsLast() throws Exception {
-    var order = new LinkedBlockingQueue<String>();
-    loop.execute(
-        () -> {
-          whenIdle(() -> order.add("idle"));
-          loop.execute(() -> order.add("ordinary"));
-        });
-    assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("ordinary");
-    assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("idle");
-  }
-
-  @Test
-  @DisplayName("an idle task also runs on a loop that is never idle")
+  @DisplayName("an idle task runs even on a loop that is never idle")
   void idleTaskRunsOnBusyLoop() throws Exception {
     var ran = new CountDownLatch(1);
     loop.execute(
