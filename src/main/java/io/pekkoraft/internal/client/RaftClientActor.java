@@ -83,14 +83,14 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     if (admit(request.replyTo())) {
       commands.propose(request, deadline());
     }
-    return this;
+    return Behaviors.same();
   }
 
   private Behavior<Object> onRead(Read<?> request) {
     if (admit(request.replyTo())) {
       reads.read(request, deadline());
     }
-    return this;
+    return Behaviors.same();
   }
 
   /** Returns whether the client accepts a request; otherwise replies with the reason. */
@@ -130,7 +130,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
    */
   private Behavior<Object> closeWhenIdle() {
     if (closeWaiters.isEmpty() || pendingCount() > 0) {
-      return this;
+      return Behaviors.same();
     }
     if (!isSessionClosing) {
       isSessionClosing = true;
@@ -168,13 +168,13 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     if (closeWaiters.isEmpty()) {
       session.keepAlive();
     }
-    return this;
+    return Behaviors.same();
   }
 
   private Behavior<Object> onPostStop() {
     commands.stop();
     requests.stop();
-    return this;
+    return Behaviors.same();
   }
 
   /** The number of requests that have not ended, including commands that wait to be sent. */

@@ -212,7 +212,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     } else {
       forward(delivery);
     }
-    return this;
+    return Behaviors.same();
   }
 
   private void awaitStart(CommandDelivery delivery) {
@@ -237,7 +237,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         onRoute(new Route(delivery));
       }
     }
-    return this;
+    return Behaviors.same();
   }
 
   private Optional<Throwable> startFailure() {
@@ -307,7 +307,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     } else {
       sendWaiting(group, outcome.delivery().entityId());
     }
-    return this;
+    return Behaviors.same();
   }
 
   /** Reports the outcome of a command, or buffers the command if its receiver does not lead. */
@@ -342,7 +342,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     } else {
       delivery.fail(new NotLeader(group.reportedLeader()));
     }
-    return this;
+    return Behaviors.same();
   }
 
   // Waiting commands.
@@ -367,7 +367,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     if (commandBuffer.groups().isEmpty()) {
       timers.cancel(new CheckDeadlines());
     }
-    return this;
+    return Behaviors.same();
   }
 
   /**
@@ -410,14 +410,14 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var group = groups.get(message.group());
     group.commandsReturned(message.busy());
     sendWaiting(group);
-    return this;
+    return Behaviors.same();
   }
 
   private Behavior<Message> onReleased(Released message) {
     var group = groups.get(message.group());
     group.released(message.entityId());
     sendWaiting(group, message.entityId());
-    return this;
+    return Behaviors.same();
   }
 
   // Leaders.
@@ -426,12 +426,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var roleChange = message.event();
     groupNamed(roleChange.group())
         .ifPresent(group -> leaderChanged(group, Optional.of(roleChange)));
-    return this;
+    return Behaviors.same();
   }
 
   private Behavior<Message> onLocalPeerFailed(LocalPeerFailed failed) {
     groupNamed(failed.event().group()).ifPresent(group -> leaderChanged(group, Optional.empty()));
-    return this;
+    return Behaviors.same();
   }
 
   /**

@@ -138,6 +138,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     return Behaviors.supervise(processor).onFailure(SupervisorStrategy.restart());
   }
 
+  // The handlers return Behaviors.same(): for `this`, Pekko would rebuild the supervisor each time.
   @Override
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
@@ -161,11 +162,11 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
           new CommandFailed(
               "Entity " + delivery.entityId() + " can't be created: " + e.getMessage(),
               e.getCause()));
-      return this;
+      return Behaviors.same();
     }
     processor.deliver(delivery);
     passivateExcessEntities();
-    return this;
+    return Behaviors.same();
   }
 
   private EntityProcessor<?, ?, ?> newProcessor(String id) {
@@ -204,7 +205,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   private Behavior<Message> onFlush(Flush flush) {
     flush.batcher().flush(); // After a restart, this may be the previous instance's batcher.
-    return this;
+    return Behaviors.same();
   }
 
   private void proposeBatch(List<GroupCommand.Write> writes, List<Request> requests) {
@@ -219,7 +220,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     if (processors.isEmpty()) {
       timers.cancel(PASSIVATE_IDLE);
     }
-    return this;
+    return Behaviors.same();
   }
 
   private void schedulePassivation() {
@@ -279,7 +280,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
               : message.result();
       answer(message.requests().get(i), result, message.failure());
     }
-    return this;
+    return Behaviors.same();
   }
 
   private void answer(Request request, GroupResult result, Throwable failure) {
@@ -288,7 +289,9 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     if (processor.isStoppedAndIdle()) {
       processors.remove(processor.id(), processor);
     }
-    if (busyEntities.contains(processor.id()) && processor.hasFinishedCommandsBeforeStop()) {
+    if (!busyEntities.isEmpty() // Saves a cache miss on the id.
+        && busyEntities.contains(processor.id())
+        && processor.hasFinishedCommandsBeforeStop()) {
       busyEntities.remove(processor.id());
       lastLeadershipLoss.ifPresent(
           loss -> loss.region().tell(new EntityRegion.Released(loss.group(), processor.id())));
@@ -297,7 +300,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   private Behavior<Message> onLeadershipGained(LeadershipGained message) {
     leaderRouter.markLeader(message.self());
-    return this;
+    return Behaviors.same();
   }
 
   private Behavior<Message> onLeadershipLost(LeadershipLost message) {
@@ -313,7 +316,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     message
         .region()
         .tell(new EntityRegion.CommandsReturned(message.group(), Set.copyOf(busyEntities)));
-    return this;
+    return Behaviors.same();
   }
 
   /**
@@ -336,6 +339,6 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private Behavior<Message> releaseBusyEntities() {
     lastLeadershipLoss.ifPresent(
         loss -> loss.region().tell(new EntityRegion.CommandsReturned(loss.group(), Set.of())));
-    return this;
+    return Behaviors.same();
   }
 }
