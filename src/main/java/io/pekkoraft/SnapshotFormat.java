@@ -45,7 +45,8 @@ public interface SnapshotFormat<State> {
    * Captures the state for a snapshot. The result is passed to {@link #write} later, on another
    * thread, while the peer applies further commands. The peer is blocked only during this call. The
    * default returns the immutable {@code state} itself. For a state that is stored off-heap, return
-   * a view of its current content that later commands do not change.
+   * a view of its current content that later commands do not change. If the result is another
+   * object than {@code state}, the peer assumes that commands change the state in place.
    */
   default State freeze(State state) {
     return state;

@@ -14,7 +14,8 @@ import org.apache.pekko.serialization.Serialization;
  * command handler must therefore be <em>deterministic</em>: no clock, no randomness, no I/O, no
  * iteration over unordered collections. The state must be <em>immutable</em>: a handler returns a
  * new state instead of changing the current one. A state that is stored off-heap needs an
- * implementation of {@link SnapshotFormat#freeze}.
+ * implementation of {@link SnapshotFormat#freeze}, and a handler that fails must leave such a state
+ * unchanged.
  *
  * <p>If the handler throws an exception or an {@code AssertionError}, the caller receives a {@link
  * RaftException.CommandFailed} and the state does not change. Any other error, such as an {@code

@@ -143,7 +143,10 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       @Override
       public ObservedState<S> freeze(ObservedState<S> observed) {
         oracles.states().frozen(observed.commandHistory().lastIndex(), observed.state(), format);
-        return new ObservedState<>(format.freeze(observed.state()), observed.commandHistory());
+        var frozen = format.freeze(observed.state());
+        return frozen == observed.state()
+            ? observed
+            : new ObservedState<>(frozen, observed.commandHistory());
       }
 
       @Override

@@ -36,6 +36,9 @@ public final class Applier<State> {
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
 
+  /** Whether the command handler has returned a new state for the entry that is being applied. */
+  private boolean hasPersisted;
+
   public Applier(StateMachine<State> machine, CommandCodec codec) {
     this.machine = machine;
     this.commandHandler = ApplicationCode.call(machine::commandHandler);
@@ -100,9 +103,9 @@ public final class Applier<State> {
         new LogPosition(lastAppliedTerm, lastApplied), freeze.apply(state), sessions().encode());
   }
 
-  /** Returns a copy or view of the state machine's state that later commands do not change. */
-  public Object freeze(UnaryOperator<Object> freeze) {
-    return freeze.apply(state);
+  /** The state machine's current state. Later commands may change it in place. */
+  public Object machineState() {
+    return state;
   }
 
   /** Replaces the state by that of a snapshot (§7). */
@@ -122,8 +125,12 @@ public final class Applier<State> {
   /**
    * The committed entry that this peer cannot apply, with the reason. Other peers may have applied
    * the entry, so skipping it could make the states diverge.
+   *
+   * @param hasPersisted whether the command handler had returned a new state before the failure.
+   *     The applier has gone back to the previous state object, which undoes the command only if
+   *     the state is immutable
    */
-  public record FailedEntry(LogIndex index, String reason) {}
+  public record FailedEntry(LogIndex index, String reason, boolean hasPersisted) {}
 
   /** The entry at which the last call of {@link #applyCommitted} failed; empty if it succeeded. */
   public Optional<FailedEntry> failedEntry() {
@@ -152,12 +159,13 @@ public final class Applier<State> {
         return false;
       }
       var stateBefore = state;
+      hasPersisted = false;
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
       } catch (CannotApplyException e) {
         state = stateBefore;
-        failedEntry = Optional.of(new FailedEntry(index, e.getMessage()));
+        failedEntry = Optional.of(new FailedEntry(index, e.getMessage(), hasPersisted));
         return false;
       }
       lastApplied = index;
@@ -204,6 +212,7 @@ public final class Applier<State> {
       }
       return new Outcome(null, handlerFailed("command", e));
     }
+    hasPersisted = effect.newState().isPresent();
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null);
   }

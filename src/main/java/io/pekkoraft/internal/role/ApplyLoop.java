@@ -5,6 +5,7 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.CapturedState;
+import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.replication.CatchUpTarget;
 import io.pekkoraft.internal.util.SafetyViolation;
@@ -115,6 +116,7 @@ final class ApplyLoop {
               peer.consistencyCheck().applied(index, entry);
               listener.applied(index, entry, outcome);
             });
+    applier.failedEntry().filter(FailedEntry::hasPersisted).ifPresent(this::requireUndone);
     if (hasMore && !continueRequested) {
       continueRequested = true;
       peer.context().getSelf().tell(CONTINUE);
@@ -123,6 +125,24 @@ final class ApplyLoop {
     peer.snapshots().takeIfDue();
     reportUnavailableParts();
     return hasFailed;
+  }
+
+  /**
+   * Checks that a failed entry has left no change in the state. A state that needs a copy to be
+   * frozen is changed in place, so the next attempt would apply the command a second time.
+   */
+  private void requireUndone(FailedEntry failed) {
+    var frozen = frozenState();
+    format.release(frozen);
+    if (frozen != applier.machineState()) {
+      throw new IllegalStateException(
+          state.id()
+              + " can't undo the command at index "
+              + failed.index()
+              + ", because the state machine changes its state in place. After a restart, it"
+              + " applies its log again. "
+              + failed.reason());
+    }
   }
 
   /** Applies further entries after the peer has handled the messages that arrived meanwhile. */
@@ -152,6 +172,6 @@ final class ApplyLoop {
 
   /** A copy or view of the state machine's current state that later commands do not change. */
   Object frozenState() {
-    return applier.freeze(format::freeze);
+    return format.freeze(applier.machineState());
   }
 }

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * A test codec for {@link Text} commands and {@code String} results. The text "unreadable" can be
- * serialized, but not deserialized.
+ * serialized, but not deserialized. Serializing a result that ends with "huge" runs out of memory.
  */
 public final class TextCodec implements CommandCodec {
   /** Precedes a result, to distinguish it from a command. */
@@ -27,6 +27,9 @@ public final class TextCodec implements CommandCodec {
     return ApplicationCode.call(
         () -> {
           var text = value instanceof Text command ? command.text() : RESULT + (String) value;
+          if (text.startsWith(RESULT) && text.endsWith("huge")) {
+            throw new OutOfMemoryError("on purpose");
+          }
           return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
         });
   }

@@ -54,14 +54,17 @@ final class Concatenation extends StateMachine<String> {
     }
   }
 
-  /** Writes a state as UTF-8. A state that ends with "unfreezable" can't be frozen. */
+  /**
+   * Writes a state as UTF-8. A state that ends with "unfreezable" can't be frozen, and the state
+   * "mutable" is frozen by copying it.
+   */
   static final class Format implements SnapshotFormat<String> {
     @Override
     public String freeze(String state) {
       if (state.endsWith("unfreezable")) {
         throw new UnsupportedOperationException("on purpose");
       }
-      return state;
+      return state.equals("mutable") ? new String(state) : state;
     }
 
     @Override

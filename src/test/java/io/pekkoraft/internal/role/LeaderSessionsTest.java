@@ -8,6 +8,7 @@ import static io.pekkoraft.internal.role.SampleGroup.at;
 import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ClientMessage.KeepAlive;
 import io.pekkoraft.ClientMessage.OpenSession;
@@ -16,6 +17,7 @@ import io.pekkoraft.ClientMessage.ReadWithIndex;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.RaftEvent.ApplyFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -96,6 +98,31 @@ class LeaderSessionsTest {
         .isEqualTo(new IndexedResult<>("a", LogIndex.of(3)));
     assertThat(copy.receiveMessage().getValue())
         .isEqualTo(new IndexedResult<>("a", LogIndex.of(4)));
+  }
+
+  @Test
+  @DisplayName("if memory runs out while a result is cached, the command is undone for a retry")
+  void undoesCommandWhoseResultIsNotCached() {
+    var leader = leaderWithSession("");
+    receivesCommand(leader, session, 1, "a");
+    receivesCommand(leader, session, 2, "huge");
+    leader.receives(accepted(P2, 4));
+    assertThat(leader.events(ApplyFailed.class)).hasSize(1);
+    var read = leader.receivesRead("?", ReadConsistency.atLeast(index(3)));
+    assertThat(read.receiveMessage().getValue()).isEqualTo("a");
+  }
+
+  @Test
+  @DisplayName(
+      "if memory runs out while a result is cached, a peer that changes its state in place fails"
+          + " instead of applying the command twice")
+  void cannotUndoChangeInPlace() {
+    var leader = leaderWithSession("");
+    receivesCommand(leader, session, 1, "mutable");
+    receivesCommand(leader, session, 2, "huge");
+    assertThatThrownBy(() -> leader.receives(accepted(P2, 4)))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("can't undo the command at index 4");
   }
 
   @Test
