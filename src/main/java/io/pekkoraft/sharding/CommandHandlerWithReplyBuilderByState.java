@@ -22,7 +22,7 @@ public final class CommandHandlerWithReplyBuilderByState<Command, Event, S exten
   /** Handles commands that meet a condition. */
   public CommandHandlerWithReplyBuilderByState<Command, Event, S, State> onCommand(
       Predicate<Command> condition, BiFunction<S, Command, ReplyEffect<Event, State>> handler) {
-    cases.add(condition, handler);
+    cases.add(Object.class, condition, handler);
     return this;
   }
 
@@ -36,7 +36,7 @@ public final class CommandHandlerWithReplyBuilderByState<Command, Event, S exten
   public <C extends Command>
       CommandHandlerWithReplyBuilderByState<Command, Event, S, State> onCommand(
           Class<C> type, BiFunction<S, C, ReplyEffect<Event, State>> handler) {
-    cases.add(type::isInstance, handler);
+    cases.add(type, handler);
     return this;
   }
 

@@ -20,7 +20,7 @@ public final class EventHandlerBuilderByState<S extends State, State, Event> {
   /** Handles events of a type and its subtypes. */
   public <E extends Event> EventHandlerBuilderByState<S, State, Event> onEvent(
       Class<E> type, BiFunction<S, E, State> handler) {
-    cases.add(type::isInstance, handler);
+    cases.add(type, handler);
     return this;
   }
 
@@ -38,7 +38,7 @@ public final class EventHandlerBuilderByState<S extends State, State, Event> {
 
   /** Handles all other events, and builds the handler. */
   public EventHandler<State, Event> onAnyEvent(BiFunction<State, Event, State> handler) {
-    cases.add(event -> true, handler);
+    cases.add(Object.class, handler);
     return build();
   }
 
