@@ -7,10 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ClientMessage.GetStatus;
 import io.pekkoraft.ClientMessage.Propose;
+import io.pekkoraft.ClientMessage.Read;
+import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.internal.protocol.ReadBatch;
+import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -92,6 +97,37 @@ class PeerFailureTest {
     kit.stop(peer);
     peer.tell(new Propose<>(new Add(5), reply.getRef()));
     assertThat(reply.receiveMessage().getError()).isInstanceOf(RaftException.NotLeader.class);
+  }
+
+  @Test
+  @DisplayName("each read of a batch to a stopped peer gets an error")
+  void readBatchAfterStop() {
+    var peer = spawnLeader("stopped-with-reads", SumMachine::new);
+    kit.stop(peer);
+
+    requireReadBatchRefused(peer);
+  }
+
+  @Test
+  @DisplayName("each read of a batch to a peer that has no group yet gets an error")
+  void readBatchWhileJoining() {
+    var founders = PeerId.setOf("p1", "p2", "p3");
+
+    requireReadBatchRefused(kit.spawn(Raft.create("joining", P1, founders, SumMachine::new)));
+  }
+
+  private void requireReadBatchRefused(ActorRef<ClientMessage> peer) {
+    var replies = kit.<StatusReply<Long>>createTestProbe();
+    var batches = new ArrayList<ReadBatch>();
+    var batcher = new MessageBatcher<ReadRequest<?>>(batch -> batches.add(new ReadBatch(batch)));
+    batcher.tell(new Read<>(new SumMachine.Get(), replies.getRef()));
+    batcher.tell(new Read<>(new SumMachine.Get(), replies.getRef()));
+
+    batches.forEach(peer.<RaftMessage>unsafeUpcast()::tell);
+
+    assertThat(replies.receiveSeveralMessages(2))
+        .extracting(StatusReply::getError)
+        .hasOnlyElementsOfType(RaftException.NotLeader.class);
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.pekkoraft.ClientMessage.Read;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.protocol.PeerNetwork;
+import io.pekkoraft.internal.protocol.ReadBatch;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.util.Ask;
 import java.util.Map;
@@ -43,7 +44,11 @@ final class PeersOnNetwork {
   }
 
   private void send(PeerId to, RaftMessage message) {
-    carry(node.peer(), to, () -> deliver(to, message));
+    if (message instanceof ReadBatch batch) { // A batch never leaves its process.
+      batch.reads().take().forEach(read -> send(to, read));
+    } else {
+      carry(node.peer(), to, () -> deliver(to, message));
+    }
   }
 
   private void carry(PeerId from, PeerId to, Runnable delivery) {

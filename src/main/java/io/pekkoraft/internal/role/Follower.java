@@ -267,25 +267,23 @@ final class Follower extends Role {
   // Reads.
 
   @Override
-  Role onRead(ReadRequest<?> request) {
+  void onRead(ReadRequest<?> request) {
     var consistency = request.consistency();
     if (consistency instanceof ReadConsistency.Linearizable
         || consistency instanceof ReadConsistency.Lease) {
-      return refuse(request);
-    }
-    if (reads.isFreshEnough(consistency)) {
+      refuse(request);
+    } else if (reads.isFreshEnough(consistency)) {
       answer(request);
     } else if (leader.isEmpty()
         || state.hasIncarnationMismatch()
         || peer.applyRetry().failedEntry().isPresent()) {
-      return refuse(request);
+      refuse(request);
     } else if (reads.isFull()) {
       refuseAsOverloaded(request);
     } else {
       wakeLeader();
       reads.add(request);
     }
-    return this;
   }
 
   @Override

@@ -219,14 +219,14 @@ final class Leader extends Role {
   }
 
   @Override
-  Role onRead(ReadRequest<?> request) {
+  void onRead(ReadRequest<?> request) {
     quiescence.recordUse();
     if (reads.needsHeartbeatCheck(request.consistency())) {
       heartbeatIfDue();
     }
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       answer(request);
-      return this;
+      return;
     }
     quiescence.wake();
     if (peer.applyRetry().failedEntry().isPresent()) {
@@ -236,7 +236,6 @@ final class Leader extends Role {
     } else {
       reads.add(request);
     }
-    return this;
   }
 
   Role onReadIndexRequest(ReadIndexRequest request) {

@@ -35,6 +35,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.StateDigestReply;
 import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.protocol.ReadBatch;
 import io.pekkoraft.internal.protocol.SelfMessage.CheckDisk;
 import io.pekkoraft.internal.protocol.SelfMessage.ContinueApplying;
 import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
@@ -47,6 +48,7 @@ import io.pekkoraft.internal.protocol.SelfMessage.RetryDiscovery;
 import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.protocol.SnapshotProgress;
+import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.Behavior;
@@ -75,6 +77,7 @@ final class MessageTable {
   Receive<RaftMessage> all() {
     return ReceiveBuilder.<RaftMessage>create()
         .onMessage(Envelope.class, this::onEnvelope)
+        .onMessage(ReadBatch.class, batch -> onReads(batch.reads().take()))
         .onMessage(ClientMessage.class, this::onRequest)
         .onMessage(Stored.class, role::onStored)
         .onMessage(Flush.class, flush -> role.onFlush())
@@ -154,7 +157,7 @@ final class MessageTable {
   private Receive<RaftMessage> requests() {
     return ReceiveBuilder.<RaftMessage>create()
         .onMessage(Propose.class, m -> ifLeader(m, leader -> leader.onPropose(m)))
-        .onMessage(ReadRequest.class, role::onRead)
+        .onMessage(ReadRequest.class, read -> onReads(List.of(read)))
         .onMessage(SessionRequest.class, m -> ifLeader(m, leader -> leader.onSessionRequest(m)))
         .onMessage(TakeSnapshot.class, role::onTakeSnapshot)
         .onMessage(
@@ -182,6 +185,11 @@ final class MessageTable {
   private Behavior<RaftMessage> onRequest(ClientMessage request) throws Exception {
     role.beforeRequest(request);
     return requests.receiveMessage(request);
+  }
+
+  private Role onReads(List<ReadRequest<?>> reads) {
+    reads.forEach(role::onRead);
+    return role;
   }
 
   private <M extends PeerMessage> Role handle(M message, BiFunction<Role, M, Role> onCurrentTerm) {

@@ -13,6 +13,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.membership.PeerIdentity;
 import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.protocol.ReadBatch;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
@@ -87,6 +88,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onMessage(SelfMessage.RetryDiscovery.class, this::onRetryDiscovery)
         .onMessage(ClientMessage.TakeSnapshot.class, this::onTakeSnapshot)
         .onMessage(ClientMessage.Request.class, this::onRequest)
+        .onMessage(ReadBatch.class, this::onReadBatch)
         .onMessage(ClientMessage.GetStatus.class, this::onGetStatus)
         .onMessage(ClientMessage.Inspect.class, this::onInspect)
         .onMessage(ClientMessage.Explain.class, this::onExplain)
@@ -163,6 +165,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
 
   private Behavior<RaftMessage> onRequest(ClientMessage.Request<?> request) {
     request.replyTo().tell(StatusReply.error(new NotLeader(Optional.empty())));
+    return this;
+  }
+
+  private Behavior<RaftMessage> onReadBatch(ReadBatch batch) {
+    batch.reads().take().forEach(this::onRequest);
     return this;
   }
 

@@ -292,8 +292,9 @@ abstract class Role extends AbstractBehavior<RaftMessage> {
   /** Called with each request before its handler. */
   void beforeRequest(ClientMessage request) {}
 
-  Role onRead(ReadRequest<?> request) {
-    return refuse(request);
+  /** Handles a read, which never changes the role. */
+  void onRead(ReadRequest<?> request) {
+    refuse(request);
   }
 
   /** Replies at once, because a peer that does not lead has no leadership to transfer. */

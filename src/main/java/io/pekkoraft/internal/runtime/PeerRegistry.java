@@ -7,11 +7,13 @@ import static java.util.stream.Collectors.toSet;
 
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ClientMessage.PrepareToStop;
+import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.protocol.PeerNetwork;
+import io.pekkoraft.internal.protocol.ReadBatch;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.PeerKey;
@@ -20,6 +22,7 @@ import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Ask.Deadline;
 import io.pekkoraft.internal.util.ExtensionKey;
+import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,15 +55,38 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private final ActorSystem<?> system;
   private final Ask ask;
-  private final ConcurrentMap<PeerKey, ActorRef<RaftMessage>> peers = new ConcurrentHashMap<>();
+  private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
   private volatile RaftNode connectedNode;
   private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
   private volatile boolean hasTerminated;
 
-  /** The actors of peers that are about to be stopped. */
-  private final Set<ActorRef<?>> leaving = ConcurrentHashMap.newKeySet();
-
   private final PeerDeathWatch peerDeathWatch = new PeerDeathWatch(this::downNotification);
+
+  /** A peer that runs in this actor system, from its start or restart to its next stop. */
+  private static final class LocalPeer {
+    private final ActorRef<RaftMessage> actor;
+    private final MessageBatcher<ReadRequest<?>> reads;
+
+    /** Whether the peer is about to be stopped. */
+    private volatile boolean isLeaving;
+
+    private LocalPeer(ActorRef<RaftMessage> actor) {
+      this.actor = actor;
+      this.reads = new MessageBatcher<>(batch -> actor.tell(new ReadBatch(batch)));
+    }
+
+    private boolean acceptsRequests() {
+      return !isLeaving && !Ask.hasStopped(actor);
+    }
+
+    private void send(ClientMessage request) {
+      if (request instanceof ReadRequest<?> read) {
+        reads.tell(read);
+      } else {
+        actor.tell(request);
+      }
+    }
+  }
 
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
@@ -120,7 +146,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /** The actor of a peer; empty if it does not run here or is about to be stopped. */
   Optional<ActorRef<RaftMessage>> find(String group, PeerId peer) {
     return Optional.ofNullable(peers.get(new PeerKey(group, peer)))
-        .filter(ref -> !leaving.contains(ref) && !Ask.hasStopped(ref));
+        .filter(LocalPeer::acceptsRequests)
+        .map(local -> local.actor);
   }
 
   /**
@@ -204,9 +231,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
       Deadline deadline,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var local = find(group, peer);
-    if (local.isPresent()) {
-      ask.<RaftMessage, R>ask(local.get(), message::apply, deadline, executor, callback);
+    var local = peers.get(new PeerKey(group, peer));
+    if (local != null && local.acceptsRequests()) {
+      ask.<ClientMessage, R>ask(local.actor, local::send, message, deadline, executor, callback);
       return true;
     }
     var timeout = deadline.timeout();
@@ -231,7 +258,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   public boolean tell(String group, PeerId to, Envelope envelope) {
     var peer = peers.get(new PeerKey(group, to));
     if (peer != null) {
-      peer.tell(envelope);
+      peer.actor.tell(envelope);
     }
     return peer != null;
   }
@@ -254,7 +281,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
    * from the other peers of its group still are.
    */
   void markLeaving(String group, PeerId peer) {
-    Optional.ofNullable(peers.get(new PeerKey(group, peer))).ifPresent(leaving::add);
+    Optional.ofNullable(peers.get(new PeerKey(group, peer)))
+        .ifPresent(local -> local.isLeaving = true);
   }
 
   private CompletionStage<Done> prepareToStop() {
@@ -296,7 +324,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   /** The running peers, except those that are about to be stopped. */
   Set<PeerKey> running() {
     return peers.entrySet().stream()
-        .filter(entry -> !leaving.contains(entry.getValue()))
+        .filter(entry -> !entry.getValue().isLeaving)
         .map(Map.Entry::getKey)
         .collect(toSet());
   }
@@ -318,7 +346,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     var peerKey = new PeerKey(group, peer);
     var other = peers.get(peerKey);
     if (other != null) {
-      throw alreadyRunning(peerKey, other);
+      throw alreadyRunning(peerKey, other.actor);
     }
   }
 
@@ -342,7 +370,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private OptionalLong uidOf(PeerKey peerKey) {
     var peer = peers.get(peerKey);
     if (peer != null) {
-      return OptionalLong.of(peer.path().uid());
+      return OptionalLong.of(peer.actor.path().uid());
     }
     return remoteNodeOf(peerKey.group(), peerKey.peer())
         .flatMap(address -> node().orElseThrow().uidOf(address))
@@ -403,7 +431,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final class RegistryNetwork implements PeerNetwork {
     private final String group;
     private final PeerKey peerKey;
-    private ActorRef<RaftMessage> registered;
+    private LocalPeer registered;
 
     private RegistryNetwork(String group, PeerKey peerKey) {
       this.group = group;
@@ -412,11 +440,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
     @Override
     public void register(ActorRef<RaftMessage> self) {
-      var other = peers.putIfAbsent(peerKey, self);
-      if (other != null && !other.equals(self)) {
-        throw alreadyRunning(peerKey, other);
+      var local = peers.computeIfAbsent(peerKey, absent -> new LocalPeer(self));
+      if (!local.actor.equals(self)) {
+        throw alreadyRunning(peerKey, local.actor);
       }
-      registered = self;
+      registered = local;
       peerDeathWatch.checkWatchesOf(peerKey);
     }
 
@@ -424,7 +452,6 @@ public final class PeerRegistry implements Extension, LocalPeers {
     public void unregister() {
       if (registered != null) {
         peers.remove(peerKey, registered);
-        leaving.remove(registered);
         peerDeathWatch.checkWatchesOf(peerKey);
       }
     }

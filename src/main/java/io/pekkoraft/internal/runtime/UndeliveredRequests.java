@@ -2,6 +2,7 @@ package io.pekkoraft.internal.runtime;
 
 import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.protocol.ReadBatch;
 import java.util.Optional;
 import org.apache.pekko.actor.DeadLetter;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -35,10 +36,16 @@ final class UndeliveredRequests {
           return Behaviors.receiveMessage(
               undelivered -> {
                 if (undelivered.message() instanceof Request<?> request) {
-                  request.replyTo().tell(StatusReply.error(new NotLeader(Optional.empty())));
+                  refuse(request);
+                } else if (undelivered.message() instanceof ReadBatch batch) {
+                  batch.reads().take().forEach(UndeliveredRequests::refuse);
                 }
                 return Behaviors.same();
               });
         });
+  }
+
+  private static void refuse(Request<?> request) {
+    request.replyTo().tell(StatusReply.error(new NotLeader(Optional.empty())));
   }
 }

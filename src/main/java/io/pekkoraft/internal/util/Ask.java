@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ActorPath;
@@ -125,13 +126,28 @@ public final class Ask implements Extension {
       Deadline deadline,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    ask(actor, actor::tell, message, deadline, executor, callback);
+  }
+
+  /**
+   * Like {@link #ask(ActorRef, Function, Deadline, Executor, BiConsumer)}.
+   *
+   * @param send sends the request to {@code actor}
+   */
+  public <M, R> void ask(
+      ActorRef<?> actor,
+      Consumer<M> send,
+      Function<ActorRef<R>, ? extends M> message,
+      Deadline deadline,
+      Executor executor,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var replyTo = new Pending<>(actor, callback, executor, deadline);
     var request = message.apply(replyTo);
     add(replyTo);
     if (hasStopped(actor)) {
       replyTo.fail(actor + " has stopped.");
     } else {
-      actor.tell(request);
+      send.accept(request);
     }
   }
 
