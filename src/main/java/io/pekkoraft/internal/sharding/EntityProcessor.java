@@ -92,7 +92,7 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Sends requests to the group; the results arrive at {@link #answered} with the same request
+   * Sends requests to the group; the results arrive at {@link #recordResult} with the same request
    * number.
    */
   interface GroupClient {
@@ -231,11 +231,12 @@ final class EntityProcessor<Command, Event, State> {
   }
 
   /**
-   * Handles the group's result for a request, or the request's failure.
+   * Records the group's result for a request, or the request's failure. The caller must then call
+   * {@link #proceed}.
    *
    * @param result null when there is a {@code failure}
    */
-  void answered(long request, GroupResult result, Throwable failure) {
+  void recordResult(long request, GroupResult result, Throwable failure) {
     if (phase == Phase.LOADING) {
       onLoadResult(result, asReadFailure(failure));
     } else {
@@ -247,7 +248,6 @@ final class EntityProcessor<Command, Event, State> {
         phase = Phase.UNLOADING;
       }
     }
-    proceed();
   }
 
   /** Finds a decided command. The group usually answers the oldest one first. */
@@ -324,7 +324,7 @@ final class EntityProcessor<Command, Event, State> {
    * Sends replies, and decides the undecided commands or returns them to their senders, as far as
    * the phase allows.
    */
-  private void proceed() {
+  void proceed() {
     if (phase == Phase.UNLOADING) {
       if (decided.stream().anyMatch(any -> any.outcome == Outcome.IN_FLIGHT)) {
         return;

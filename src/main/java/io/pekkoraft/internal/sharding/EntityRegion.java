@@ -293,7 +293,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     if (remoteSender.hasCommandsInFlight(id)) {
       return SendResult.WAIT_FOR_EARLIER;
     }
-    group.processor().tell(new GroupProcessor.Deliver(delivery));
+    group.deliver(delivery);
     return SendResult.DONE;
   }
 
@@ -338,7 +338,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var group = groupOf(delivery);
     var isStarted = started.isPresent() && startFailure().isEmpty();
     if (isStarted && group.isLedHere() && group.admit(message.stream())) {
-      group.processor().tell(new GroupProcessor.Deliver(delivery));
+      group.deliver(delivery);
     } else {
       delivery.fail(new NotLeader(group.reportedLeader()));
     }
@@ -445,11 +445,11 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var wasLedHere = group.isLedHere();
     group.leaderChanged(roleChange, registry.nanoTime());
     if (!wasLedHere && group.isLedHere()) {
-      group.processor().tell(new GroupProcessor.LeadershipGained(roleChange.get().peer()));
+      group.tellProcessor(new GroupProcessor.LeadershipGained(roleChange.get().peer()));
     } else if (wasLedHere && !group.isLedHere()) {
       group.leadershipLost();
       var self = getContext().getSelf();
-      group.processor().tell(new GroupProcessor.LeadershipLost(group.number(), self));
+      group.tellProcessor(new GroupProcessor.LeadershipLost(group.number(), self));
     }
     sendWaiting(group);
   }

@@ -5,6 +5,7 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.sharding.EntityTable.Slot;
 import io.pekkoraft.internal.sharding.EntityTable.Transaction;
 import io.pekkoraft.internal.sharding.GroupCommand.Delete;
 import io.pekkoraft.internal.sharding.GroupCommand.EntityChange;
@@ -70,10 +71,14 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
         .build();
   }
 
-  /** Applies a change if its base version is the entity's current version. */
   private static GroupResult change(Transaction table, EntityChange change) {
+    return change(table, table.slot(change.entityId()), change);
+  }
+
+  /** Applies a change if its base version is the entity's current version. */
+  private static GroupResult change(Transaction table, Slot slot, EntityChange change) {
     var id = change.entityId();
-    var current = table.find(id);
+    var current = slot.get();
     if (!current.version().equals(change.base())) {
       return new Mismatch(current.version());
     }
@@ -91,14 +96,20 @@ public final class EntityStateMachine extends StateMachine<EntityTable> {
               : StoredEntity.NONE;
       table.setAside(id, ""); // The content that could not be loaded is gone.
     }
-    table.put(id, next);
+    table.put(slot, next);
     return new Persisted(next.version());
   }
 
   private static GroupResult writeBatch(Transaction table, WriteBatch batch) {
-    var results = new ArrayList<GroupResult>(batch.writes().size());
-    for (var write : batch.writes()) {
-      results.add(change(table, write));
+    var writes = batch.writes();
+    // In a loop of their own, the cache misses of the lookups overlap.
+    var slots = new Slot[writes.size()];
+    for (var i = 0; i < slots.length; i++) {
+      slots[i] = table.slot(writes.get(i).entityId());
+    }
+    var results = new ArrayList<GroupResult>(slots.length);
+    for (var i = 0; i < slots.length; i++) {
+      results.add(change(table, slots[i], writes.get(i)));
     }
     return new BatchResults(results);
   }

@@ -37,13 +37,15 @@ final class EntityTable {
   private int groups;
 
   /** The fields of a {@link StoredEntity} and of its version, in one mutable object. */
-  private static final class Slot {
+  static final class Slot {
+    private final String id;
     private long writeCount;
     private long writerEpoch;
     private byte[] state;
     private @Nullable EventNode lastEvent;
 
-    private Slot(StoredEntity entity) {
+    private Slot(String id, StoredEntity entity) {
+      this.id = id;
       set(entity);
     }
 
@@ -54,7 +56,7 @@ final class EntityTable {
       lastEvent = entity.lastEvent();
     }
 
-    private StoredEntity get() {
+    StoredEntity get() {
       var version = new EntityVersion(writeCount, new WriterEpoch(writerEpoch));
       return new StoredEntity(version, state, lastEvent);
     }
@@ -155,28 +157,29 @@ final class EntityTable {
       return groups;
     }
 
-    StoredEntity find(String id) {
-      return EntityTable.this.find(id);
+    /** The slot of an entity, which need not exist. It is valid until this transaction ends. */
+    Slot slot(String id) {
+      var slot = cache.get(id);
+      if (slot == null) {
+        slot = new Slot(id, find(id));
+        cache.put(id, slot);
+      }
+      return slot;
     }
 
     /**
      * @param entity {@link StoredEntity#NONE} to delete the entity
      */
-    void put(String id, StoredEntity entity) {
-      var slot = cache.get(id);
-      if (slot == null) {
-        slot = new Slot(find(id));
-        cache.put(id, slot);
-      }
+    void put(Slot slot, StoredEntity entity) {
       var before = slot.get();
       overwritten.add(new Overwritten(slot, before));
       slot.set(entity);
       // Ids enter and leave the map at once. Otherwise the order of ids with equal hash codes, and
       // so the bytes of a snapshot, would depend on when this peer writes the cache back.
       if (!entity.exists()) {
-        stored = stored.removed(id);
+        stored = stored.removed(slot.id);
       } else if (!before.exists()) {
-        stored = stored.updated(id, StoredEntity.NONE);
+        stored = stored.updated(slot.id, StoredEntity.NONE);
       }
     }
 

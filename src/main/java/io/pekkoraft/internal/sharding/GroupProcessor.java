@@ -13,6 +13,7 @@ import io.pekkoraft.internal.runtime.LeaderRouter;
 import io.pekkoraft.internal.sharding.GroupResult.BatchResults;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.util.MessageBatcher.Batch;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
 import io.pekkoraft.sharding.ShardingSettings;
 import java.util.HashSet;
@@ -68,7 +69,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   public sealed interface Message {}
 
-  record Deliver(CommandDelivery delivery) implements Message {}
+  /** Commands to the group's entities, in the order in which they are to be decided. */
+  record Deliver(Batch<CommandDelivery> deliveries) implements Message {}
 
   /** The peer of this node leads the group. */
   record LeadershipGained(PeerId self) implements Message {}
@@ -153,7 +155,24 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   private Behavior<Message> onDeliver(Deliver message) {
-    var delivery = message.delivery();
+    var deliveries = message.deliveries().take();
+    // In a loop of their own, the cache misses of the lookups overlap.
+    var active = new EntityProcessor<?, ?, ?>[deliveries.size()];
+    for (var i = 0; i < active.length; i++) {
+      active[i] = processors.get(deliveries.get(i).entityId());
+    }
+    for (var i = 0; i < active.length; i++) {
+      if (active[i] == null) {
+        activateAndDeliver(deliveries.get(i));
+      } else {
+        active[i].deliver(deliveries.get(i));
+      }
+    }
+    passivateExcessEntities(deliveries.size());
+    return Behaviors.same();
+  }
+
+  private void activateAndDeliver(CommandDelivery delivery) {
     EntityProcessor<?, ?, ?> processor;
     try {
       processor = processors.computeIfAbsent(delivery.entityId(), this::newProcessor);
@@ -162,11 +181,9 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
           new CommandFailed(
               "Entity " + delivery.entityId() + " can't be created: " + e.getMessage(),
               e.getCause()));
-      return Behaviors.same();
+      return;
     }
     processor.deliver(delivery);
-    passivateExcessEntities();
-    return Behaviors.same();
   }
 
   private EntityProcessor<?, ?, ?> newProcessor(String id) {
@@ -234,10 +251,12 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
    * Removes processors beyond {@code max-active-entities}, except those with unanswered commands. A
    * processor that was reused since its last check moves to the end instead (the second-chance
    * algorithm). An exact order of use would cost several writes to memory for each command.
+   *
+   * @param commands the number of commands since the last call
    */
-  private void passivateExcessEntities() {
+  private void passivateExcessEntities(int commands) {
     var busy = 0;
-    while (processors.size() > settings.maxActiveEntities() && busy < MAX_BUSY_SKIPPED) {
+    while (processors.size() > settings.maxActiveEntities() && busy < MAX_BUSY_SKIPPED * commands) {
       var eldest = processors.remove(processors.keySet().iterator().next());
       if (!eldest.isIdle()) {
         processors.put(eldest.id(), eldest);
@@ -273,19 +292,24 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   }
 
   private Behavior<Message> onAnswered(Answered message) {
-    for (var i = 0; i < message.requests().size(); i++) {
+    var requests = message.requests();
+    // In a loop of their own, the cache misses on the processors overlap.
+    for (var i = 0; i < requests.size(); i++) {
       var result =
           message.result() instanceof BatchResults batch
               ? batch.results().get(i)
               : message.result();
-      answer(message.requests().get(i), result, message.failure());
+      var request = requests.get(i);
+      request.processor().recordResult(request.number(), result, message.failure());
+    }
+    for (var request : requests) {
+      proceed(request.processor());
     }
     return Behaviors.same();
   }
 
-  private void answer(Request request, GroupResult result, Throwable failure) {
-    var processor = request.processor();
-    processor.answered(request.number(), result, failure);
+  private void proceed(EntityProcessor<?, ?, ?> processor) {
+    processor.proceed();
     if (processor.isStoppedAndIdle()) {
       processors.remove(processor.id(), processor);
     }

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.client.LeaderCache;
+import io.pekkoraft.internal.util.MessageBatcher;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -20,6 +21,7 @@ final class GroupRoute {
 
   private final int number;
   private final ActorRef<GroupProcessor.Message> processor;
+  private final MessageBatcher<CommandDelivery> deliveries;
 
   /** Tracks which peer leads the group; empty if all peers run in this actor system. */
   private final Optional<LeaderCache> leaderCache;
@@ -51,6 +53,8 @@ final class GroupRoute {
       int number, ActorRef<GroupProcessor.Message> processor, Optional<LeaderCache> leaderCache) {
     this.number = number;
     this.processor = processor;
+    this.deliveries =
+        new MessageBatcher<>(batch -> processor.tell(new GroupProcessor.Deliver(batch)));
     this.leaderCache = leaderCache;
   }
 
@@ -58,9 +62,16 @@ final class GroupRoute {
     return number;
   }
 
-  /** The actor that handles the group's commands while this node leads the group. */
-  ActorRef<GroupProcessor.Message> processor() {
-    return processor;
+  // The processor, which handles the group's commands while this node leads the group.
+
+  void deliver(CommandDelivery delivery) {
+    deliveries.tell(delivery);
+  }
+
+  /** Sends a message that neither overtakes commands nor is overtaken by them. */
+  void tellProcessor(GroupProcessor.Message message) {
+    processor.tell(message);
+    deliveries.endBatch();
   }
 
   // The leader.

@@ -13,7 +13,9 @@ import io.pekkoraft.Term;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -45,6 +47,7 @@ class EntityRegionTest {
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
   private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
   private TestProbe<GroupProcessor.Message> processor;
+  private final Deque<CommandDelivery> delivered = new ArrayDeque<>();
   private ActorRef<EntityRegion.Message> region;
   private ManualRouter router;
   private int regionCount;
@@ -129,8 +132,16 @@ class EntityRegionTest {
   }
 
   private void requireDecidedHere(String command) {
-    assertThat(((GroupProcessor.Deliver) processor.receiveMessage()).delivery().command())
-        .isEqualTo(command);
+    assertThat(nextDelivery().command()).isEqualTo(command);
+  }
+
+  /** The next command that the processor receives. */
+  private CommandDelivery nextDelivery() {
+    if (delivered.isEmpty()) {
+      var message = processor.expectMessageClass(GroupProcessor.Deliver.class);
+      delivered.addAll(message.deliveries().take());
+    }
+    return delivered.removeFirst();
   }
 
   /**
@@ -388,7 +399,7 @@ class EntityRegionTest {
   void returnedCommandsFirst() throws Exception {
     becomeLeader(1);
     route("old", Duration.ofSeconds(20));
-    var old = ((GroupProcessor.Deliver) processor.receiveMessage()).delivery();
+    var old = nextDelivery();
 
     reportLeader(2, R3);
     assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
@@ -426,6 +437,24 @@ class EntityRegionTest {
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
     arriveFromOtherNode("c3", new CommandStream(8, true));
     requireDecidedHere("c3");
+  }
+
+  @Test
+  @DisplayName("a command does not overtake a change of the leadership on its way to the processor")
+  void commandsStayBehindLeaderChange() {
+    becomeLeader(1);
+    route("before", Duration.ofSeconds(10));
+    var notYetHandled = processor.expectMessageClass(GroupProcessor.Deliver.class);
+    reportLeader(2, R3);
+    finishLeaderChange();
+    becomeLeader(3);
+
+    route("after", Duration.ofSeconds(10));
+
+    requireDecidedHere("after");
+    assertThat(notYetHandled.deliveries().take())
+        .extracting(CommandDelivery::command)
+        .containsExactly("before");
   }
 
   @Test

@@ -27,7 +27,7 @@ class EntityTableTest {
   private static void put(EntityTable table, String id, StoredEntity entity) {
     table.update(
         transaction -> {
-          transaction.put(id, entity);
+          transaction.put(transaction.slot(id), entity);
           return null;
         });
   }
@@ -85,10 +85,10 @@ class EntityTableTest {
             () ->
                 table.update(
                     transaction -> {
-                      transaction.put("written twice", entity(3));
-                      transaction.put("written twice", entity(4));
-                      transaction.put("deleted", StoredEntity.NONE);
-                      transaction.put("new", entity(5));
+                      transaction.put(transaction.slot("written twice"), entity(3));
+                      transaction.put(transaction.slot("written twice"), entity(4));
+                      transaction.put(transaction.slot("deleted"), StoredEntity.NONE);
+                      transaction.put(transaction.slot("new"), entity(5));
                       transaction.setAside("new", "unreadable");
                       transaction.initGroups(4);
                       throw failure;

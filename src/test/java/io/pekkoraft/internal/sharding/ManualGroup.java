@@ -21,11 +21,13 @@ final class ManualGroup implements EntityProcessor.GroupClient {
 
   record Request(EntityProcessor<?, ?, ?> processor, long number, GroupCommand command) {
     void answered(GroupResult result) {
-      processor.answered(number, result, null);
+      processor.recordResult(number, result, null);
+      processor.proceed();
     }
 
     void failed(Throwable failure) {
-      processor.answered(number, null, failure);
+      processor.recordResult(number, null, failure);
+      processor.proceed();
     }
   }
 
