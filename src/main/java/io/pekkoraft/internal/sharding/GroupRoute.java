@@ -20,7 +20,10 @@ final class GroupRoute {
   private static final int MAX_ACCEPTED_STREAMS = 1000;
 
   private final int number;
+
+  /** The actor that handles the group's commands while this node leads the group. */
   private final ActorRef<GroupProcessor.Message> processor;
+
   private final MessageBatcher<CommandDelivery> deliveries;
 
   /** Tracks which peer leads the group; empty if all peers run in this actor system. */
@@ -62,7 +65,7 @@ final class GroupRoute {
     return number;
   }
 
-  // The processor, which handles the group's commands while this node leads the group.
+  // Messages to the processor.
 
   void deliver(CommandDelivery delivery) {
     deliveries.tell(delivery);
