@@ -12,6 +12,8 @@ import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.sharding.CommandBuffer.SendResult;
 import io.pekkoraft.internal.sharding.CommandDelivery.DeliveryState;
 import io.pekkoraft.internal.util.Causes;
+import io.pekkoraft.internal.util.MessageBatcher;
+import io.pekkoraft.internal.util.MessageBatcher.Batch;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -69,7 +71,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   public sealed interface Message {}
 
   /** A command from a sender on this node. */
-  public record Route(CommandDelivery delivery) implements Message {}
+  record Route(CommandDelivery delivery) implements Message {}
+
+  /** Several commands from senders on this node. */
+  private record RouteAll(Batch<CommandDelivery> deliveries) implements Message {}
 
   /** A command from another node, which expects that this node leads the group. */
   record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
@@ -171,6 +176,11 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
                     new EntityRegion(context, timers, groupNamePrefix, processors, commandRouter)));
   }
 
+  /** Creates the batcher through which all senders on this node send commands to a region. */
+  public static MessageBatcher<CommandDelivery> batcherFor(ActorRef<Message> region) {
+    return new MessageBatcher<>(batch -> region.tell(new RouteAll(batch)));
+  }
+
   /** The number of an entity's group. The result is the same on every node and never changes. */
   static int groupOf(String entityId, int groups) {
     var hash = entityId.hashCode() * HASH_MULTIPLIER;
@@ -180,7 +190,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   @Override
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
-        .onMessage(Route.class, this::onRoute)
+        .onMessage(RouteAll.class, all -> onRoute(all.deliveries().take()))
+        .onMessage(Route.class, one -> onRoute(List.of(one.delivery())))
         .onMessage(FromOtherNode.class, this::onFromOtherNode)
         .onMessage(CommandsReturned.class, this::onCommandsReturned)
         .onMessage(Released.class, this::onReleased)
@@ -198,8 +209,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   // Admission.
 
-  private Behavior<Message> onRoute(Route route) {
-    var delivery = route.delivery();
+  private Behavior<Message> onRoute(List<CommandDelivery> deliveries) {
+    deliveries.forEach(this::route);
+    return Behaviors.same();
+  }
+
+  private void route(CommandDelivery delivery) {
     // A command that the group's processor has returned keeps its number, and so its place in the
     // order of arrival.
     if (delivery.arrivalNumber() == 0) {
@@ -212,7 +227,6 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     } else {
       forward(delivery);
     }
-    return Behaviors.same();
   }
 
   private void awaitStart(CommandDelivery delivery) {
@@ -234,7 +248,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     while (!waitingForStart.isEmpty()) {
       var delivery = waitingForStart.removeFirst();
       if (!delivery.isExpired()) {
-        onRoute(new Route(delivery));
+        route(delivery);
       }
     }
     return Behaviors.same();

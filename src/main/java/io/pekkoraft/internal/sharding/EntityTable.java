@@ -30,7 +30,10 @@ final class EntityTable {
   /** The entities by id. The content of {@link #cache} takes precedence. */
   private HashMap<String, StoredEntity> stored;
 
-  /** The entities that recent commands have used, by id, in the order in which they entered the cache. */
+  /**
+   * The entities that recent commands have used, by id, in the order in which they entered the
+   * cache.
+   */
   private final Map<String, Slot> cache = new LinkedHashMap<>();
 
   private SortedMap<String, String> setAsideReasons;

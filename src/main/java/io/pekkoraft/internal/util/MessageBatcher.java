@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
  * of them. No message waits for a batch to fill: a batch is sent with its first message, and
  * accepts further messages until the actor takes it. So batches grow only while the actor is busy.
  *
- * <p>Thread-safe, but messages keep their order only if one thread at a time sends. A message may
- * overtake those that were sent to the actor directly, unless {@link #endBatch} was called after
- * them.
+ * <p>Thread-safe. The messages keep their order among themselves. But a message may overtake those
+ * that were sent to the actor directly, unless {@link #endBatch} was called after them.
  */
 public final class MessageBatcher<T> {
   /** Limits the time for which a batch delays the actor's other messages. */
@@ -30,16 +29,27 @@ public final class MessageBatcher<T> {
   }
 
   public void tell(T message) {
+    if (!tryAdd(message)) {
+      beginBatch(message);
+    }
+  }
+
+  private boolean tryAdd(T message) {
     var batch = current;
-    if (batch == null || !batch.tryAdd(message)) {
-      batch = new Batch<>(message);
+    return batch != null && batch.tryAdd(message);
+  }
+
+  /** The lock ensures that {@link #current} is the batch that was sent last. */
+  private synchronized void beginBatch(T message) {
+    if (!tryAdd(message)) { // Another thread may just have begun a batch.
+      var batch = new Batch<>(message);
       send.accept(batch);
       current = batch;
     }
   }
 
   /** Makes the next message begin a new batch. */
-  public void endBatch() {
+  public synchronized void endBatch() {
     current = null;
   }
 

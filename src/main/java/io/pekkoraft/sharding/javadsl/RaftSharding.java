@@ -7,6 +7,7 @@ import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.LeaderRouter;
 import io.pekkoraft.internal.sharding.ClusterCommandRouter;
+import io.pekkoraft.internal.sharding.CommandDelivery;
 import io.pekkoraft.internal.sharding.CommandRouter;
 import io.pekkoraft.internal.sharding.EntityHandlers;
 import io.pekkoraft.internal.sharding.EntityRegion;
@@ -20,6 +21,7 @@ import io.pekkoraft.internal.sharding.downing.SeedNodes;
 import io.pekkoraft.internal.sharding.placement.ClusterPlacement;
 import io.pekkoraft.internal.sharding.placement.ClusterPlacement.TypePlacement;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.OptionalDependency;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.internal.util.RaftDispatchers;
@@ -77,6 +79,7 @@ public class RaftSharding implements Extension {
   private record StartedType(
       EntityTypeKey<?> key,
       ActorRef<EntityRegion.Message> region,
+      MessageBatcher<CommandDelivery> commands,
       List<RaftGroup> groups,
       Duration tellTimeout,
       CompletionStage<Done> ready,
@@ -84,7 +87,7 @@ public class RaftSharding implements Extension {
       Optional<TypePlacement> placement) {
     StartedType withPlacement(TypePlacement typePlacement) {
       return new StartedType(
-          key, region, groups, tellTimeout, ready, repair, Optional.of(typePlacement));
+          key, region, commands, groups, tellTimeout, ready, repair, Optional.of(typePlacement));
     }
   }
 
@@ -308,7 +311,7 @@ public class RaftSharding implements Extension {
     var type = typeOf(typeKey);
     requireSameCommandClass(typeKey, type);
     return new RegionEntityRef<>(
-        system, type.region(), typeKey, entityId, type.tellTimeout(), false);
+        system, type.region(), type.commands(), typeKey, entityId, type.tellTimeout(), false);
   }
 
   /**
@@ -437,7 +440,14 @@ public class RaftSharding implements Extension {
     var repair =
         new EntityRepair(groups, handlers, new PayloadCodec(SerializationExtension.get(system)));
     return new StartedType(
-        key, region, groups, raft.client().timeout(), ready, repair, Optional.empty());
+        key,
+        region,
+        EntityRegion.batcherFor(region),
+        groups,
+        raft.client().timeout(),
+        ready,
+        repair,
+        Optional.empty());
   }
 
   private CompletionStage<Done> startRegion(

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.sharding.CommandDelivery;
 import io.pekkoraft.internal.sharding.DeliveryListener;
 import io.pekkoraft.internal.sharding.EntityRegion;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import scala.concurrent.Promise$;
  * An {@link EntityRef} that sends commands through this node's {@link EntityRegion} for the entity
  * type.
  *
+ * @param commands sends commands to {@code region}
  * @param tellTimeout how long a command sent with {@link #tell} may wait before its processing
  *     begins
  * @param hasDirectCallbacks whether {@link #ask} completes its future on the thread that delivers
@@ -33,6 +35,7 @@ import scala.concurrent.Promise$;
 record RegionEntityRef<Command>(
     ActorSystem<?> system,
     ActorRef<EntityRegion.Message> region,
+    MessageBatcher<CommandDelivery> commands,
     EntityTypeKey<Command> typeKey,
     String entityId,
     Duration tellTimeout,
@@ -40,14 +43,12 @@ record RegionEntityRef<Command>(
     implements EntityRef<Command>, InternalRecipientRef<Command> {
   @Override
   public EntityRef<Command> withDirectCallbacks() {
-    return new RegionEntityRef<>(system, region, typeKey, entityId, tellTimeout, true);
+    return new RegionEntityRef<>(system, region, commands, typeKey, entityId, tellTimeout, true);
   }
 
   @Override
   public void tell(Command command) {
-    region.tell(
-        new EntityRegion.Route(
-            CommandDelivery.of(entityId, command, DeliveryListener.NONE, tellTimeout)));
+    commands.tell(CommandDelivery.of(entityId, command, DeliveryListener.NONE, tellTimeout));
   }
 
   @Override
@@ -88,7 +89,7 @@ record RegionEntityRef<Command>(
               return null;
             },
             parasitic$.MODULE$);
-    region.tell(new EntityRegion.Route(delivery));
+    commands.tell(delivery);
     return result;
   }
 

@@ -3,11 +3,11 @@ package io.pekkoraft.internal.util;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.util.MessageBatcher.Batch;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -69,8 +69,36 @@ class MessageBatcherTest {
   }
 
   @Test
-  @DisplayName("each message arrives once while several threads send and the actor takes batches")
-  void losesNothing() throws InterruptedException {
+  @DisplayName("a thread that is slow to send its batch does not let later messages overtake")
+  void slowSender() throws InterruptedException {
+    var other = new AtomicReference<Thread>();
+    var slow = new AtomicReference<MessageBatcher<Integer>>();
+    slow.set(
+        new MessageBatcher<>(
+            batch -> {
+              mailbox.add(batch);
+              if (other.compareAndSet(null, new Thread(() -> slow.get().tell(2)))) {
+                other.get().start();
+                awaitBlockedOrEnded(other.get());
+              }
+            }));
+
+    slow.get().tell(1);
+    other.get().join();
+    slow.get().tell(3);
+
+    assertThat(takeAll().stream().flatMap(List::stream)).containsExactly(1, 2, 3);
+  }
+
+  private static void awaitBlockedOrEnded(Thread thread) {
+    while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) {
+      Thread.yield();
+    }
+  }
+
+  @Test
+  @DisplayName("the messages of each of several threads arrive once and in order")
+  void keepsOrderOfEachSender() throws InterruptedException {
     var senders = 4;
     var perSender = 200_000;
     for (var sender = 0; sender < senders; sender++) {
@@ -78,13 +106,14 @@ class MessageBatcherTest {
       new Thread(() -> messages.forEach(batcher::tell)).start();
     }
 
-    var received = new ArrayList<Integer>();
-    while (received.size() < senders * perSender) {
+    var counts = new int[senders];
+    for (var received = 0; received < senders * perSender; ) {
       var batch = mailbox.poll(10, TimeUnit.SECONDS);
-      assertThat(batch).as("a batch after %d messages", received.size()).isNotNull();
-      received.addAll(batch.take());
+      assertThat(batch).as("a batch after %d messages", received).isNotNull();
+      for (var message : batch.take()) {
+        assertThat(message % perSender).isEqualTo(counts[message / perSender]++);
+        received++;
+      }
     }
-
-    assertThat(received.stream().distinct().count()).isEqualTo(senders * perSender);
   }
 }
