@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.util;
 
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -11,15 +12,16 @@ import org.jspecify.annotations.Nullable;
  * of them. No message waits for a batch to fill: a batch is sent with its first message, and
  * accepts further messages until the actor takes it. So batches grow only while the actor is busy.
  *
- * <p>Thread-safe. The messages keep their order among themselves. But a message may overtake those
- * that were sent to the actor directly, unless {@link #endBatch} was called after them.
+ * <p>Thread-safe and lock-free. The messages keep their order among themselves. But a message may
+ * overtake those that were sent to the actor directly, unless {@link #endBatch} was called after
+ * them.
  */
 public final class MessageBatcher<T> {
   /** Limits the time for which a batch delays the actor's other messages. */
   static final int MAX_BATCH_SIZE = 64;
 
   private final Consumer<Batch<T>> send;
-  private volatile @Nullable Batch<T> current;
+  private final AtomicReference<@Nullable Batch<T>> current = new AtomicReference<>();
 
   /**
    * @param send sends a batch to the actor, which must call {@link Batch#take}
@@ -29,28 +31,20 @@ public final class MessageBatcher<T> {
   }
 
   public void tell(T message) {
-    if (!tryAdd(message)) {
-      beginBatch(message);
+    for (var batch = current.get();
+        batch == null || !batch.tryAdd(message);
+        batch = current.get()) {
+      var next = new Batch<>(message, batch);
+      if (current.compareAndSet(batch, next)) {
+        send.accept(next);
+        return;
+      }
     }
   }
 
-  private boolean tryAdd(T message) {
-    var batch = current;
-    return batch != null && batch.tryAdd(message);
-  }
-
-  /** The lock ensures that {@link #current} is the batch that was sent last. */
-  private synchronized void beginBatch(T message) {
-    if (!tryAdd(message)) { // Another thread may just have begun a batch.
-      var batch = new Batch<>(message);
-      send.accept(batch);
-      current = batch;
-    }
-  }
-
-  /** Makes the next message begin a new batch. */
-  public synchronized void endBatch() {
-    current = null;
+  /** Makes the next message begin a new batch. Only for a batcher with a single sender. */
+  public void endBatch() {
+    current.set(null);
   }
 
   /** Messages that share one place in a mailbox. */
@@ -58,36 +52,50 @@ public final class MessageBatcher<T> {
     /** The newest message; null after the batch was taken. */
     private final AtomicReference<@Nullable Node<T>> newest;
 
-    /**
-     * @param position the number of older messages in the batch
-     */
-    private record Node<T>(T message, int position, @Nullable Node<T> previous) {}
+    /** The batch that began before this one; null after this batch was taken. */
+    private volatile @Nullable Batch<T> previous;
 
-    private Batch(T first) {
-      newest = new AtomicReference<>(new Node<>(first, 0, null));
+    /**
+     * @param count the number of messages in the batch up to this one
+     */
+    private record Node<T>(T message, int count, @Nullable Node<T> previous) {}
+
+    private Batch(T first, @Nullable Batch<T> previous) {
+      this.newest = new AtomicReference<>(new Node<>(first, 1, null));
+      this.previous = previous;
     }
 
     private boolean tryAdd(T message) {
       while (true) {
         var last = newest.get();
-        if (last == null || last.position() + 1 == MAX_BATCH_SIZE) {
+        if (last == null || last.count() == MAX_BATCH_SIZE) {
           return false;
         }
-        if (newest.compareAndSet(last, new Node<>(message, last.position() + 1, last))) {
+        if (newest.compareAndSet(last, new Node<>(message, last.count() + 1, last))) {
           return true;
         }
       }
     }
 
-    /** Ends the batch and returns its messages, oldest first. Later calls return no messages. */
+    /**
+     * Ends the batch and returns its messages, oldest first. If the batch has overtaken earlier
+     * batches of other threads on its way to the mailbox, the result begins with their messages.
+     * Each message is returned only once.
+     */
     public List<T> take() {
-      var last = newest.getAndSet(null);
-      @SuppressWarnings("unchecked") // Only the list can reach the array.
-      var messages = (T[]) new Object[last == null ? 0 : last.position() + 1];
-      for (var node = last; node != null; node = node.previous()) {
-        messages[node.position()] = node.message();
+      var messages = new ArrayList<T>();
+      for (var batch = this; batch != null; ) {
+        var last = batch.newest.getAndSet(null);
+        messages.ensureCapacity(last == null ? 0 : messages.size() + last.count());
+        for (var node = last; node != null; node = node.previous()) {
+          messages.add(node.message());
+        }
+        var earlier = batch.previous;
+        batch.previous = null;
+        batch = earlier;
       }
-      return Arrays.asList(messages);
+      Collections.reverse(messages);
+      return messages;
     }
   }
 }

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -69,31 +68,14 @@ class MessageBatcherTest {
   }
 
   @Test
-  @DisplayName("a thread that is slow to send its batch does not let later messages overtake")
-  void slowSender() throws InterruptedException {
-    var other = new AtomicReference<Thread>();
-    var slow = new AtomicReference<MessageBatcher<Integer>>();
-    slow.set(
-        new MessageBatcher<>(
-            batch -> {
-              mailbox.add(batch);
-              if (other.compareAndSet(null, new Thread(() -> slow.get().tell(2)))) {
-                other.get().start();
-                awaitBlockedOrEnded(other.get());
-              }
-            }));
+  @DisplayName("a batch that overtakes an earlier batch delivers the messages of that batch first")
+  void keepsOrderOfBatches() {
+    var messages = IntStream.rangeClosed(0, MessageBatcher.MAX_BATCH_SIZE).boxed().toList();
+    messages.forEach(batcher::tell);
 
-    slow.get().tell(1);
-    other.get().join();
-    slow.get().tell(3);
+    mailbox.add(mailbox.remove());
 
-    assertThat(takeAll().stream().flatMap(List::stream)).containsExactly(1, 2, 3);
-  }
-
-  private static void awaitBlockedOrEnded(Thread thread) {
-    while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) {
-      Thread.yield();
-    }
+    assertThat(takeAll()).containsExactly(messages, List.of());
   }
 
   @Test
