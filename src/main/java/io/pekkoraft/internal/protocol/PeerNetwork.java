@@ -32,7 +32,10 @@ public interface PeerNetwork {
     send(to, envelope);
   }
 
-  /** Whether the placement driver is currently adding {@code peer} to the group or removing it. */
+  /**
+   * Whether the placement driver is adding {@code peer} to the group, is removing it, or has
+   * removed it. Always false in a group that is not in the placement table.
+   */
   default boolean isMoving(PeerId peer) {
     return false;
   }

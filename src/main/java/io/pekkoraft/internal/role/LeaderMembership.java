@@ -74,9 +74,10 @@ final class LeaderMembership {
     this.transfer = transfer;
     this.quiescence = quiescence;
     knownIncarnations.put(state.id(), state.incarnation());
-    // The previous leader may not have notified these peers.
+    // The previous leader may not have notified these peers. A replica that was moved away is
+    // deleted by its node, so it would not answer, and its notices would keep the group awake.
     state.membership().removedPeers().stream()
-        .filter(removed -> !removed.equals(state.id()))
+        .filter(removed -> !removed.equals(state.id()) && !peer.isMoving(removed))
         .forEach(this::notifyRemovedPeer);
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.role;
 
 import io.pekkoraft.Configuration;
 import io.pekkoraft.ElectionTimeout;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftMetrics;
@@ -239,6 +240,11 @@ final class Peer {
 
   PeerFailureDetector failureDetector() {
     return setup.environment().failureDetector();
+  }
+
+  /** See {@link io.pekkoraft.internal.protocol.PeerNetwork#isMoving}. */
+  boolean isMoving(PeerId other) {
+    return setup.environment().network().isMoving(other);
   }
 
   OtherGroupDetector otherGroupDetector() {

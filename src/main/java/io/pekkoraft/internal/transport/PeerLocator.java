@@ -17,7 +17,7 @@ public interface PeerLocator {
     return PeerId.setOf();
   }
 
-  /** Whether the peer is being added to its group or removed from it. */
+  /** Whether the peer is being added to its group, is being removed from it, or was removed. */
   default boolean isMoving(String group, PeerId peer) {
     return false;
   }

@@ -290,6 +290,27 @@ class ChangeMembershipTest {
     }
 
     @Test
+    @DisplayName("§6 notifies a peer that an earlier leader has removed")
+    void notifiesPeerThatEarlierLeaderRemoved() {
+      var leader = afterRemovalOfP3().leader();
+      assertThat(leader.status().followers()).containsOnlyKeys(P2, P3);
+    }
+
+    @Test
+    @DisplayName("does not notify a replica that was moved away under an earlier leader")
+    void doesNotNotifyMovedReplica() {
+      var leader = afterRemovalOfP3().candidate();
+      leader.markAsMoving(P3);
+      leader.winsElection();
+      assertThat(leader.status().followers()).containsOnlyKeys(P2);
+    }
+
+    private GivenPeer afterRemovalOfP3() {
+      var joint = withIncarnations(FOUNDERS.changedBy(change().remove("p3")));
+      return given().withEntries(entry(0, joint), entry(0, joint.leaveJoint()));
+    }
+
+    @Test
     @DisplayName("§6 stops notifying a removed peer that does not answer")
     void stopsNotifying() {
       var leader = given().replicatingLeader();
