@@ -72,6 +72,17 @@ final class LeaderPlanner {
     return nextDirect().stream().toList();
   }
 
+  /**
+   * The stores that should take over if the source of a move leads the move's group, the one with
+   * the fewest leaders first. With any other successor, leadership would soon be transferred again.
+   */
+  List<Integer> successorsFor(Move move) {
+    return table.groups().get(move.group()).stream()
+        .filter(store -> store != move.from() && leaderCounts.containsKey(store))
+        .sorted(Comparator.comparing(this::load))
+        .toList();
+  }
+
   private boolean canLead(int store) {
     return readyStores.contains(store) && table.stores().get(store).state() == StoreState.UP;
   }

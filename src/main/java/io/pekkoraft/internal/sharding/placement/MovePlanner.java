@@ -264,8 +264,23 @@ final class MovePlanner {
     return stores.values().stream()
         .filter(from -> mustLeave.test(from.store.state()))
         .filter(from -> from.store.state().isLost() || isBelowMoveLimits(from))
-        .flatMap(from -> from.groups.stream().flatMap(group -> moveAway(group, from).stream()))
+        .flatMap(from -> firstMoveAway(from).stream())
         .findFirst();
+  }
+
+  /**
+   * Moves followers before leaders. If several stores drain, a leader then rarely has to choose a
+   * successor that must leave too.
+   */
+  private Optional<Move> firstMoveAway(StoreLoad from) {
+    return from.groups.stream()
+        .sorted(Comparator.comparing(group -> leads(from, group)))
+        .flatMap(group -> moveAway(group, from).stream())
+        .findFirst();
+  }
+
+  private boolean leads(StoreLoad store, String group) {
+    return Objects.equals(leaders.get(group), store.number);
   }
 
   /**
@@ -339,7 +354,7 @@ final class MovePlanner {
             Comparator.comparing(
                     PlacementTable::typeOf,
                     Comparator.comparingInt(type -> to.replicasOf(type) - from.replicasOf(type)))
-                .thenComparing(group -> Objects.equals(leaders.get(group), from.number)));
+                .thenComparing(group -> leads(from, group)));
   }
 
   /**

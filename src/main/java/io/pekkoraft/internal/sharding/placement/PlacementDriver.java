@@ -426,9 +426,10 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
       var target = table.get().stores().get(move.to());
       var isTargetLost = target == null || target.state().isLost();
+      var successors = leaderPlanner(System.nanoTime()).successorsFor(move);
       getContext()
           .pipeToSelf(
-              new ReplicaMove(setup.groups(), move, isTargetLost).step(),
+              new ReplicaMove(setup.groups(), move, isTargetLost, successors).step(),
               (result, failure) -> new MoveStepEnded(move, result, failure));
     }
   }
@@ -459,17 +460,20 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   // Leaders.
 
   private Behavior<Message> onBalanceLeaders() {
-    var current = withoutEndedMoves(table.get());
-    if (setup.settings().balanceLeaders() && !current.paused()) {
+    if (setup.settings().balanceLeaders() && !table.get().paused()) {
       var now = System.nanoTime();
-      var leaders = observer.leaders(current, directory(), now);
-      var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
-      readyStores.removeIf(store -> rateLimiter.isNew(store, now));
-      new LeaderPlanner(current, readyStores, leaders)
+      leaderPlanner(now)
           .nextRound(announcements.groupsWithUnknownPeers(now))
           .forEach(this::transfer);
     }
     return this;
+  }
+
+  private LeaderPlanner leaderPlanner(long now) {
+    var current = withoutEndedMoves(table.get());
+    var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
+    readyStores.removeIf(store -> rateLimiter.isNew(store, now));
+    return new LeaderPlanner(current, readyStores, observer.leaders(current, directory(), now));
   }
 
   private void transfer(Transfer transfer) {

@@ -5,6 +5,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.javadsl.RaftAdmin;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,8 +17,9 @@ import java.util.concurrent.CompletionStage;
  * driver can continue the move at any time.
  *
  * @param isTargetLost whether the target store is lost, so that its peer will not catch up
+ * @param successors the stores that should take over if the old peer leads, the best one first
  */
-record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
+record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<Integer> successors) {
   /** The result of a step. */
   enum StepResult {
     /** The step has succeeded, and the next step can follow at once. */
@@ -70,9 +72,23 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost) {
     var source = statuses.get(sourcePeer());
     if (source != null && source.isLeader() && configuration.voters().size() > 1) {
       // A leader that removes itself would leave the group without a leader until an election.
-      return admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE);
+      return transferLeadership(statuses).thenApply(successor -> StepResult.CONTINUE);
     }
     return changeMembership(committed);
+  }
+
+  /** The leader chooses its successor if none of the {@link #successors} takes over. */
+  private CompletionStage<PeerId> transferLeadership(Map<PeerId, RaftStatus> statuses) {
+    return successors.stream()
+        .map(store -> statuses.get(PlacementTable.peerOn(store)))
+        .filter(status -> status != null && status.isVoter() && status.hasCaughtUp())
+        .findFirst()
+        .map(
+            status ->
+                admin()
+                    .transferLeadership(status.id())
+                    .exceptionallyCompose(failure -> admin().transferLeadership()))
+        .orElseGet(() -> admin().transferLeadership());
   }
 
   private static CompletionStage<StepResult> resultOf(StepResult result) {

@@ -59,6 +59,19 @@ class LeaderPlannerTest {
 
   @Test
   @DisplayName(
+      "the successors of a leader that moves are ready and not draining, and the one with the"
+          + " fewest leaders comes first")
+  void choosesSuccessorsForMove() {
+    var table =
+        table(6, Map.of("a-0", Set.of(1, 2, 3, 4, 5), "a-1", Set.of(3)))
+            .withStore(2, store -> store.withState(PlacementTable.StoreState.DRAINING));
+    var planner = new LeaderPlanner(table, Set.of(1, 2, 3, 4, 6), Map.of("a-0", 1, "a-1", 3));
+
+    assertThat(planner.successorsFor(new Move("a-0", 1, 6))).containsExactly(4, 3);
+  }
+
+  @Test
+  @DisplayName(
       "a store that leads all groups transfers leadership until the leaders are evenly spread")
   void spreadsLeadersEvenly() {
     var transfers = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(NO_LIMIT);

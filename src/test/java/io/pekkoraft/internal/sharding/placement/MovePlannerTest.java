@@ -268,6 +268,20 @@ class MovePlannerTest {
     assertThat(moves).hasSize(9).noneMatch(move -> leaders.get(move.group()) == move.from());
   }
 
+  @Test
+  @DisplayName("a draining store gives up its followers before its leaders")
+  void drainsFollowersFirst() {
+    var table =
+        table(3, 3, "", "", "", "").withStore(1, store -> store.withState(StoreState.DRAINING));
+
+    var moves =
+        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
+            .withLeaders(Map.of("Show-0", 1, "Show-1", 2, "Show-2", 3), Set.of("Show"))
+            .next(MoveLimits.UNLIMITED);
+
+    assertThat(moves).extracting(Move::group).containsExactly("Show-1", "Show-2", "Show-0");
+  }
+
   /** A planner with one move at a time for each store, while store 2 is away. */
   private static MovePlanner plannerWithoutStore2(PlacementTable table) {
     return new MovePlanner(table, Set.of(1, 3, 4), 1);
