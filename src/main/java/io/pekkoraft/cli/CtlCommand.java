@@ -120,6 +120,20 @@ final class CtlCommand implements Runnable {
     @ParentCommand CtlCommand ctl;
   }
 
+  /** A subcommand that concerns one of the groups that a node serves. */
+  abstract static class GroupSubcommand extends Subcommand {
+    @Option(
+        names = {"-g", "--group"},
+        paramLabel = "GROUP",
+        description = "Name of the group, such as Show-7. Default: the node's first group.")
+    private String group;
+
+    /** Adds the selected group to the path of a request. */
+    final String inGroup(String path) {
+      return group == null ? path : path + "?group=" + KeyValueCommands.urlEncoded(group);
+    }
+  }
+
   @Override
   public void run() {
     throw new ParameterException(spec.commandLine(), "A subcommand is required.");

@@ -2,6 +2,7 @@ package io.pekkoraft.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.cli.CtlCommand.GroupSubcommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.StreamSupport;
@@ -30,20 +31,24 @@ final class MembershipCommands {
    * @param field the JSON field that lists {@code peers} and selects the kind of change
    */
   private static int postChange(
-      CtlCommand ctl, JsonNode current, String field, List<String> peers) {
+      GroupSubcommand command, JsonNode current, String field, List<String> peers) {
     var body = JsonNodeFactory.instance.objectNode().put("from", current.path("version").asLong());
     var ids = body.putArray(field);
     peers.forEach(ids::add);
-    var response = ctl.endpoints(TIMEOUT).post("/raft/members", body, each -> each.has("voters"));
+    var response =
+        command
+            .ctl
+            .endpoints(TIMEOUT)
+            .post(command.inGroup("/raft/members"), body, each -> each.has("voters"));
     if (response.status() == CONFLICT) {
       throw new CommandException(
           ExitCode.FAILED, response.detail() + "\n`ctl members` prints the current members.");
     }
-    return StatusCommands.Members.show(ctl, Endpoints.requireOk(response).json());
+    return StatusCommands.Members.show(command.ctl, Endpoints.requireOk(response).json());
   }
 
-  private static JsonNode fetchMembers(CtlCommand ctl) {
-    return ctl.get("/raft/members", response -> response.has("voters"));
+  private static JsonNode fetchMembers(GroupSubcommand command) {
+    return command.ctl.get(command.inGroup("/raft/members"), response -> response.has("voters"));
   }
 
   private static boolean contains(JsonNode ids, String id) {
@@ -57,7 +62,7 @@ final class MembershipCommands {
         "Adds peers to the group. New voters must catch up first.",
         "Start the node of each new peer before you add the peer."
       })
-  static final class Add extends CtlCommand.Subcommand {
+  static final class Add extends GroupSubcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p4.")
     private List<String> peers;
 
@@ -68,33 +73,33 @@ final class MembershipCommands {
 
     @Override
     public Integer call() {
-      return postChange(ctl, fetchMembers(ctl), learner ? "learners" : "add", peers);
+      return postChange(this, fetchMembers(this), learner ? "learners" : "add", peers);
     }
   }
 
   @Command(
       name = "remove",
       description = "Removes peers from the group, even if they are unreachable.")
-  static final class Remove extends CtlCommand.Subcommand {
+  static final class Remove extends GroupSubcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p1.")
     private List<String> peers;
 
     @Override
     public Integer call() {
-      return postChange(ctl, fetchMembers(ctl), "remove", peers);
+      return postChange(this, fetchMembers(this), "remove", peers);
     }
   }
 
   @Command(
       name = "promote",
       description = "Promotes learners to voters, after they have caught up.")
-  static final class Promote extends CtlCommand.Subcommand {
+  static final class Promote extends GroupSubcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids of learners.")
     private List<String> peers;
 
     @Override
     public Integer call() {
-      var current = fetchMembers(ctl);
+      var current = fetchMembers(this);
       for (var peer : peers) {
         if (!contains(current.path("learners"), peer)) {
           throw new CommandException(
@@ -107,7 +112,7 @@ final class MembershipCommands {
                   + "]. To add a new peer, use `ctl add`.");
         }
       }
-      return postChange(ctl, current, "add", peers);
+      return postChange(this, current, "add", peers);
     }
   }
 }

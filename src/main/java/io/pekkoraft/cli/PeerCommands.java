@@ -15,7 +15,7 @@ final class PeerCommands {
   @Command(
       name = "transfer",
       description = "Makes another peer the leader without waiting for an election timeout.")
-  static final class Transfer extends CtlCommand.Subcommand {
+  static final class Transfer extends CtlCommand.GroupSubcommand {
     @Parameters(
         arity = "0..1",
         paramLabel = "PEER",
@@ -28,7 +28,7 @@ final class PeerCommands {
       if (newLeader != null) {
         body.put("to", newLeader);
       }
-      var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/transfer", body, "to");
+      var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, inGroup("/raft/transfer"), body, "to");
       return ctl.show(
           response,
           () -> ctl.println("Leadership transferred to " + response.path("to").asText() + "."));
@@ -38,7 +38,7 @@ final class PeerCommands {
   @Command(
       name = "snapshot",
       description = "Makes peers take a snapshot now and compact their logs.")
-  static final class TakeSnapshot extends CtlCommand.Subcommand {
+  static final class TakeSnapshot extends CtlCommand.GroupSubcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static boolean hasIndexForEachPeer(Endpoints.Response response) {
@@ -61,7 +61,7 @@ final class PeerCommands {
       var response =
           Endpoints.requireOk(
                   ctl.endpoints(TIMEOUT)
-                      .post("/raft/snapshot", body, TakeSnapshot::hasIndexForEachPeer))
+                      .post(inGroup("/raft/snapshot"), body, TakeSnapshot::hasIndexForEachPeer))
               .json();
       var table = new Table("PEER", "INDEX", "TERM");
       response

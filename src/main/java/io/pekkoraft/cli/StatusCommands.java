@@ -19,20 +19,21 @@ final class StatusCommands {
   private StatusCommands() {}
 
   @Command(name = "status", description = "Prints the role, term and log indexes of each peer.")
-  static final class Status extends CtlCommand.Subcommand {
+  static final class Status extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
-      var report = fetch(ctl.endpoints());
+      var report = fetch(ctl.endpoints(), inGroup("/raft/status"));
       return ctl.show(report, () -> print(ctl, report));
     }
 
     /**
      * Fetches the status of each member. The status of a member that does not answer is JSON null.
+     *
+     * @param path the path of the group's status
      */
-    static ObjectNode fetch(Endpoints endpoints) {
+    static ObjectNode fetch(Endpoints endpoints, String path) {
       var leaderStatus =
-          Endpoints.requireOk(
-                  endpoints.get("/raft/status", response -> response.has("configuration")))
+          Endpoints.requireOk(endpoints.get(path, response -> response.has("configuration")))
               .json();
       var report =
           JsonNodeFactory.instance
@@ -56,7 +57,10 @@ final class StatusCommands {
       }
       var peerResponse =
           endpoints.get(
-              "/raft/status?peer=" + KeyValueCommands.urlEncoded(id),
+              "/raft/status?group="
+                  + KeyValueCommands.urlEncoded(leaderStatus.path("group").asText())
+                  + "&peer="
+                  + KeyValueCommands.urlEncoded(id),
               response -> response.has("configuration"));
       var peerStatus =
           peerResponse.isOk() ? peerResponse.json() : JsonNodeFactory.instance.nullNode();
@@ -103,10 +107,10 @@ final class StatusCommands {
   @Command(
       name = "members",
       description = "Prints the members of the group and the configuration's version.")
-  static final class Members extends CtlCommand.Subcommand {
+  static final class Members extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
-      return show(ctl, ctl.get("/raft/members", response -> response.has("voters")));
+      return show(ctl, ctl.get(inGroup("/raft/members"), response -> response.has("voters")));
     }
 
     static int show(CtlCommand ctl, JsonNode members) {
@@ -133,10 +137,10 @@ final class StatusCommands {
         "Explains why peers make no progress. The exit code is 1 if no leader makes progress, or if"
             + " the peers' states have diverged."
       })
-  static final class Explain extends CtlCommand.Subcommand {
+  static final class Explain extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
-      var report = ctl.get("/raft/explain", response -> response.has("progressing"));
+      var report = ctl.get(inGroup("/raft/explain"), response -> response.has("progressing"));
       ctl.show(
           report,
           () ->
@@ -148,7 +152,7 @@ final class StatusCommands {
   @Command(
       name = "watch",
       description = {"Prints the status repeatedly. With --json, one line each time."})
-  static final class Watch extends CtlCommand.Subcommand {
+  static final class Watch extends CtlCommand.GroupSubcommand {
     private static final long MIN_INTERVAL_MILLIS = 50;
 
     @Option(
@@ -197,7 +201,7 @@ final class StatusCommands {
     private int printStatus(Endpoints endpoints) {
       ObjectNode report;
       try {
-        report = Status.fetch(endpoints);
+        report = Status.fetch(endpoints, inGroup("/raft/status"));
       } catch (CommandException failure) {
         ctl.out()
             .println(

@@ -30,7 +30,7 @@ final class TicketOfficeAdmin {
     var firstGroup = sharding.group(TicketOffice.KEY, 0);
     var groupName = RaftSharding.groupName(TicketOffice.KEY, 0);
     return Directives.concat(
-        RaftRoutes.of(firstGroup),
+        RaftRoutes.of(sharding.groups(TicketOffice.KEY)),
         PlacementRoute.of(sharding),
         EntitiesRoute.of(sharding, TicketOffice.KEY),
         Dashboard.of(system, groupName, firstGroup, Set.of(), command -> Optional.empty()));

@@ -34,6 +34,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/snapshot      takes snapshots
  *   POST /raft/skip-entry    makes all peers skip a command that none of them can apply
  * </pre>
+ *
+ * <p>If the routes serve several groups, the parameter {@code ?group=Show-7} selects one of them;
+ * without it, a request concerns the first. {@code skip-entry} names the group in its body.
  */
 public final class RaftRoutes extends AdminDirectives {
   /**
@@ -48,11 +51,11 @@ public final class RaftRoutes extends AdminDirectives {
           .thenComparing(RaftStatus::lastIndex)
           .reversed();
 
-  private final RaftAdmin admin;
+  private final List<RaftAdmin> groups;
   private final Function<PeerId, CompletionStage<Done>> spawn;
 
-  private RaftRoutes(RaftAdmin admin, Function<PeerId, CompletionStage<Done>> spawn) {
-    this.admin = admin;
+  private RaftRoutes(List<RaftGroup> groups, Function<PeerId, CompletionStage<Done>> spawn) {
+    this.groups = groups.stream().map(RaftGroup::admin).toList();
     this.spawn = spawn;
   }
 
@@ -61,7 +64,20 @@ public final class RaftRoutes extends AdminDirectives {
    * they are added.
    */
   public static Route of(RaftGroup group) {
-    return of(group, peer -> CompletableFuture.completedStage(Done.done()));
+    return of(List.of(group));
+  }
+
+  /**
+   * Creates the routes for several groups, such as those of an entity type ({@code
+   * RaftSharding.groups}). The routes must be bound by {@link RaftHttp}.
+   *
+   * @throws IllegalArgumentException if the list is empty
+   */
+  public static Route of(List<RaftGroup> groups) {
+    if (groups.isEmpty()) {
+      throw new IllegalArgumentException("groups must contain at least one group.");
+    }
+    return new RaftRoutes(groups, peer -> CompletableFuture.completedStage(Done.done())).route();
   }
 
   /**
@@ -70,7 +86,7 @@ public final class RaftRoutes extends AdminDirectives {
    * @param spawn starts a new peer before it is added, as {@link RaftAdmin#spawnPeer} does
    */
   public static Route of(RaftGroup group, Function<PeerId, CompletionStage<Done>> spawn) {
-    return new RaftRoutes(group.admin(), spawn).route();
+    return new RaftRoutes(List.of(group), spawn).route();
   }
 
   private Route route() {
@@ -78,18 +94,48 @@ public final class RaftRoutes extends AdminDirectives {
         "raft",
         () ->
             concat(
-                path("status", () -> get(() -> parameterOptional("peer", this::status))),
-                path("explain", () -> get(() -> answer(admin.explain(), ExplanationJson::of))),
+                path("status", () -> query(this::status)),
+                path("explain", () -> query(admin -> answer(admin.explain(), ExplanationJson::of))),
                 path(
                     "members",
                     () ->
                         concat(
-                            get(() -> answer(admin.members(), RaftJson::of)),
+                            query(admin -> answer(admin.members(), RaftJson::of)),
                             // The change has its own timeout, client.change-timeout.
                             withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),
                 path("skip-entry", () -> adminAction(this::skipEntry))));
+  }
+
+  private Route query(Function<RaftAdmin, Route> inner) {
+    return get(() -> extractRequest(request -> inner.apply(selectedGroup(request))));
+  }
+
+  private RaftAdmin selectedGroup(HttpRequest request) {
+    return request.getUri().query().get("group").map(this::groupNamed).orElse(groups.get(0));
+  }
+
+  private RaftAdmin groupNamed(String name) {
+    return groups.stream()
+        .filter(group -> group.name().equals(name))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new ProblemException(
+                    StatusCodes.NOT_FOUND,
+                    "This endpoint serves "
+                        + describeGroups()
+                        + ", not "
+                        + name
+                        + ". Check the name, or send the request to an endpoint of that group."));
+  }
+
+  private String describeGroups() {
+    var first = groups.get(0).name();
+    return groups.size() == 1
+        ? "group " + first
+        : groups.size() + " groups from " + first + " to " + groups.get(groups.size() - 1).name();
   }
 
   private Route adminAction(Function<HttpRequest, CompletionStage<ObjectNode>> action) {
@@ -101,13 +147,17 @@ public final class RaftRoutes extends AdminDirectives {
     return completeWithFuture(value.thenApply(json.andThen(RaftJson::ok)));
   }
 
+  private Route status(RaftAdmin admin) {
+    return parameterOptional("peer", peer -> status(admin, peer));
+  }
+
   /**
    * The status of the given peer, or else of the leader. If no leader answers, returns the status
    * of a peer with the highest term.
    */
-  private Route status(Optional<String> peer) {
+  private Route status(RaftAdmin admin, Optional<String> peer) {
     var statusRequest =
-        peer.map(name -> admin.status(requireKnown(name)))
+        peer.map(name -> admin.status(requireKnown(admin, name)))
             .orElseGet(
                 () ->
                     admin
@@ -123,7 +173,7 @@ public final class RaftRoutes extends AdminDirectives {
                     .orElseGet(() -> Problem.unavailable(noAnswer + " Try again.").response())));
   }
 
-  private PeerId requireKnown(String name) {
+  private static PeerId requireKnown(RaftAdmin admin, String name) {
     return admin.peers().stream()
         .filter(id -> id.value().equals(name))
         .findFirst()
@@ -145,6 +195,7 @@ public final class RaftRoutes extends AdminDirectives {
    * 17}}. {@code from} is the version of the configuration that the change is based on.
    */
   private CompletionStage<ObjectNode> changeMembers(HttpRequest request) {
+    var admin = selectedGroup(request);
     var body = JsonBody.of(request, "add", "remove", "learners", "from");
     var baseVersion =
         index(body, "from")
@@ -185,6 +236,7 @@ public final class RaftRoutes extends AdminDirectives {
    * to a voter that the leader chooses.
    */
   private CompletionStage<ObjectNode> transfer(HttpRequest request) {
+    var admin = selectedGroup(request);
     return JsonBody.of(request, "to")
         .peer("to")
         .map(successor -> admin.transferLeadership(successor))
@@ -197,13 +249,15 @@ public final class RaftRoutes extends AdminDirectives {
    * none, takes one on every peer that answers.
    */
   private CompletionStage<ObjectNode> takeSnapshots(HttpRequest request) {
+    var admin = selectedGroup(request);
     var peer = JsonBody.of(request, "peer").peer("peer");
     return peer.isPresent()
-        ? takeSnapshots(List.of(peer.get()))
-        : admin.status().thenCompose(statuses -> takeSnapshots(statuses.keySet()));
+        ? takeSnapshots(admin, List.of(peer.get()))
+        : admin.status().thenCompose(statuses -> takeSnapshots(admin, statuses.keySet()));
   }
 
-  private CompletionStage<ObjectNode> takeSnapshots(Collection<PeerId> peers) {
+  private static CompletionStage<ObjectNode> takeSnapshots(
+      RaftAdmin admin, Collection<PeerId> peers) {
     CompletionStage<ObjectNode> positionsJson = CompletableFuture.completedStage(RaftJson.object());
     for (var peer : peers) {
       positionsJson =
@@ -220,18 +274,7 @@ public final class RaftRoutes extends AdminDirectives {
    */
   private CompletionStage<ObjectNode> skipEntry(HttpRequest request) {
     var body = JsonBody.of(request, "group", "index", "without");
-    var group = body.text("group");
-    if (!group.equals(admin.name())) {
-      throw new ProblemException(
-          StatusCodes.CONFLICT,
-          "This endpoint serves group "
-              + admin.name()
-              + ", not "
-              + group
-              + ". Nothing was changed. Send the request to an endpoint of "
-              + group
-              + ".");
-    }
+    var admin = groupNamed(body.text("group"));
     var index =
         index(body, "index")
             .orElseThrow(() -> badRequest("\"index\" is missing. GET /raft/explain returns it."));

@@ -11,6 +11,7 @@ import io.pekkoraft.demo.TicketOffice.Buy;
 import io.pekkoraft.demo.TicketOffice.Reply;
 import io.pekkoraft.http.EntitiesRoute;
 import io.pekkoraft.http.RaftHttp;
+import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -18,12 +19,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EntityCommandsTest {
@@ -39,7 +43,10 @@ class EntityCommandsTest {
             Entity.of(TicketOffice.KEY, context -> new TicketOffice()),
             ShardingSettings.create(system).withGroups(2),
             RaftSettings.create(system)));
-    var route = EntitiesRoute.of(sharding, TicketOffice.KEY);
+    var route =
+        Directives.concat(
+            RaftRoutes.of(sharding.groups(TicketOffice.KEY)),
+            EntitiesRoute.of(sharding, TicketOffice.KEY));
     var binding = await(RaftHttp.bind(system, "127.0.0.1", 0, route, 1024 * 1024));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
   }
@@ -59,6 +66,50 @@ class EntityCommandsTest {
 
   private Outcome ctl(String... arguments) {
     return Shell.run(new String[] {"ctl", "-e", endpoint}, arguments);
+  }
+
+  @Test
+  @DisplayName("--group selects a group of the entity type, and the default is the first group")
+  void selectsGroup() {
+    ctl("members", "--group", "Show-1").exits(ExitCode.OK); // Waits for the group's leader.
+
+    var selected = ctl("status", "--group", "Show-1", "--json").exits(ExitCode.OK).json();
+
+    assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("Show-1");
+    assertThat(ctl("status").exits(ExitCode.OK).out()).startsWith("Group Show-0:");
+  }
+
+  @Test
+  @DisplayName("a change affects the selected group")
+  void changesSelectedGroup() throws Exception {
+    var admin = RaftSharding.get(kit.system()).group(TicketOffice.KEY, 1).admin();
+    await(admin.members());
+    var before = await(admin.leader()).orElseThrow();
+
+    ctl("transfer", "--group", "Show-1").exits(ExitCode.OK);
+
+    assertThat(await(admin.status(before.id())).orElseThrow().term()).isGreaterThan(before.term());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "status",
+        "watch -n 1",
+        "explain",
+        "members",
+        "add r4",
+        "remove r1",
+        "promote r1",
+        "transfer",
+        "snapshot"
+      })
+  @DisplayName("a command for an unknown group fails and names the groups of the node")
+  void refusesUnknownGroup(String command) {
+    var outcome = ctl((command + " --group Show-2").split(" ")).exits(ExitCode.FAILED);
+
+    assertThat(outcome.out() + outcome.err())
+        .contains("This endpoint serves 2 groups from Show-0 to Show-1, not Show-2.");
   }
 
   @Test

@@ -51,7 +51,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
-import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
@@ -316,9 +315,10 @@ public class RaftSharding implements Extension {
 
   /**
    * The groups of a type by their number, for monitoring and administration. Do not send commands
-   * to them.
+   * to them, and do not change their members.
+   *
+   * @throws IllegalStateException if the type was not started in this actor system
    */
-  @InternalApi
   public List<RaftGroup> groups(EntityTypeKey<?> typeKey) {
     return typeOf(typeKey).groups();
   }
