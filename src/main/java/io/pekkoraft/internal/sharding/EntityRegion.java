@@ -11,6 +11,7 @@ import io.pekkoraft.internal.client.LeaderCache;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.sharding.CommandBuffer.SendResult;
 import io.pekkoraft.internal.sharding.CommandDelivery.DeliveryState;
+import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.MessageBatcher.Batch;
@@ -74,7 +75,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   record Route(CommandDelivery delivery) implements Message {}
 
   /** Several commands from senders on this node. */
-  private record RouteAll(Batch<CommandDelivery> deliveries) implements Message {}
+  record RouteAll(Batch<CommandDelivery> deliveries) implements Message {}
 
   /** A command from another node, which expects that this node leads the group. */
   record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
@@ -178,7 +179,13 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   /** Creates the batcher through which all senders on this node send commands to a region. */
   public static MessageBatcher<CommandDelivery> batcherFor(ActorRef<Message> region) {
-    return new MessageBatcher<>(batch -> region.tell(new RouteAll(batch)));
+    return new MessageBatcher<>(
+        batch -> {
+          region.tell(new RouteAll(batch));
+          if (Ask.hasStopped(region)) {
+            batch.take(); // Otherwise the batcher would keep all later commands in memory.
+          }
+        });
   }
 
   /** The number of an entity's group. The result is the same on every node and never changes. */

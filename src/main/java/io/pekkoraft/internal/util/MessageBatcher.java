@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe and lock-free. The messages keep their order among themselves. But a message may
  * overtake those that were sent to the actor directly, unless {@link #endBatch} was called after
- * them.
+ * them. With several senders, a direct message may also overtake an earlier message in a batch.
  */
 public final class MessageBatcher<T> {
   /** Limits the time for which a batch delays the actor's other messages. */
@@ -24,7 +24,8 @@ public final class MessageBatcher<T> {
   private final AtomicReference<@Nullable Batch<T>> current = new AtomicReference<>();
 
   /**
-   * @param send sends a batch to the actor, which must call {@link Batch#take}
+   * @param send sends a batch to the actor, which must call {@link Batch#take}. Until a batch or a
+   *     later one is taken, its messages stay in memory
    */
   public MessageBatcher(Consumer<Batch<T>> send) {
     this.send = send;

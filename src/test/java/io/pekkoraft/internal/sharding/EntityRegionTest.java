@@ -26,6 +26,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
@@ -161,6 +162,25 @@ class EntityRegionTest {
   private void route(String entityId, Object command, Duration timeout) {
     region.tell(
         new EntityRegion.Route(CommandDelivery.of(entityId, command, failures::add, timeout)));
+  }
+
+  @Test
+  @DisplayName(
+      "each command to a stopped region becomes a dead letter instead of staying in a batch")
+  void stoppedRegionKeepsNoCommands() {
+    var deadLetters = kit.createDeadLetterProbe();
+    var batcher = EntityRegion.batcherFor(region);
+    kit.stop(region);
+
+    for (var command : List.of("first", "second")) {
+      batcher.tell(CommandDelivery.of("a", command, failures::add, Duration.ofSeconds(10)));
+      deadLetters.fishForMessage(
+          Duration.ofSeconds(10),
+          letter ->
+              letter.message() instanceof EntityRegion.RouteAll
+                  ? FishingOutcomes.complete()
+                  : FishingOutcomes.continueAndIgnore());
+    }
   }
 
   @Test
