@@ -1,14 +1,20 @@
 package io.pekkoraft;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
+import io.pekkoraft.internal.transport.PeerLocator;
+import io.pekkoraft.internal.transport.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -25,6 +31,28 @@ class WrongDirectoryTest {
     var system = nodes.system(self.value());
     return RaftGroup.spawn(
         system, "sum", self, addresses, SumMachine::new, RaftSettings.create(system));
+  }
+
+  @Test
+  @DisplayName("a node with a peer gets only explanations from another group with the same name")
+  void otherGroupRefusesRequests() throws Exception {
+    try (var nodes = new ConnectedNodes("pekko-raft.client.timeout = 20s", "p1", "p2")) {
+      var first = spawn(nodes, P1, Map.of(P1, nodes.address("p1")));
+      var second = spawn(nodes, P2, Map.of(P2, nodes.address("p2")));
+      await(first.propose(new Add(1)));
+      await(second.propose(new Add(2)));
+      for (var id : List.of("p1", "p2")) {
+        RaftNode.get(nodes.system(id)).useLocator("sum", PeerLocator.of(nodes.addresses()));
+      }
+      var client = RaftGroup.of(nodes.system("p2"), "sum", Set.of(P1, P2));
+      awaitUntil(() -> await(client.admin().explain()).get(P1).role().isPresent());
+
+      assertThat(await(client.admin().status())).containsOnlyKeys(P2);
+      assertThatThrownBy(() -> await(client.admin().takeSnapshot(P1, Duration.ofSeconds(20))))
+          .hasMessageContaining("belongs to another group with the name sum");
+      // The client knows no leader yet, so it asks the peer with the lowest id first.
+      assertThat(await(client.propose(new Add(10)))).isEqualTo(12);
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.protocol;
 
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
 import java.util.function.BiPredicate;
@@ -17,6 +18,9 @@ public interface PeerNetwork {
    * @throws IllegalStateException if another actor is registered under the peer's id
    */
   void register(ActorRef<RaftMessage> self);
+
+  /** Records the group of this peer, after the peer has recovered or has joined the group. */
+  default void setGroupId(GroupId groupId) {}
 
   /** Removes the receiver that {@link #register} has set. */
   void unregister();
@@ -50,6 +54,11 @@ public interface PeerNetwork {
       @Override
       public void register(ActorRef<RaftMessage> self) {
         network.register(self);
+      }
+
+      @Override
+      public void setGroupId(GroupId groupId) {
+        network.setGroupId(groupId);
       }
 
       @Override

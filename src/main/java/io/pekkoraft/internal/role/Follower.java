@@ -270,7 +270,8 @@ final class Follower extends Role {
   void onRead(ReadRequest<?> request) {
     var consistency = request.consistency();
     if (consistency instanceof ReadConsistency.Linearizable
-        || consistency instanceof ReadConsistency.Lease) {
+        || consistency instanceof ReadConsistency.Lease
+        || peer.otherGroupDetector().isClaimed()) {
       refuse(request);
     } else if (reads.isFreshEnough(consistency)) {
       answer(request);

@@ -136,6 +136,11 @@ final class Leader extends Role {
     return become.toFollowerByStepDown();
   }
 
+  /** See {@link OtherGroupDetector#isClaimed}. */
+  Role stepDownIfClaimed() {
+    return peer.otherGroupDetector().isClaimed() ? become.toFollowerByStepDown() : this;
+  }
+
   /**
    * Checks the sender's incarnation. The log may not name the incarnation of some followers yet:
    * each of their replies must have the same incarnation as their first reply to this leader.

@@ -179,7 +179,7 @@ final class MessageTable {
       return termCheck.accepts(role, message) ? peerMessages.receiveMessage(message) : role;
     }
     peer.otherGroupDetector().heard(envelope);
-    return role;
+    return role instanceof Leader leader ? leader.stepDownIfClaimed() : role;
   }
 
   private Behavior<RaftMessage> onRequest(ClientMessage request) throws Exception {

@@ -5,6 +5,7 @@ import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.protocol.PeerMessage.OtherGroup;
 import java.time.Duration;
@@ -31,6 +32,15 @@ final class OtherGroupDetector {
   /** The last discovery request that indicates a {@link #problem}. */
   private Optional<Discovery> discovery = Optional.empty();
 
+  /** See {@link #isClaimed}. */
+  private Optional<Claim> claim = Optional.empty();
+
+  /**
+   * @param leader the leader of the other group
+   * @param heardAt when any peer of that group last sent a message, in nanoseconds
+   */
+  private record Claim(PeerId leader, GroupId group, long heardAt) {}
+
   /** A peer of another group: when it was last reported and last heard from, in nanoseconds. */
   private record OtherGroupPeer(GroupId group, long reportedAt, long heardAt) {
     OtherGroupPeer heardAgain(long now) {
@@ -52,6 +62,7 @@ final class OtherGroupDetector {
   void heard(Envelope envelope) {
     var from = envelope.message().from();
     var now = peer.nanoTime();
+    updateClaim(envelope, now);
     otherGroupPeers.values().removeIf(sender -> now - sender.heardAt() > REPORT_INTERVAL_NANOS);
     var before = otherGroupPeers.get(from);
     if (before == null && otherGroupPeers.size() >= Configuration.MAX_PEERS) {
@@ -73,6 +84,44 @@ final class OtherGroupDetector {
     }
   }
 
+  private void updateClaim(Envelope envelope, long now) {
+    var from = envelope.message().from();
+    if (envelope.message() instanceof AppendEntries
+        && wasFoundedByOthers()
+        && !state.configuration().contains(from)) {
+      claim = Optional.of(new Claim(from, envelope.group(), now));
+    } else {
+      // Any message renews the claim, so that it lasts while the other group elects a new leader.
+      recentClaim()
+          .filter(known -> known.group().equals(envelope.group()))
+          .ifPresent(known -> claim = Optional.of(new Claim(known.leader(), known.group(), now)));
+    }
+  }
+
+  /**
+   * Whether this peer's node has probably been started with the wrong data directory: the peer's
+   * group has other founders than the peer is configured with, and the leader of another group
+   * replicates to this peer. Such a peer must not lead, because its clients expect the other group.
+   */
+  boolean isClaimed() {
+    return recentClaim().isPresent();
+  }
+
+  private Optional<Claim> recentClaim() {
+    return claim.filter(known -> isRecent(known.heardAt()));
+  }
+
+  /**
+   * Whether this peer's group was founded by other peers than the configured founders. False for a
+   * group that an operator has created with {@code force-new-group}.
+   */
+  private boolean wasFoundedByOthers() {
+    var initialConfiguration = state.identity().initialConfiguration();
+    return state.identity().formerGroup().equals(GroupId.NONE)
+        && !initialConfiguration.equals(Configuration.NONE)
+        && !initialConfiguration.peers().equals(peer.founders().peers());
+  }
+
   /** The peers of other groups that have sent a message recently, each with its group. */
   SortedMap<PeerId, GroupId> recentSenders() {
     var recent = new TreeMap<PeerId, GroupId>();
@@ -87,34 +136,50 @@ final class OtherGroupDetector {
 
   /** Handles the discovery request of a peer that belongs to no group. */
   void onDiscoveryRequest(DiscoverGroup request) {
-    var initialConfiguration = state.identity().initialConfiguration();
     // The request is a problem only if this peer is configured with the same founders as the
     // sender, but this peer's group was founded by other peers. Otherwise the sender may be a
     // removed founder.
-    if (state.identity().formerGroup().equals(GroupId.NONE)
-        && !initialConfiguration.equals(Configuration.NONE)
+    if (wasFoundedByOthers()
         && !request.founders().equals(Configuration.NONE)
-        && !initialConfiguration.peers().equals(peer.founders().peers())
         && request.founders().voters().equals(peer.founders().voters())) {
       discovery = Optional.of(new Discovery(request, peer.nanoTime()));
     }
   }
 
   /**
-   * Explains why another peer cannot found a group with this peer. The text continues a sentence
-   * that begins with this peer's id.
+   * Explains why this peer must not lead, or why another peer cannot found a group with it. The
+   * text continues a sentence that begins with this peer's id.
    */
   Optional<String> problem() {
+    return recentClaim().map(this::describe).or(this::discoveryProblem);
+  }
+
+  private String describe(Claim current) {
+    return describeOwnGroup()
+        + ", but "
+        + current.leader()
+        + " leads group "
+        + current.group()
+        + " and expects this peer in it. This peer does not lead while that group sends it"
+        + " messages. Restart its node with the data directory of that group, or see \"Two groups"
+        + " have the same name\" in docs/operations/failures.md";
+  }
+
+  private String describeOwnGroup() {
+    return "belongs to group "
+        + state.groupId()
+        + ", which was founded by "
+        + state.identity().initialConfiguration().voters();
+  }
+
+  private Optional<String> discoveryProblem() {
     return discovery
         .filter(last -> isRecent(last.heardAt()))
         .map(Discovery::request)
         .filter(request -> !state.configuration().contains(request.from()))
         .map(
             request ->
-                "belongs to group "
-                    + state.groupId()
-                    + ", which was founded by "
-                    + state.identity().initialConfiguration().voters()
+                describeOwnGroup()
                     + ", but "
                     + request.from()
                     + " waits to found a group with "

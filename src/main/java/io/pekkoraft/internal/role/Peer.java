@@ -82,6 +82,7 @@ final class Peer {
             recovered.base().index().plus(recovered.entries().size()),
             setup.environment().nanoTime());
     this.state = new PeerState(setup, recovered, store, memory, peerEventLog, this::requestFlush);
+    setup.environment().network().setGroupId(state.groupId());
     this.outbox = new Outbox(state.groupId(), setup.environment().network(), store);
     this.diskStallDetector = new DiskStallDetector(this);
     this.leaderContact = new LeaderContact(state, settings(), this::nanoTime, usualTimerDelay());
@@ -192,7 +193,8 @@ final class Peer {
     return !state.hasIncarnationMismatch()
         && state.membership().mayCampaign(state.id(), state.log().committed())
         && !isPreparingToStop()
-        && !diskStallDetector.isStalled();
+        && !diskStallDetector.isStalled()
+        && !otherGroupDetector.isClaimed();
   }
 
   /**

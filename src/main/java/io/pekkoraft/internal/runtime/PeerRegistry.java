@@ -8,6 +8,7 @@ import static java.util.stream.Collectors.toSet;
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ClientMessage.PrepareToStop;
 import io.pekkoraft.ClientMessage.ReadRequest;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.protocol.Envelope;
@@ -56,6 +57,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final ActorSystem<?> system;
   private final Ask ask;
   private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
+
+  /** The id of each group that a running local peer belongs to, by the group's name. */
+  private final ConcurrentMap<String, GroupId> groupIds = new ConcurrentHashMap<>();
+
   private volatile RaftNode connectedNode;
   private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
   private volatile boolean hasTerminated;
@@ -264,6 +269,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   @Override
+  public GroupId groupIdOf(String group) {
+    return groupIds.getOrDefault(group, GroupId.NONE);
+  }
+
+  @Override
   public Optional<CompletionStage<Object>> askHere(
       String group,
       PeerId to,
@@ -449,8 +459,16 @@ public final class PeerRegistry implements Extension, LocalPeers {
     }
 
     @Override
+    public void setGroupId(GroupId groupId) {
+      groupIds.put(group, groupId);
+    }
+
+    @Override
     public void unregister() {
       if (registered != null) {
+        if (peers.get(peerKey) == registered) {
+          groupIds.remove(group);
+        }
         peers.remove(peerKey, registered);
         peerDeathWatch.checkWatchesOf(peerKey);
       }

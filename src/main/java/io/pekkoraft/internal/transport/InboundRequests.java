@@ -1,8 +1,10 @@
 package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.ClientMessage;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
@@ -163,11 +165,37 @@ final class InboundRequests {
   }
 
   private Optional<? extends CompletionStage<?>> askPeer(ClientRequest clientRequest) {
+    var ownId = peers.groupIdOf(clientRequest.group());
+    if (isOtherGroup(clientRequest.groupId(), ownId)) {
+      return Optional.of(CompletableFuture.completedStage(otherGroupError(clientRequest, ownId)));
+    }
     return peers.askHere(
         clientRequest.group(),
         clientRequest.to(),
         replyTo -> read(clientRequest, replyTo),
         clientRequest.timeout());
+  }
+
+  private static boolean isOtherGroup(GroupId requested, GroupId own) {
+    return !requested.equals(GroupId.NONE) && !own.equals(GroupId.NONE) && !requested.equals(own);
+  }
+
+  /** The requester treats this error like the refusal of a follower, and asks the next peer. */
+  private StatusReply<?> otherGroupError(ClientRequest request, GroupId ownId) {
+    return StatusReply.error(
+        new NotLeader(
+            "Peer "
+                + request.to()
+                + " on "
+                + nodeTransport.self()
+                + " belongs to another group with the name "
+                + request.group()
+                + " (id "
+                + ownId
+                + " instead of "
+                + request.groupId()
+                + "). Check the node addresses and the data directories.",
+            Optional.empty()));
   }
 
   private Optional<? extends CompletionStage<?>> callService(ServiceRequest serviceRequest) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.ClientMessage;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.protocol.Envelope;
 import java.time.Duration;
@@ -35,6 +36,14 @@ public interface LocalPeers {
    * @return whether the peer runs here; if not, the message was dropped
    */
   boolean tell(String group, PeerId to, Envelope envelope);
+
+  /**
+   * The id of the group to which this node's peer belongs; {@link GroupId#NONE} if no peer of the
+   * group runs here, or if that peer is still recovering or joining.
+   */
+  default GroupId groupIdOf(String group) {
+    return GroupId.NONE;
+  }
 
   /**
    * Sends a client request to the peer {@code to}, if that peer runs on this node.

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.transport;
 
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerMessage;
@@ -61,10 +62,18 @@ sealed interface NodeMessage {
   /**
    * Sends a client's request to a peer on the receiving node.
    *
+   * @param groupId the id of the group as the sending node knows it; {@link GroupId#NONE} if a
+   *     group with any id may answer
    * @param request the request, serialized by {@link ClientMessageFormat}
    */
   record ClientRequest(
-      String from, RequestId id, String group, PeerId to, long timeoutMillis, byte[] request)
+      String from,
+      RequestId id,
+      String group,
+      GroupId groupId,
+      PeerId to,
+      long timeoutMillis,
+      byte[] request)
       implements NodeRequest {}
 
   /**

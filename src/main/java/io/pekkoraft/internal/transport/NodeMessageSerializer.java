@@ -37,7 +37,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String PEER_DELIVERY = "peer-delivery/1";
   private static final String COALESCED_MESSAGES = "coalesced-messages/1";
-  private static final String CLIENT_REQUEST = "client-request/1";
+  private static final String CLIENT_REQUEST_WITHOUT_GROUP_ID = "client-request/1";
+  private static final String CLIENT_REQUEST = "client-request/2";
   private static final String SERVICE_REQUEST = "service-request/1";
   private static final String REPLY = "reply/1";
   private static final String PING = "ping/1";
@@ -65,13 +66,14 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       List.of(
           PEER_DELIVERY,
           COALESCED_MESSAGES,
-          CLIENT_REQUEST,
+          CLIENT_REQUEST_WITHOUT_GROUP_ID,
           SERVICE_REQUEST,
           REPLY,
           PING,
           PONG,
           NODE_LEAVING,
-          PEER_ANNOUNCEMENT);
+          PEER_ANNOUNCEMENT,
+          CLIENT_REQUEST);
 
   private final RaftSerializer peerMessageSerializer;
 
@@ -98,6 +100,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     } else if (object instanceof ClientRequest clientRequest) {
       writeId(clientRequest.id(), out);
       out.writeUTF(clientRequest.group());
+      out.writeLong(clientRequest.groupId().value());
       out.writeUTF(clientRequest.to().value());
       out.writeLong(clientRequest.timeoutMillis());
       out.write(clientRequest.request());
@@ -158,9 +161,15 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       case PEER_DELIVERY ->
           new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readEnvelope(in));
       case COALESCED_MESSAGES -> readDeliveries(from, in);
-      case CLIENT_REQUEST ->
+      case CLIENT_REQUEST, CLIENT_REQUEST_WITHOUT_GROUP_ID ->
           new ClientRequest(
-              from, readId(in), in.readUTF(), readPeerId(in), in.readLong(), in.readAllBytes());
+              from,
+              readId(in),
+              in.readUTF(),
+              manifest.equals(CLIENT_REQUEST) ? GroupId.of(in.readLong()) : GroupId.NONE,
+              readPeerId(in),
+              in.readLong(),
+              in.readAllBytes());
       case SERVICE_REQUEST ->
           new ServiceRequest(from, readId(in), in.readUTF(), in.readLong(), in.readAllBytes());
       case REPLY -> new Reply(from, readId(in), in.readAllBytes());

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ClientMessage.Request;
-import io.pekkoraft.PeerId;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -106,11 +106,12 @@ final class OutboundRequests {
   /**
    * Sends a client request to a peer on another node.
    *
+   * @param groupId see {@link ClientRequest}
    * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
    *     in time
    */
   CompletableFuture<Object> ask(
-      Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
+      Address node, PeerKey to, GroupId groupId, ClientMessage request, Duration timeout) {
     var expectsStatus = request instanceof Request<?>;
     byte[] content;
     try {
@@ -124,7 +125,15 @@ final class OutboundRequests {
         node,
         expectsStatus,
         content,
-        id -> new ClientRequest(nodeTransport.self(), id, group, to, timeout.toMillis(), content));
+        id ->
+            new ClientRequest(
+                nodeTransport.self(),
+                id,
+                to.group(),
+                groupId,
+                to.peer(),
+                timeout.toMillis(),
+                content));
   }
 
   /**

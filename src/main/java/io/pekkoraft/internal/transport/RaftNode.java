@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.ClientMessage;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.protocol.Envelope;
@@ -61,6 +62,7 @@ public final class RaftNode implements Extension {
   private final InboundRequests inboundRequests;
   private final DropCounters dropCounters = new DropCounters();
   private final InboundMessageHandler inboundMessageHandler;
+  private volatile LocalPeers localPeers = LocalPeers.NONE;
 
   private RaftNode(ActorSystem<?> system) {
     this.scheduler = system.scheduler();
@@ -237,6 +239,7 @@ public final class RaftNode implements Extension {
 
   /** Sets the receiver of messages from other nodes. */
   public void serve(LocalPeers peers) {
+    localPeers = peers;
     inboundMessageHandler.serve(peers);
   }
 
@@ -304,7 +307,9 @@ public final class RaftNode implements Extension {
   }
 
   /**
-   * Sends a request to a peer on another node.
+   * Sends a request to a peer on another node. If this node runs a peer of the group, a peer of
+   * another group with the same name refuses the request. Such a peer still answers {@code
+   * Explain}, so that operators can find the misconfiguration.
    *
    * @param request the request. Its {@code replyTo} is ignored, because the returned future gets
    *     the reply
@@ -316,7 +321,9 @@ public final class RaftNode implements Extension {
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
-    return outboundRequests.ask(node, group, to, request, timeout);
+    var groupId =
+        request instanceof ClientMessage.Explain ? GroupId.NONE : localPeers.groupIdOf(group);
+    return outboundRequests.ask(node, new PeerKey(group, to), groupId, request, timeout);
   }
 
   /** Offers a service to other nodes, under the given name. */

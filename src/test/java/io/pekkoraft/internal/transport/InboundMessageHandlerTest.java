@@ -177,6 +177,7 @@ class InboundMessageHandlerTest {
               requester.address().toString(),
               new RequestId(REQUESTER_UID, number),
               "kv",
+              GroupId.NONE,
               P1,
               1000,
               content));

@@ -71,7 +71,7 @@ class NodeMessageSerializerTest {
             List.of(
                 new PeerDelivery(FROM, "kv", P1, P2, envelope(heartbeat(P1, 300))),
                 new PeerDelivery(FROM, "other", P2, P1, envelope(acknowledgement(P2, 300))))),
-        new ClientRequest(FROM, REQUEST, "kv", P2, 5_000, CONTENT),
+        new ClientRequest(FROM, REQUEST, "kv", GroupId.of(300), P2, 5_000, CONTENT),
         new ServiceRequest(FROM, REQUEST, "shows", 5_000, CONTENT),
         new Reply(FROM, REQUEST, CONTENT),
         new Ping(FROM, -7, 123_456_789),
@@ -131,6 +131,15 @@ class NodeMessageSerializerTest {
     assertThat(bytes).isEqualTo(expected);
     var read = serializer().fromBinary(expected, manifest);
     assertThat(read).usingRecursiveComparison().isEqualTo(message);
+  }
+
+  @Test
+  @DisplayName("a client request in the first format is read as a request without a group id")
+  void readsClientRequestWithoutGroupId() throws IOException {
+    var bytes = GoldenFile.of("node/client-request/1", new byte[0]);
+    assertThat(serializer().fromBinary(bytes, "client-request/1"))
+        .usingRecursiveComparison()
+        .isEqualTo(new ClientRequest(FROM, REQUEST, "kv", GroupId.NONE, P2, 5_000, CONTENT));
   }
 
   @Test

@@ -168,6 +168,7 @@ class NodeTransportFaultsTest {
               senderAddress,
               new RequestId(REQUESTER_UID, ++number),
               "kv",
+              GroupId.NONE,
               P1,
               timeoutMillis,
               content));

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -67,8 +68,8 @@ class OutboundRequestsTest {
   private CompletableFuture<Object> propose(OutboundRequests outboundRequests) {
     return outboundRequests.ask(
         NODE,
-        "kv",
-        PeerId.of("p2"),
+        new PeerKey("kv", PeerId.of("p2")),
+        GroupId.NONE,
         new ClientMessage.Propose<>(new Add(1), kit.system().ignoreRef()),
         TIMEOUT);
   }
@@ -76,8 +77,8 @@ class OutboundRequestsTest {
   private CompletableFuture<Object> askStatus(OutboundRequests outboundRequests) {
     return outboundRequests.ask(
         NODE,
-        "kv",
-        PeerId.of("p2"),
+        new PeerKey("kv", PeerId.of("p2")),
+        GroupId.NONE,
         new ClientMessage.GetStatus(kit.system().ignoreRef()),
         TIMEOUT);
   }
