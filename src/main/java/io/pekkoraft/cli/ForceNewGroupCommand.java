@@ -26,6 +26,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -130,6 +131,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
         ConfigFactory.parseMap(
                 Map.of("pekko-raft.journal.dir", directory.toString(), "pekko.loglevel", "WARNING"))
             .withFallback(ConfigFactory.load());
+    // SLF4J prints warnings if the actor system's threads log while it initializes.
+    LoggerFactory.getILoggerFactory();
     var system = ActorSystem.create(Behaviors.<Void>empty(), "force-new-group", config);
     try {
       for (var peer : peers) {
