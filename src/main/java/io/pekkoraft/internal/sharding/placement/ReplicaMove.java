@@ -72,13 +72,13 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
     var source = statuses.get(sourcePeer());
     if (source != null && source.isLeader() && configuration.voters().size() > 1) {
       // A leader that removes itself would leave the group without a leader until an election.
-      return transferLeadership(statuses).thenApply(successor -> StepResult.CONTINUE);
+      return transferLeadership(statuses);
     }
     return changeMembership(committed);
   }
 
   /** The leader chooses its successor if none of the {@link #successors} takes over. */
-  private CompletionStage<PeerId> transferLeadership(Map<PeerId, RaftStatus> statuses) {
+  private CompletionStage<StepResult> transferLeadership(Map<PeerId, RaftStatus> statuses) {
     return successors.stream()
         .map(store -> statuses.get(PlacementTable.peerOn(store)))
         .filter(status -> status != null && status.isVoter() && status.hasCaughtUp())
@@ -87,8 +87,24 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
             status ->
                 admin()
                     .transferLeadership(status.id())
-                    .exceptionallyCompose(failure -> admin().transferLeadership()))
-        .orElseGet(() -> admin().transferLeadership());
+                    .thenApply(successor -> StepResult.CONTINUE)
+                    .exceptionallyCompose(failure -> transferIfSourceStillLeads()))
+        .orElseGet(this::transferToAnyVoter);
+  }
+
+  /** A transfer that has failed with an unknown outcome may have taken effect. */
+  private CompletionStage<StepResult> transferIfSourceStillLeads() {
+    return admin()
+        .status(sourcePeer())
+        .thenCompose(
+            source ->
+                source.filter(RaftStatus::isLeader).isPresent()
+                    ? transferToAnyVoter()
+                    : resultOf(StepResult.WAIT));
+  }
+
+  private CompletionStage<StepResult> transferToAnyVoter() {
+    return admin().transferLeadership().thenApply(successor -> StepResult.CONTINUE);
   }
 
   private static CompletionStage<StepResult> resultOf(StepResult result) {
