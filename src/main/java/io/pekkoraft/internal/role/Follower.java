@@ -271,7 +271,7 @@ final class Follower extends Role {
     var consistency = request.consistency();
     if (consistency instanceof ReadConsistency.Linearizable
         || consistency instanceof ReadConsistency.Lease
-        || peer.otherGroupDetector().isClaimed()) {
+        || peer.otherGroupDetector().isExpectedByOtherGroup()) {
       refuse(request);
     } else if (reads.isFreshEnough(consistency)) {
       answer(request);

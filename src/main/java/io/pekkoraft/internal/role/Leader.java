@@ -136,9 +136,11 @@ final class Leader extends Role {
     return become.toFollowerByStepDown();
   }
 
-  /** See {@link OtherGroupDetector#isClaimed}. */
-  Role stepDownIfClaimed() {
-    return peer.otherGroupDetector().isClaimed() ? become.toFollowerByStepDown() : this;
+  /** See {@link OtherGroupDetector#isExpectedByOtherGroup}. */
+  Role stepDownIfExpectedByOtherGroup() {
+    return peer.otherGroupDetector().isExpectedByOtherGroup()
+        ? become.toFollowerByStepDown()
+        : this;
   }
 
   /**

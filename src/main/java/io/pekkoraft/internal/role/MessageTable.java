@@ -179,7 +179,7 @@ final class MessageTable {
       return termCheck.accepts(role, message) ? peerMessages.receiveMessage(message) : role;
     }
     peer.otherGroupDetector().heard(envelope);
-    return role instanceof Leader leader ? leader.stepDownIfClaimed() : role;
+    return role instanceof Leader leader ? leader.stepDownIfExpectedByOtherGroup() : role;
   }
 
   private Behavior<RaftMessage> onRequest(ClientMessage request) throws Exception {

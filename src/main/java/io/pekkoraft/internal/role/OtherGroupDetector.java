@@ -11,6 +11,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.OtherGroup;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -32,14 +33,14 @@ final class OtherGroupDetector {
   /** The last discovery request that indicates a {@link #problem}. */
   private Optional<Discovery> discovery = Optional.empty();
 
-  /** See {@link #isClaimed}. */
-  private Optional<Claim> claim = Optional.empty();
+  /** See {@link #isExpectedByOtherGroup}. */
+  private Optional<OtherLeader> otherLeader = Optional.empty();
 
   /**
    * @param leader the leader of the other group
    * @param heardAt when any peer of that group last sent a message, in nanoseconds
    */
-  private record Claim(PeerId leader, GroupId group, long heardAt) {}
+  private record OtherLeader(PeerId leader, GroupId group, long heardAt) {}
 
   /** A peer of another group: when it was last reported and last heard from, in nanoseconds. */
   private record OtherGroupPeer(GroupId group, long reportedAt, long heardAt) {
@@ -62,7 +63,7 @@ final class OtherGroupDetector {
   void heard(Envelope envelope) {
     var from = envelope.message().from();
     var now = peer.nanoTime();
-    updateClaim(envelope, now);
+    updateOtherLeader(envelope, now);
     otherGroupPeers.values().removeIf(sender -> now - sender.heardAt() > REPORT_INTERVAL_NANOS);
     var before = otherGroupPeers.get(from);
     if (before == null && otherGroupPeers.size() >= Configuration.MAX_PEERS) {
@@ -84,31 +85,34 @@ final class OtherGroupDetector {
     }
   }
 
-  private void updateClaim(Envelope envelope, long now) {
+  private void updateOtherLeader(Envelope envelope, long now) {
     var from = envelope.message().from();
     if (envelope.message() instanceof AppendEntries
         && wasFoundedByOthers()
-        && !state.configuration().contains(from)) {
-      claim = Optional.of(new Claim(from, envelope.group(), now));
+        && state.configuration().voters().equals(Set.of(state.id()))) {
+      otherLeader = Optional.of(new OtherLeader(from, envelope.group(), now));
     } else {
-      // Any message renews the claim, so that it lasts while the other group elects a new leader.
-      recentClaim()
+      // Any message counts, so that this peer does not lead while the other group has an election.
+      recentOtherLeader()
           .filter(known -> known.group().equals(envelope.group()))
-          .ifPresent(known -> claim = Optional.of(new Claim(known.leader(), known.group(), now)));
+          .ifPresent(
+              known ->
+                  otherLeader = Optional.of(new OtherLeader(known.leader(), known.group(), now)));
     }
   }
 
   /**
-   * Whether this peer's node has probably been started with the wrong data directory: the peer's
-   * group has other founders than the peer is configured with, and the leader of another group
-   * replicates to this peer. Such a peer must not lead, because its clients expect the other group.
+   * Whether this peer's node has probably been started with the wrong data directory: the peer is
+   * the only voter of a group whose founders differ from the configured founders, and the leader of
+   * another group replicates to it. Such a peer must not lead, because its clients expect the other
+   * group.
    */
-  boolean isClaimed() {
-    return recentClaim().isPresent();
+  boolean isExpectedByOtherGroup() {
+    return recentOtherLeader().isPresent();
   }
 
-  private Optional<Claim> recentClaim() {
-    return claim.filter(known -> isRecent(known.heardAt()));
+  private Optional<OtherLeader> recentOtherLeader() {
+    return otherLeader.filter(known -> isRecent(known.heardAt()));
   }
 
   /**
@@ -151,10 +155,10 @@ final class OtherGroupDetector {
    * text continues a sentence that begins with this peer's id.
    */
   Optional<String> problem() {
-    return recentClaim().map(this::describe).or(this::discoveryProblem);
+    return recentOtherLeader().map(this::describe).or(this::discoveryProblem);
   }
 
-  private String describe(Claim current) {
+  private String describe(OtherLeader current) {
     return describeOwnGroup()
         + ", but "
         + current.leader()

@@ -193,8 +193,8 @@ final class Peer {
     return !state.hasIncarnationMismatch()
         && state.membership().mayCampaign(state.id(), state.log().committed())
         && !isPreparingToStop()
-        && !diskStallDetector.isStalled()
-        && !otherGroupDetector.isClaimed();
+        && !otherGroupDetector.isExpectedByOtherGroup()
+        && !diskStallDetector.isStalled();
   }
 
   /**

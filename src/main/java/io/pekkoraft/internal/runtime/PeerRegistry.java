@@ -268,6 +268,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return peer != null;
   }
 
+  private boolean hasLocalPeer(String group) {
+    return peers.keySet().stream().anyMatch(peerKey -> peerKey.group().equals(group));
+  }
+
   @Override
   public GroupId groupIdOf(String group) {
     return groupIds.getOrDefault(group, GroupId.NONE);
@@ -466,10 +470,8 @@ public final class PeerRegistry implements Extension, LocalPeers {
     @Override
     public void unregister() {
       if (registered != null) {
-        if (peers.get(peerKey) == registered) {
-          groupIds.remove(group);
-        }
         peers.remove(peerKey, registered);
+        groupIds.computeIfPresent(group, (name, id) -> hasLocalPeer(name) ? id : null);
         peerDeathWatch.checkWatchesOf(peerKey);
       }
     }

@@ -31,8 +31,11 @@ class OtherGroupDetectorTest {
   private static final Envelope FROM_OTHER_CANDIDATE =
       new Envelope(OTHER, new PreVote(P3, Term.of(10), LogPosition.ORIGIN));
 
-  /** Shorter than the 20 election timeouts for which a claim lasts, but longer than half of it. */
-  private static final Duration MOST_OF_A_CLAIM = Duration.ofSeconds(4);
+  /**
+   * Shorter than the 20 election timeouts after which the peer leads again, but more than half of
+   * them.
+   */
+  private static final Duration SHORT_SILENCE = Duration.ofSeconds(4);
 
   private static PeerUnderTest leaderThatWasFoundedAlone() {
     var peer = given().in(Configuration.of(List.of(P1))).follower();
@@ -65,14 +68,14 @@ class OtherGroupDetectorTest {
   void leadsAgainAfterSilence() {
     var peer = leaderThatWasFoundedAlone();
     peer.receives(FROM_OTHER_LEADER);
-    peer.advanceTime(MOST_OF_A_CLAIM);
+    peer.advanceTime(SHORT_SILENCE);
     peer.receives(FROM_OTHER_CANDIDATE);
 
-    peer.advanceTime(MOST_OF_A_CLAIM);
+    peer.advanceTime(SHORT_SILENCE);
     peer.electionTimerExpires();
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
 
-    peer.advanceTime(MOST_OF_A_CLAIM);
+    peer.advanceTime(SHORT_SILENCE);
     peer.electionTimerExpires();
     assertThat(peer.role()).isEqualTo(Role.LEADER);
     assertThat(peer.status().groupProblem()).isEmpty();
@@ -87,9 +90,9 @@ class OtherGroupDetectorTest {
   }
 
   @Test
-  @DisplayName("another group does not stop a leader whose group has the configured founders")
-  void keepsLeadingConfiguredGroup() {
-    var peer = given().replicatingLeader();
+  @DisplayName("another group does not stop a leader with other voters, whatever its founders were")
+  void keepsLeadingGroupWithOtherVoters() {
+    var peer = given().in(Configuration.of(List.of(P1, P2))).replicatingLeader();
     peer.receives(new Envelope(OTHER, append(9, P4, LogPosition.ORIGIN)));
     assertThat(peer.role()).isEqualTo(Role.LEADER);
     assertThat(peer.status().groupProblem()).isEmpty();
