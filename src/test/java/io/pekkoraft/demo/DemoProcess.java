@@ -220,6 +220,10 @@ final class DemoProcess implements AutoCloseable {
     process.destroy();
   }
 
+  boolean hasExited() {
+    return !process.isAlive();
+  }
+
   /** Waits until the process has ended, and returns its exit code. */
   int awaitExit() {
     try {

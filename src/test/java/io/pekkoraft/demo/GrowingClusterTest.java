@@ -5,30 +5,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The ticket office under load, while nodes are added and its initial nodes are stopped
- * permanently. {@code -Dnodes.seconds=600} adds ten minutes of random faults.
+ * permanently. {@code -Dnodes.seconds=600} enables the test that does so during ten minutes of
+ * faults.
  */
 @Timeout(1800)
 class GrowingClusterTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final long SEED = Long.getLong("nodes.seed", System.nanoTime());
-  private static final long FAULT_SECONDS = Long.getLong("nodes.seconds", 0);
   private static final int GROUPS = Integer.getInteger("nodes.groups", 12);
 
   /** How long the latency is measured before groups move. Use 30 s for reliable figures. */
@@ -53,6 +57,13 @@ class GrowingClusterTest {
                   "-Dpekko-raft.sharding.groups=" + GROUPS))
           .toArray(String[]::new);
 
+  /** With these timeouts, most pauses of a leader cause an election. */
+  private static final String[] FAULT_SETTINGS =
+      Stream.concat(
+              Stream.of(DemoProcess.LONG_TIMEOUTS),
+              Stream.of("-Dpekko-raft.sharding.groups=" + GROUPS))
+          .toArray(String[]::new);
+
   @TempDir private Path data;
 
   private static JsonNode placement(NodeCluster cluster, String node) throws InterruptedException {
@@ -64,29 +75,34 @@ class GrowingClusterTest {
     }
   }
 
-  private static Duration await(
-      NodeCluster cluster, String node, String description, Predicate<JsonNode> condition)
-      throws InterruptedException {
-    return await(cluster, node, description, condition, POLL_INTERVAL);
+  /** A condition on the response to {@code GET /raft/placement}. */
+  private interface Condition {
+    boolean holds(JsonNode placement) throws Exception;
   }
 
-  private static Duration await(
+  private static void await(
+      NodeCluster cluster, String node, String description, Condition condition) throws Exception {
+    await(cluster, () -> node, description, condition, POLL_INTERVAL);
+  }
+
+  private static void await(
       NodeCluster cluster,
-      String node,
+      Supplier<String> node,
       String description,
-      Predicate<JsonNode> condition,
+      Condition condition,
       Duration pollInterval)
-      throws InterruptedException {
+      throws Exception {
     var began = System.nanoTime();
-    for (var now = placement(cluster, node); !condition.test(now); now = placement(cluster, node)) {
+    var now = placement(cluster, node.get());
+    while (!condition.holds(now)) {
       assertThat(System.nanoTime() - began)
           .as("waiting until %s; placement: %s%n%s", description, now, cluster.logs())
           .isLessThan(TIMEOUT.toNanos());
       TimeUnit.NANOSECONDS.sleep(pollInterval.toNanos());
+      now = placement(cluster, node.get());
     }
     var took = Duration.ofNanos(System.nanoTime() - began);
     System.out.println(description + " after " + took.toMillis() + " ms");
-    return took;
   }
 
   private static List<JsonNode> storesThatAre(JsonNode placement, String state) {
@@ -117,11 +133,11 @@ class GrowingClusterTest {
             > 3;
   }
 
-  private static void post(NodeCluster cluster, String node, String action, String body)
-      throws Exception {
-    var path = "/raft/placement/" + action;
-    var response = cluster.send(node, "POST", path, body, Duration.ofSeconds(30));
-    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+  private static HttpResponse<String> drain(
+      NodeCluster cluster, String askedNode, String drainedNode, Duration timeout)
+      throws IOException, InterruptedException {
+    var body = "{\"node\": \"" + drainedNode + "\"}";
+    return cluster.send(askedNode, "POST", "/raft/placement/drain", body, timeout);
   }
 
   @Test
@@ -137,17 +153,15 @@ class GrowingClusterTest {
       TimeUnit.SECONDS.sleep(BASELINE_SECONDS); // The JIT compilers are busy at first.
       printBaselineP99("before nodes are added", load);
       var whileAdding = addNodes(cluster, load, List.of("n4", "n5", "n6"));
-      if (FAULT_SECONDS > 0) {
-        injectRandomFaults(cluster);
-      }
 
       printBaselineP99("before the drain", load);
       for (var id : List.of("n1", "n2", "n3")) {
-        post(cluster, "n4", "drain", "{\"node\": \"" + id + "\"}");
+        var response = drain(cluster, "n4", id, Duration.ofSeconds(30));
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
       }
       await(
           cluster,
-          "n4",
+          () -> "n4",
           "n1 to n3 are drained",
           now -> storesThatAre(now, "drained").size() == 3,
           SLOW_POLL_INTERVAL);
@@ -164,9 +178,7 @@ class GrowingClusterTest {
       System.out.println("acknowledged: " + load.acknowledged() + ", seed " + SEED);
       load.requireLinearizable();
       assertThat(load.acknowledged()).isPositive();
-      if (FAULT_SECONDS == 0) {
-        assertThat(load.unanswered()).as("requests without a result").isEmpty();
-      }
+      assertThat(load.unanswered()).as("requests without a result").isEmpty();
     }
   }
 
@@ -177,7 +189,7 @@ class GrowingClusterTest {
    * @return the latencies of the requests that were answered while groups moved
    */
   private static List<Duration> addNodes(NodeCluster cluster, SeatLoad load, List<String> added)
-      throws InterruptedException {
+      throws Exception {
     var startedAt = System.nanoTime();
     for (var id : added) {
       cluster.add(id);
@@ -190,7 +202,7 @@ class GrowingClusterTest {
     printP99("while the new processes start", load.takeLatenciesUntil(beforeFirstMove));
     await(
         cluster,
-        "n5",
+        () -> "n5",
         "six nodes are balanced",
         placement -> isBalanced(placement, 6),
         SLOW_POLL_INTERVAL);
@@ -221,23 +233,98 @@ class GrowingClusterTest {
         "p99 %s: %d ms (longest: %d ms)%n", phase, p99.toMillis(), longest.toMillis());
   }
 
-  private static void injectRandomFaults(NodeCluster cluster) throws Exception {
-    var random = new Random(SEED);
-    var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(FAULT_SECONDS);
-    while (System.nanoTime() - end < 0) {
-      var all = new ArrayList<>(cluster.ids());
-      var victim = all.get(random.nextInt(all.size()));
-      if (random.nextBoolean()) {
-        cluster.kill(victim);
-        cluster.start(victim, "--sharding");
-        cluster.awaitStarted(victim);
-      } else {
-        cluster.signal(victim, "STOP");
-        TimeUnit.SECONDS.sleep(2);
-        cluster.signal(victim, "CONT");
+  @Test
+  @EnabledIfSystemProperty(named = "nodes.seconds", matches = "\\d+")
+  @DisplayName(
+      "all nodes are replaced again and again while a process is killed or paused every 5 s, and"
+          + " all operations are linearizable")
+  void replacesAllNodesDuringFaults() throws Exception {
+    try (var cluster = new NodeCluster(data, FAULT_SETTINGS)) {
+      cluster.startAll("--sharding");
+      await(cluster, "n1", "three nodes are balanced", now -> isBalanced(now, 3));
+      var load = new SeatLoad(cluster, SEED);
+      var random = new Random(SEED);
+
+      var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("nodes.seconds"));
+      try (var faults = new RandomFaults(cluster, SEED)) {
+        for (var next = 4; System.nanoTime() - end < 0; next += 3) {
+          var oldNodes = cluster.ids();
+          var newNodes = IntStream.range(next, next + 3).mapToObj(i -> "n" + i).toList();
+          addDuringFaults(cluster, faults, newNodes, random);
+          removeDuringFaults(cluster, faults, oldNodes, random);
+        }
       }
-      TimeUnit.SECONDS.sleep(5);
+
+      await(cluster, cluster.ids().get(0), "three nodes are balanced", now -> isBalanced(now, 3));
+      System.out.printf(
+          "acknowledged: %d, without a result: %d%n",
+          load.acknowledged(), load.unanswered().size());
+      load.requireLinearizable();
     }
-    await(cluster, "n4", "six nodes are balanced after the faults", now -> isBalanced(now, 6));
+  }
+
+  /** Waits only for the replicas: the faults change the leaders faster than they are balanced. */
+  private static void addDuringFaults(
+      NodeCluster cluster, RandomFaults faults, List<String> added, Random random)
+      throws Exception {
+    for (var id : added) {
+      cluster.add(id);
+      cluster.start(id, "--sharding");
+    }
+    for (var id : added) {
+      cluster.awaitStarted(id);
+      faults.include(id);
+    }
+    var share = GROUPS * 3 / cluster.ids().size();
+    await(
+        cluster,
+        () -> cluster.anyServing(random),
+        added + " have their share",
+        now -> added.stream().allMatch(id -> storeOf(now, id).path("replicas").asInt() >= share),
+        POLL_INTERVAL);
+  }
+
+  /**
+   * Drains nodes, and stops each one as soon as it is empty. A drained node that a fault restarts
+   * joins as a new node, so it has to be drained again.
+   */
+  private static void removeDuringFaults(
+      NodeCluster cluster, RandomFaults faults, List<String> removed, Random random)
+      throws Exception {
+    var remaining = new TreeSet<>(removed);
+    await(
+        cluster,
+        () -> cluster.anyServing(random),
+        removed + " are drained and stopped",
+        now -> {
+          for (var id : List.copyOf(remaining)) {
+            var state = storeOf(now, id).path("state").asText();
+            if (Set.of("up", "away").contains(state)) {
+              tryToDrain(cluster, cluster.anyServing(random), id);
+            } else if (state.equals("drained")) {
+              faults.exclude(id);
+              cluster.stopPermanently(id);
+              remaining.remove(id);
+            }
+          }
+          return remaining.isEmpty();
+        },
+        POLL_INTERVAL);
+  }
+
+  private static JsonNode storeOf(JsonNode placement, String node) {
+    return StreamSupport.stream(placement.path("stores").spliterator(), false)
+        .filter(store -> store.path("node").asText().equals(node))
+        .findFirst()
+        .orElse(JSON.missingNode());
+  }
+
+  private static void tryToDrain(NodeCluster cluster, String askedNode, String drainedNode)
+      throws InterruptedException {
+    try {
+      drain(cluster, askedNode, drainedNode, Duration.ofSeconds(2));
+    } catch (IOException e) {
+      // The next poll shows whether the node is draining.
+    }
   }
 }

@@ -56,6 +56,11 @@ final class KeyValueLoad extends Load<KeyValueLoad.KeyRequest> {
   }
 
   @Override
+  KeyRequest queryFor(KeyRequest request) {
+    return new Get(request.key());
+  }
+
+  @Override
   String key(Object request) {
     return ((KeyRequest) request).key();
   }

@@ -1,5 +1,7 @@
 package io.pekkoraft.demo;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.testkit.linearizability.History;
 import io.pekkoraft.testkit.linearizability.Linearizability;
@@ -8,10 +10,12 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +35,8 @@ abstract class Load<Request> {
   /** The pause between two requests of a client. It leaves processor time for starting nodes. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
+  private static final Duration FINAL_READ_TIMEOUT = Duration.ofMinutes(1);
+
   private final NodeCluster cluster;
   private final StateMachine<?> model;
   private final Duration timeout;
@@ -42,6 +48,9 @@ abstract class Load<Request> {
 
   /** The latencies that were not taken yet, in the order of the responses. */
   private final Queue<Latency> latencies = new ConcurrentLinkedQueue<>();
+
+  /** A query for each key that the clients have used. */
+  private final Map<String, Request> queryByKey = new ConcurrentSkipListMap<>();
 
   private volatile boolean stopped;
 
@@ -77,6 +86,9 @@ abstract class Load<Request> {
 
   abstract HttpCall toHttp(Request request);
 
+  /** A query that returns the state of the request's key. */
+  abstract Request queryFor(Request request);
+
   /** The key of a request. A request must not read or change other keys. */
   abstract String key(Object request);
 
@@ -100,14 +112,15 @@ abstract class Load<Request> {
 
   private void run(String name, Random random) throws InterruptedException {
     while (!stopped) {
-      var nodes = cluster.serving();
-      var node = nodes.get(random.nextInt(nodes.size()));
-      send(name, node, nextRequest(name, requestCount.incrementAndGet(), random));
+      var request = nextRequest(name, requestCount.incrementAndGet(), random);
+      queryByKey.putIfAbsent(key(request), queryFor(request));
+      send(name, cluster.anyServing(random), request);
       LockSupport.parkNanos(PAUSE.toNanos());
     }
   }
 
-  private void send(String name, String node, Request request) throws InterruptedException {
+  /** Sends a request, records it in the history, and returns whether it has a result. */
+  private boolean send(String name, String node, Request request) throws InterruptedException {
     var recorded = history.called(name, request);
     var call = toHttp(request);
     var sentAtNanos = System.nanoTime();
@@ -120,7 +133,7 @@ abstract class Load<Request> {
         acknowledged.incrementAndGet();
         latencies.add(
             new Latency(System.nanoTime(), Duration.ofNanos(System.nanoTime() - sentAtNanos)));
-        return;
+        return true;
       }
       problem = response.statusCode() + " " + response.body();
     } catch (IOException e) { // The outcome is unknown.
@@ -129,6 +142,7 @@ abstract class Load<Request> {
     recorded.unknown();
     unanswered.add(
         node + " after " + (System.nanoTime() - sentAtNanos) / 1_000_000 + " ms: " + problem);
+    return false;
   }
 
   /** The requests without a result, each with the reason. */
@@ -155,12 +169,27 @@ abstract class Load<Request> {
     return acknowledged.get();
   }
 
-  /** Stops the clients and requires a linearizable history. */
+  /** Stops the clients, reads every key once more, and requires a linearizable history. */
   final void requireLinearizable() throws Exception {
     stopped = true;
     for (var client : clients) {
       client.get(timeout.toSeconds() + 10, TimeUnit.SECONDS);
     }
+    readAllKeys();
     Linearizability.of(model).perKey(Object.class, this::key).requireLinearizable(history);
+  }
+
+  /** The clients use each key only briefly, so they would not notice a later loss of its state. */
+  private void readAllKeys() throws InterruptedException {
+    var random = new Random();
+    for (var query : queryByKey.values()) {
+      var deadline = System.nanoTime() + FINAL_READ_TIMEOUT.toNanos();
+      while (!send("final-reader", cluster.anyServing(random), query)) {
+        assertThat(deadline - System.nanoTime())
+            .as("no node has answered %s%n%s", query, cluster.logs())
+            .isPositive();
+        NodeCluster.sleepBetweenPolls();
+      }
+    }
   }
 }

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -125,6 +126,10 @@ final class NodeCluster implements AutoCloseable {
     return running.remove(id).awaitExit();
   }
 
+  boolean hasExited(String id) {
+    return running.get(id).hasExited();
+  }
+
   void signal(String id, String signal) {
     running.get(id).signal(signal);
   }
@@ -134,9 +139,10 @@ final class NodeCluster implements AutoCloseable {
     return raftPorts.get(id);
   }
 
-  /** The nodes that have started and were not stopped permanently. Some may be down. */
-  List<String> serving() {
-    return List.copyOf(serving);
+  /** A random node that has started and was not stopped permanently. The node may be down. */
+  String anyServing(Random random) {
+    var nodes = List.copyOf(serving);
+    return nodes.get(random.nextInt(nodes.size()));
   }
 
   /**

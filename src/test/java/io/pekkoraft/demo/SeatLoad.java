@@ -91,6 +91,11 @@ final class SeatLoad extends Load<SeatLoad.SeatRequest> {
   }
 
   @Override
+  SeatRequest queryFor(SeatRequest request) {
+    return new GetHolder(request.show(), request.seat());
+  }
+
+  @Override
   String key(Object request) {
     var seatRequest = (SeatRequest) request;
     return seatRequest.show() + "/" + seatRequest.seat();
