@@ -14,6 +14,7 @@ import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that nodes can join or rejoin the cluster while other nodes are unreachable. */
@@ -34,7 +35,11 @@ class JoiningOverNodesTest {
   @TempDir private Path directory;
 
   private ClusterNodes startThree() throws Exception {
-    var nodes = new ClusterNodes(directory, SETTINGS);
+    return startThree(SETTINGS);
+  }
+
+  private ClusterNodes startThree(String settings) throws Exception {
+    var nodes = new ClusterNodes(directory, settings);
     nodes.startThree();
     nodes.initAll();
     return nodes;
@@ -72,6 +77,37 @@ class JoiningOverNodesTest {
       nodes.awaitUp("n3");
       nodes.kill("n1"); // n1 ran the shard coordinator.
       await(nodes.init("n3"));
+      nodes.depositInEachAccount("n3", 2);
+    }
+  }
+
+  @Test
+  @Timeout(180)
+  @DisplayName(
+      "a restarted node starts its peers while another node is unreachable and is not downed")
+  void startsPeersWithMajority() throws Exception {
+    try (var nodes = startThree(SETTINGS + "\npekko-raft.sharding.down-unreachable-after = 1h")) {
+      nodes.depositInEachAccount("n1", 1);
+      nodes.kill("n3");
+      nodes.start("n3");
+      nodes.awaitUp("n3");
+      nodes.kill("n2"); // The shard coordinator on n1 has to continue with two of three members.
+      await(nodes.init("n3"));
+      nodes.depositInEachAccount("n3", 2);
+    }
+  }
+
+  @Test
+  @Timeout(180)
+  @DisplayName("a restarted node starts its peers without waiting for the down-removal-margin")
+  void startsPeersWithinRemovalMargin() throws Exception {
+    try (var nodes = startThree(SETTINGS + "\npekko.cluster.down-removal-margin = 1h")) {
+      nodes.depositInEachAccount("n1", 1);
+      setNetwork(nodes, "n3", DISCONNECTED); // A crashed node can't report that its actors stop.
+      nodes.kill("n3");
+      nodes.start("n3");
+      await(nodes.init("n3"));
+      nodes.kill("n2");
       nodes.depositInEachAccount("n3", 2);
     }
   }

@@ -63,7 +63,6 @@ public final class ClusterPlacement {
                     system,
                     settings.role(),
                     placementView,
-                    node.address(),
                     group -> OwnStore.createPeer(group, placementView, types, groups)));
     var ownStore =
         files.map(

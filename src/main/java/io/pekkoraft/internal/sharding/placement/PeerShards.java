@@ -12,13 +12,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.cluster.sharding.ShardCoordinator.AbstractShardAllocationStrategy;
 import org.apache.pekko.cluster.sharding.typed.ClusterShardingSettings;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.apache.pekko.cluster.sharding.typed.ShardingMessageExtractor;
@@ -26,12 +24,9 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.cluster.sharding.typed.javadsl.StartEntity;
+import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.ClusterSingletonManagerSettings;
 import org.jspecify.annotations.Nullable;
-import scala.collection.immutable.IndexedSeq;
-import scala.concurrent.Future;
-import scala.concurrent.Future$;
-import scala.concurrent.Promise$;
 
 /**
  * Starts and stops the peers on this node's store. The peers of entity groups run as entities of
@@ -86,11 +81,11 @@ final class PeerShards {
       ActorSystem<?> system,
       String role,
       PlacementView placementView,
-      Address self,
       Function<String, Optional<Behavior<Void>>> createPeer) {
     this.system = system;
     this.placementView = placementView;
     this.createPeer = createPeer;
+    var self = Cluster.get(system).selfMember().uniqueAddress();
     var entity =
         Entity.of(
                 EntityTypeKey.create(Stop.class, TYPE),
@@ -101,8 +96,8 @@ final class PeerShards {
                 })
             .withEntityProps(RaftDispatchers.PEERS)
             .withSettings(settings(system))
-            .withAllocationStrategy(new StoreAllocation(placementView, self))
-            .withMessageExtractor(new PeerName.Extractor());
+            .withAllocationStrategy(new StoreAllocation(placementView::nodeOf, self.address()))
+            .withMessageExtractor(new PeerName.Extractor(self.longUid()));
     this.entity = role.isEmpty() ? entity : entity.withRole(role);
   }
 
@@ -200,10 +195,7 @@ final class PeerShards {
     return peer.stopped();
   }
 
-  /**
-   * The id of a peer as an entity: the number of its store and the name of its group. The store's
-   * number is also the shard id.
-   */
+  /** The id of a peer as an entity: the number of its store and the name of its group. */
   private record PeerName(int store, String group) {
     private static PeerName parse(String entityId) {
       var separator = entityId.indexOf('|');
@@ -218,6 +210,12 @@ final class PeerShards {
 
     private static final class Extractor
         extends ShardingMessageExtractor<ShardingEnvelope<Stop>, Stop> {
+      private final long nodeUid;
+
+      private Extractor(long nodeUid) {
+        this.nodeUid = nodeUid;
+      }
+
       @Override
       public String entityId(ShardingEnvelope<Stop> envelope) {
         return envelope.entityId();
@@ -225,55 +223,13 @@ final class PeerShards {
 
       @Override
       public String shardId(String entityId) {
-        return Integer.toString(parse(entityId).store());
+        return new ShardId(parse(entityId).store(), nodeUid).toString();
       }
 
       @Override
       public Stop unwrapMessage(ShardingEnvelope<Stop> envelope) {
         return envelope.message();
       }
-    }
-  }
-
-  /**
-   * Allocates a store's shard to the node that requests it, unless another node is known to have
-   * the store.
-   */
-  static final class StoreAllocation extends AbstractShardAllocationStrategy {
-    private final PlacementView placementView;
-    private final Address self;
-
-    StoreAllocation(PlacementView placementView, Address self) {
-      this.placementView = placementView;
-      this.self = self;
-    }
-
-    @Override
-    public Future<org.apache.pekko.actor.ActorRef> allocateShard(
-        org.apache.pekko.actor.ActorRef requester,
-        String shardId,
-        Map<org.apache.pekko.actor.ActorRef, IndexedSeq<String>> allocations) {
-      var node = placementView.nodeOf(PlacementTable.peerOn(Integer.parseInt(shardId)));
-      var isOwner =
-          allocations.containsKey(requester) && node.map(addressOf(requester)::equals).orElse(true);
-      // Refuse with a future that never completes; the region then asks again. With a failed
-      // future, Pekko would log an error whenever a node with a store leaves.
-      return isOwner
-          ? Future$.MODULE$.successful(requester)
-          : Promise$.MODULE$.<org.apache.pekko.actor.ActorRef>apply().future();
-    }
-
-    private Address addressOf(org.apache.pekko.actor.ActorRef region) {
-      var address = region.path().address();
-      return address.hasLocalScope() ? self : address;
-    }
-
-    /** Shards are never rebalanced: the placement driver moves single replicas. */
-    @Override
-    public Future<Set<String>> rebalance(
-        Map<org.apache.pekko.actor.ActorRef, IndexedSeq<String>> allocations,
-        Set<String> inProgress) {
-      return Future$.MODULE$.successful(Set.of());
     }
   }
 }
