@@ -257,8 +257,8 @@ class GrowingClusterTest {
 
       await(cluster, cluster.ids().get(0), "three nodes are balanced", now -> isBalanced(now, 3));
       System.out.printf(
-          "acknowledged: %d, without a result: %d%n",
-          load.acknowledged(), load.unanswered().size());
+          "acknowledged: %d, without a result: %d, longest time without a result: %d s%n",
+          load.acknowledged(), load.unanswered().size(), load.longestOutage().toSeconds());
       load.requireLinearizable();
     }
   }

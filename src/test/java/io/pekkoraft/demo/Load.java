@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Clients that send requests to all nodes during faults and record the results.
@@ -162,6 +163,13 @@ abstract class Load<Request> {
       taken.add(latencies.remove().duration());
     }
     return taken;
+  }
+
+  /** The longest time in which no request returned a result, among the latencies not yet taken. */
+  final Duration longestOutage() {
+    var times = latencies.stream().mapToLong(Latency::answeredAtNanos).sorted().toArray();
+    return Duration.ofNanos(
+        IntStream.range(1, times.length).mapToLong(i -> times[i] - times[i - 1]).max().orElse(0));
   }
 
   /** The number of requests that have returned a result so far. */
