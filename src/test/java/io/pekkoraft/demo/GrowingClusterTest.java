@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The ticket office under load, while nodes are added and its initial nodes are stopped
  * permanently. {@code -Dnodes.seconds=600} enables the test that does so during ten minutes of
- * faults.
+ * faults, and {@code -Dnodes.rolling-restart=true} the test of a rolling restart.
  */
 @Timeout(1800)
 class GrowingClusterTest {
@@ -231,6 +231,35 @@ class GrowingClusterTest {
     var longest = latencies.stream().max(Duration::compareTo).orElse(Duration.ZERO);
     System.out.printf(
         "p99 %s: %d ms (longest: %d ms)%n", phase, p99.toMillis(), longest.toMillis());
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "nodes.rolling-restart", matches = "true")
+  @DisplayName("after a rolling restart under load, the leaders are balanced again within 30 s")
+  void balancesLeadersAfterRollingRestart() throws Exception {
+    try (var cluster = new NodeCluster(data, SETTINGS)) {
+      cluster.startAll("--sharding");
+      await(cluster, "n1", "three nodes are balanced", now -> isBalanced(now, 3));
+      var load = new SeatLoad(cluster, SEED);
+
+      for (var id : cluster.ids()) {
+        cluster.stop(id);
+        cluster.start(id, "--sharding");
+        cluster.awaitStarted(id);
+        await(cluster, id, id + " is ready", now -> isReady(cluster, id));
+      }
+      var restartedAt = System.nanoTime();
+      await(cluster, "n1", "the leaders are balanced", now -> isBalanced(now, 3));
+
+      assertThat(Duration.ofNanos(System.nanoTime() - restartedAt))
+          .isLessThan(Duration.ofSeconds(30));
+      load.requireLinearizable();
+    }
+  }
+
+  private static boolean isReady(NodeCluster cluster, String node) throws Exception {
+    var response = cluster.send(node, "GET", "/health/ready", "", Duration.ofSeconds(30));
+    return response.statusCode() == 200;
   }
 
   @Test
