@@ -176,8 +176,8 @@ class GrowingClusterTest {
       await(cluster, "n4", "n4 to n6 are balanced", now -> isBalanced(now, 3));
 
       System.out.println("acknowledged: " + load.acknowledged() + ", seed " + SEED);
-      load.requireLinearizable();
       assertThat(load.acknowledged()).isPositive();
+      load.requireLinearizable();
       assertThat(load.unanswered()).as("requests without a result").isEmpty();
     }
   }
@@ -253,6 +253,7 @@ class GrowingClusterTest {
 
       assertThat(Duration.ofNanos(System.nanoTime() - restartedAt))
           .isLessThan(Duration.ofSeconds(30));
+      assertThat(load.acknowledged()).isPositive();
       load.requireLinearizable();
     }
   }
@@ -284,10 +285,21 @@ class GrowingClusterTest {
         }
       }
 
-      await(cluster, cluster.ids().get(0), "three nodes are balanced", now -> isBalanced(now, 3));
+      await(
+          cluster,
+          cluster.ids().get(0),
+          "three nodes are balanced",
+          now -> {
+            // A node that was downed during the last fault exits only afterwards.
+            cluster.ids().stream()
+                .filter(cluster::hasExited)
+                .forEach(id -> cluster.start(id, "--sharding"));
+            return isBalanced(now, 3);
+          });
       System.out.printf(
           "acknowledged: %d, without a result: %d, longest time without a result: %d s%n",
           load.acknowledged(), load.unanswered().size(), load.longestOutage().toSeconds());
+      assertThat(load.acknowledged()).isGreaterThan(load.unanswered().size());
       load.requireLinearizable();
     }
   }
@@ -334,6 +346,7 @@ class GrowingClusterTest {
               faults.exclude(id);
               cluster.stopPermanently(id);
               remaining.remove(id);
+              break; // The stop has taken so long that the other states may be outdated.
             }
           }
           return remaining.isEmpty();

@@ -96,7 +96,7 @@ final class RandomFaults implements AutoCloseable {
   @Override
   public void close() {
     var wasRunning = faults.cancel(false);
-    betweenFaults(this::restartExitedNodes);
+    betweenFaults(() -> {}); // Waits for the end of a pause.
     executor.shutdown();
     if (!wasRunning) {
       assertThat(faults).as("the injection of faults").succeedsWithin(Duration.ZERO);
