@@ -91,7 +91,7 @@ class ArchitectureTest {
     "io.pekkoraft.internal.journal",
     "io.pekkoraft.internal.runtime",
     "io.pekkoraft.internal.sharding..",
-    "io.pekkoraft.internal.transport",
+    "io.pekkoraft.internal.transport..",
     "io.pekkoraft.internal.util",
     "io.pekkoraft.javadsl",
     "io.pekkoraft.journal",
@@ -222,13 +222,14 @@ class ArchitectureTest {
               resideInAnyPackage("java..", "io.pekkoraft", "io.pekkoraft.internal.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 
-  static final ArchRule ONLY_THE_RUNTIME_USES_THE_ROLE_PACKAGE =
+  static final ArchRule ONLY_THE_RUNTIME_USES_THE_PARTS_OF_A_PEER =
       classes()
           .that()
-          .resideInAPackage("io.pekkoraft.internal.role")
+          .resideInAnyPackage("..internal.role", "..internal.leader", "..internal.peer")
           .should()
           .onlyBeAccessed()
-          .byAnyPackage("io.pekkoraft.internal.runtime", "io.pekkoraft.internal.role");
+          .byAnyPackage(
+              "..internal.runtime", "..internal.role", "..internal.leader", "..internal.peer");
 
   static final ArchRule ONLY_ROLE_TRANSITIONS_CREATES_ROLES =
       noClasses()

@@ -9,7 +9,7 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.internal.transport.PeerLocator;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;

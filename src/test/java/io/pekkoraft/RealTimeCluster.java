@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage.GetStatus;
 import io.pekkoraft.ClientMessage.Propose;
+import io.pekkoraft.internal.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerNetwork;
-import io.pekkoraft.internal.role.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;

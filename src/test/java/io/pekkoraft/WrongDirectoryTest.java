@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.internal.transport.PeerLocator;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.demo.Shows.Variant;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.time.Duration;

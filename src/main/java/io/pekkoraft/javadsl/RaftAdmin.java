@@ -27,7 +27,7 @@ import io.pekkoraft.internal.runtime.GroupGuardian;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.LeaderRouter;
 import io.pekkoraft.internal.runtime.PeerRegistry;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;

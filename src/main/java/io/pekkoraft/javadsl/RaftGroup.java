@@ -21,7 +21,7 @@ import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.runtime.PeerStorage;
 import io.pekkoraft.internal.transport.PeerLocator;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.journal.JournalException;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.transport.NodeCounters;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.OptionalDependency;
 import io.pekkoraft.internal.util.RaftDispatchers;

@@ -9,7 +9,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.protocol.PeerMessage;
 import io.pekkoraft.internal.runtime.MessageListeners;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -38,7 +38,7 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/role/Outbox.java",
+                "internal/peer/Outbox.java",
                 "return message != null && store.isDurable(message.eventNumber());",
                 "return message != null;")),
         mutant(
@@ -77,11 +77,11 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/role/Peer.java",
+                    "internal/peer/Peer.java",
                     "private long lastNumber;",
                     "PendingReplies pending; private long lastNumber;"),
                 edit(
-                    "internal/role/LeaderCommands.java",
+                    "internal/leader/LeaderCommands.java",
                     "this.pending = new PendingReplies(peer.settings().proposals());",
                     "if (peer.pending == null) {"
                         + " peer.pending = new PendingReplies(peer.settings().proposals()); }"
@@ -99,7 +99,7 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/role/LeaderCommands.java",
+                    "internal/leader/LeaderCommands.java",
                     "new OutcomeUnknown( state.id() + \" no longer leads term \" + term"
                         + " + \". The command may still take effect.\")",
                     "new RaftException.NotLeader(Optional.empty())"))

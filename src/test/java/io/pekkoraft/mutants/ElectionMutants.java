@@ -25,7 +25,7 @@ final class ElectionMutants {
                     "new Follower(peer, this, leader),",
                     "new Follower(state.forgetVote(peer), this, leader),"),
                 edit(
-                    "internal/role/PeerState.java",
+                    "internal/peer/PeerState.java",
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
                         + "java.util.Optional.empty()); return peer; } Term term() {"))
@@ -134,7 +134,7 @@ final class ElectionMutants {
             "a newer term without a vote is not persisted",
             "§5.1",
             Story.OLD_TERM,
-            edit("internal/role/PeerState.java", "stage(new TermStarted(newer));", "")),
+            edit("internal/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
         mutant(
             "only a follower accepts a newer term",
             "§5.1",

@@ -41,13 +41,13 @@ final class LeadershipMutants {
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
-            edit("internal/role/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
+            edit("internal/peer/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",
             Story.FAILED_TRANSFER,
             edit(
-                "internal/role/LeadershipTransfer.java",
+                "internal/leader/LeadershipTransfer.java",
                 "currentTransfer = Optional.empty(); pendingTransfer.timedOut(limit);",
                 "")),
         mutant(
@@ -55,7 +55,7 @@ final class LeadershipMutants {
             "thesis §3.10",
             Story.TRANSFER,
             edit(
-                "internal/role/LeadershipTransfer.java",
+                "internal/leader/LeadershipTransfer.java",
                 "&& replicator.match(successor).equals(lastIndex)",
                 "")),
         mutant(
@@ -63,7 +63,7 @@ final class LeadershipMutants {
             "own: a transfer fails no command",
             Story.REPLIES_BEFORE_TRANSFER,
             edit(
-                "internal/role/LeadershipTransfer.java",
+                "internal/leader/LeadershipTransfer.java",
                 "&& (peer.applier().lastApplied().equals(lastIndex) "
                     + "|| peer.applyRetry().failedEntry().isPresent())",
                 "")),

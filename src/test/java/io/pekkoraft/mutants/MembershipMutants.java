@@ -27,7 +27,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/role/PeerState.java",
+                "internal/peer/PeerState.java",
                 "return membership.current();",
                 "return membership.at(log.committed()).configuration();")),
         mutant(
@@ -35,7 +35,7 @@ final class MembershipMutants {
             "§6",
             Story.CHANGE_IN_MINORITY,
             edit(
-                "internal/role/PeerState.java", "membership.truncatedFrom(appended.first());", "")),
+                "internal/peer/PeerState.java", "membership.truncatedFrom(appended.first());", "")),
         mutant(
             "a joint configuration is left without waiting for a commit",
             "§6",
@@ -49,7 +49,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "state.membership().afterJoint(state.log().committed(), replicator.firstOwnIndex())"
                     + ".ifPresent(this::append);",
                 "")),
@@ -151,12 +151,12 @@ final class MembershipMutants {
             "§6",
             Story.REMOVAL_NOTICE,
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "removedPeers.values().forEach(notifier ->",
                 "List.copyOf(removedPeers.keySet()).forEach(this::forget); "
                     + "removedPeers.values().forEach(notifier ->"),
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "import java.util.Set;",
                 "import java.util.*;")),
         mutant(
@@ -164,7 +164,7 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LEARNER_WITHOUT_DISK,
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,",
                 "replicator.match(newVoter),")),
         mutant(
@@ -172,11 +172,11 @@ final class MembershipMutants {
             "thesis §4.2.1",
             Story.UNREACHABLE_VOTER,
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "} else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {",
                 "} else {"),
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "requireQuorum(next, PeerId.setOf());",
                 "")));
   }

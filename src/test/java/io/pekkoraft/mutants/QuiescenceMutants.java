@@ -24,7 +24,7 @@ final class QuiescenceMutants {
             FEW_MESSAGES,
             Story.QUIESCENT_IDLE,
             edit(
-                "internal/role/LeaderQuiescence.java",
+                "internal/leader/LeaderQuiescence.java",
                 "state = State.QUIESCENT; scheduleCheck();",
                 "")),
         mutant(
@@ -89,7 +89,7 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_MEMBERSHIP_CHANGE,
             edit(
-                "internal/role/LeaderMembership.java",
+                "internal/leader/LeaderMembership.java",
                 "if (quiescence.isAvailabilityUnknown() && deferred.isEmpty()) {",
                 "if (false) {")),
         mutant(

@@ -25,7 +25,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Story.READS,
                 edit(
-                    "internal/role/LeaderReads.java",
+                    "internal/leader/LeaderReads.java",
                     "state.log().committed().max(replicator.firstOwnIndex())",
                     "state.log().committed()"))
             .withFirstSeed(16),
@@ -79,6 +79,6 @@ final class ReadMutants {
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",
             Story.LEASE_DURING_TRANSFER,
-            edit("internal/role/LeaderReads.java", "&& !successorMayTakeOver", "")));
+            edit("internal/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
   }
 }

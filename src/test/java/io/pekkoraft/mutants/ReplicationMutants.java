@@ -116,7 +116,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/role/Replicator.java",
+                "internal/leader/Replicator.java",
                 "progress.accepted(reply.matchIndex(), reply.round());",
                 "progress.accepted(progress.next().previous(), reply.round());")),
         mutant(
@@ -137,11 +137,11 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/role/Replicator.java",
+                "internal/leader/Replicator.java",
                 "followers.values().forEach(Progress::heartbeat);",
                 ""),
             edit(
-                "internal/role/Replicator.java",
+                "internal/leader/Replicator.java",
                 "} else if (asked.contains(follower)) { send(",
                 "} else if (asked.contains(follower) && progress.maySend()) { send(")),
         mutant(

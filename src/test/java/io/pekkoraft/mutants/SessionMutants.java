@@ -59,7 +59,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.EXPIRING_SESSIONS,
             edit(
-                "internal/role/Peer.java",
+                "internal/peer/Peer.java",
                 "new Applier<>(setup.machine(), setup.codec());",
                 "new Applier<>(setup.machine(), setup.codec());"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),

@@ -35,7 +35,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/role/PeerSnapshots.java",
+                    "internal/peer/PeerSnapshots.java",
                     "state.discardThrough(mustFreeMemory() ? through"
                         + " : policy.lastDiscardable(through, logNeededAfter));",
                     "state.discardThrough(state.log().committed());"))
@@ -49,7 +49,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/role/PeerSnapshots.java",
+                    "internal/peer/PeerSnapshots.java",
                     "capturedState = peer.applyLoop().captureState();",
                     "var frozen = peer.applyLoop().captureState(); capturedState = new "
                         + "io.pekkoraft.internal.apply.Applier.CapturedState(state.log().last(), "
@@ -60,7 +60,7 @@ final class SnapshotMutants {
             "§6",
             Story.RESTARTED_FROM_SNAPSHOTS,
             edit(
-                "internal/role/PeerSnapshots.java",
+                "internal/peer/PeerSnapshots.java",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
                 "ConfigurationFormat.encode(state.groupId(), "
                     + "io.pekkoraft.VersionedConfiguration.initial(io.pekkoraft.Configuration.NONE))")));
@@ -90,7 +90,7 @@ final class SnapshotMutants {
             "§7",
             Story.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/role/PeerState.java",
+                "internal/peer/PeerState.java",
                 "new LogTruncated(position.index().next())",
                 "new LogTruncated(log.firstIndex())")),
         mutant(
@@ -98,7 +98,7 @@ final class SnapshotMutants {
                 "thesis §10.2.1",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/role/PeerState.java",
+                    "internal/peer/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
                     "compact(snapshot);"))
             .withFirstSeed(182),
@@ -107,7 +107,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/role/PeerSnapshots.java",
+                    "internal/peer/PeerSnapshots.java",
                     "peer.applier().restore(new CapturedState(meta.position(),"
                         + " loaded.machineState(), loaded.sessions()));",
                     ""))
@@ -121,7 +121,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/role/Replicator.java",
+                    "internal/leader/Replicator.java",
                     "if (progress.next().previous().compareTo(state.log().base().index()) < 0) {",
                     "if (false) {"))
             .withFirstSeed(3),
@@ -144,7 +144,7 @@ final class SnapshotMutants {
             "§7",
             Story.SLOW_DISKS,
             edit(
-                "internal/role/LeaderSnapshots.java",
+                "internal/leader/LeaderSnapshots.java",
                 "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
                 "if (true) {")),
         mutant(

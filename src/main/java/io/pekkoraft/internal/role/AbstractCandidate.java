@@ -3,6 +3,7 @@ package io.pekkoraft.internal.role;
 import io.pekkoraft.ClientMessage.PrepareToStop;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.election.VoteTally;
+import io.pekkoraft.internal.peer.Peer;
 import java.util.Optional;
 import java.util.SortedSet;
 

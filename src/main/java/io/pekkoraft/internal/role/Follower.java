@@ -7,6 +7,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.election.StaggeredElection;
+import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;

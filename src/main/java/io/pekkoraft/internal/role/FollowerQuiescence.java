@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.role;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.protocol.PeerMessage.Wake;

@@ -5,6 +5,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.read.ReadIndex;

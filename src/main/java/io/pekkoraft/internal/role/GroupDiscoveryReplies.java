@@ -2,6 +2,8 @@ package io.pekkoraft.internal.role;
 
 import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.protocol.PeerMessage.GroupDiscovered;
 import io.pekkoraft.internal.protocol.PeerMessage.IncarnationMismatch;

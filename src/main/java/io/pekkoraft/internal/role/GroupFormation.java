@@ -7,6 +7,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.membership.PeerIdentity;
+import io.pekkoraft.internal.peer.PeerEventLog;
+import io.pekkoraft.internal.peer.PeerSetup;
 import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerMessage;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;

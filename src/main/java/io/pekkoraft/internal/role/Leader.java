@@ -24,6 +24,15 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.apply.StateDigestComparison;
 import io.pekkoraft.internal.diagnosis.PeerFacts;
+import io.pekkoraft.internal.leader.LeaderCommands;
+import io.pekkoraft.internal.leader.LeaderMembership;
+import io.pekkoraft.internal.leader.LeaderQuiescence;
+import io.pekkoraft.internal.leader.LeaderReads;
+import io.pekkoraft.internal.leader.LeaderSessions;
+import io.pekkoraft.internal.leader.LeadershipTransfer;
+import io.pekkoraft.internal.leader.PreferredLeaderPolicy;
+import io.pekkoraft.internal.leader.Replicator;
+import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
@@ -136,7 +145,7 @@ final class Leader extends Role {
     return become.toFollowerByStepDown();
   }
 
-  /** See {@link OtherGroupDetector#isExpectedByOtherGroup}. */
+  /** See {@code OtherGroupDetector.isExpectedByOtherGroup}. */
   Role stepDownIfExpectedByOtherGroup() {
     return peer.otherGroupDetector().isExpectedByOtherGroup()
         ? become.toFollowerByStepDown()

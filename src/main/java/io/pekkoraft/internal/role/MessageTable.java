@@ -15,6 +15,7 @@ import io.pekkoraft.ClientMessage.SkipEntry;
 import io.pekkoraft.ClientMessage.TakeSnapshot;
 import io.pekkoraft.ClientMessage.TransferLeadership;
 import io.pekkoraft.RaftMessage;
+import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerMessage;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;

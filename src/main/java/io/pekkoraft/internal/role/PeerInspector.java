@@ -5,6 +5,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerDetails;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.diagnosis.PeerFacts;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.Collections;

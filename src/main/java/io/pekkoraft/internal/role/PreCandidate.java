@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.role;
 
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVoteReply;
 

@@ -23,6 +23,8 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.diagnosis.Diagnosis;
 import io.pekkoraft.internal.diagnosis.PeerFacts;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
@@ -55,7 +57,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.pattern.StatusReply;
 
 /** The rules for all servers (Figure 2). {@link MessageTable} calls the handlers. */
-abstract class Role extends AbstractBehavior<RaftMessage> {
+public abstract class Role extends AbstractBehavior<RaftMessage> {
   protected final Peer peer;
   protected final PeerState state;
   protected final RoleTransitions become;

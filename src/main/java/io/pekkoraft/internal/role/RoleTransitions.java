@@ -5,6 +5,8 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.election.StaggeredElection;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;

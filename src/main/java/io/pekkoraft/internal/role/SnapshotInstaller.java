@@ -3,6 +3,8 @@ package io.pekkoraft.internal.role;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Appended;

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.role;
 
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage;
 import io.pekkoraft.internal.protocol.PeerMessage.FromMember;
 import io.pekkoraft.internal.protocol.PeerMessage.IncarnationMismatch;

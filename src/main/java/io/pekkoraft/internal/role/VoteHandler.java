@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.role;
 
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVoteReply;
 import io.pekkoraft.internal.protocol.PeerMessage.RequestVote;

@@ -5,7 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.transport.PeerKey;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;

@@ -19,7 +19,7 @@ import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.PeerLocator;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Ask.Deadline;
 import io.pekkoraft.internal.util.ExtensionKey;

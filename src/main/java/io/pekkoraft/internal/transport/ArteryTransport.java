@@ -23,8 +23,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * pekko.remote.artery.large-message-destinations}. That endpoint has a separate stream with larger
  * frames, so that heartbeats do not wait behind large messages.
  */
-final class ArteryTransport implements NodeTransport {
-  static final String ENDPOINT = "raft-transport";
+public final class ArteryTransport implements NodeTransport {
+  public static final String ENDPOINT = "raft-transport";
   static final String LARGE_ENDPOINT = "raft-transport-large";
 
   private static final String ACTOR_REF_COMPRESSION_KEY =
@@ -39,7 +39,7 @@ final class ArteryTransport implements NodeTransport {
 
   private record NodeEndpoints(ActorRef ordinary, ActorRef large) {}
 
-  ArteryTransport(ExtendedActorSystem system, Address self, long uid) {
+  public ArteryTransport(ExtendedActorSystem system, Address self, long uid) {
     this.system = system;
     this.self = self.toString();
     this.uid = uid;

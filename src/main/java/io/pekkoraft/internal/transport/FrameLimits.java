@@ -10,7 +10,7 @@ import com.typesafe.config.Config;
  * @param maxBytes the maximum size of any message
  * @param maxBytesKey the name of the setting that determines {@code maxBytes}, for error messages
  */
-record FrameLimits(int maxOrdinaryBytes, int maxBytes, String maxBytesKey) {
+public record FrameLimits(int maxOrdinaryBytes, int maxBytes, String maxBytesKey) {
   private static final String ARTERY = "pekko.remote.artery.";
   private static final String FRAME_SIZE_KEY = ARTERY + "advanced.maximum-frame-size";
   private static final String LARGE_DESTINATIONS_KEY = ARTERY + "large-message-destinations";
@@ -22,7 +22,7 @@ record FrameLimits(int maxOrdinaryBytes, int maxBytes, String maxBytesKey) {
    * @throws IllegalArgumentException when the configuration does not include {@code
    *     pekko-raft-node}
    */
-  static FrameLimits ofArtery(Config config) {
+  public static FrameLimits ofArtery(Config config) {
     var endpoint = "/system/" + ArteryTransport.LARGE_ENDPOINT;
     if (!config.getStringList(LARGE_DESTINATIONS_KEY).contains(endpoint)) {
       throw new IllegalArgumentException(
@@ -49,7 +49,7 @@ record FrameLimits(int maxOrdinaryBytes, int maxBytes, String maxBytesKey) {
    * @param bytes the value of the setting, a message size
    * @throws IllegalArgumentException when a message of this size can't be sent
    */
-  void requireCapacityFor(String key, long bytes) {
+  public void requireCapacityFor(String key, long bytes) {
     if (bytes + NodeTransport.MAX_OVERHEAD_BYTES > maxBytes) {
       throw new IllegalArgumentException(
           key

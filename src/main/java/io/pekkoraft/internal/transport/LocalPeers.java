@@ -13,7 +13,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** The peers that run on this node, as receivers of messages from other nodes. */
 public interface LocalPeers {
   /** The instance for a node that runs no peers. */
-  LocalPeers NONE =
+  public LocalPeers NONE =
       new LocalPeers() {
         @Override
         public boolean tell(String group, PeerId to, Envelope envelope) {

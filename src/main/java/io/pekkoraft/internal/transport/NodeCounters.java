@@ -21,7 +21,7 @@ public record NodeCounters(
     long unknownSenders, long unknownReceivers, long late, long malformed, long failed) {
 
   /** The live counters, of which a {@link NodeCounters} is a snapshot. Thread-safe. */
-  static final class DropCounters {
+  public static final class DropCounters {
     private static final Logger LOG = LoggerFactory.getLogger(DropCounters.class);
 
     private final AtomicLong unknownSenders = new AtomicLong();
@@ -30,19 +30,19 @@ public record NodeCounters(
     private final AtomicLong malformed = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
 
-    void recordUnknownSender() {
+    public void recordUnknownSender() {
       unknownSenders.incrementAndGet();
     }
 
-    void recordUnknownReceiver() {
+    public void recordUnknownReceiver() {
       unknownReceivers.incrementAndGet();
     }
 
-    void recordLate() {
+    public void recordLate() {
       late.incrementAndGet();
     }
 
-    void recordMalformed(String from, Throwable cause) {
+    public void recordMalformed(String from, Throwable cause) {
       var message =
           "This node rejected a message or connection from "
               + PrintableText.line(from)
@@ -51,7 +51,7 @@ public record NodeCounters(
       countAndLog(malformed, message, cause);
     }
 
-    void recordFailed(String from, Throwable cause) {
+    public void recordFailed(String from, Throwable cause) {
       var message =
           "This node failed to handle a message from "
               + PrintableText.line(from)
@@ -72,7 +72,7 @@ public record NodeCounters(
       }
     }
 
-    NodeCounters counters() {
+    public NodeCounters counters() {
       return new NodeCounters(
           unknownSenders.get(), unknownReceivers.get(), late.get(), malformed.get(), failed.get());
     }

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** A message from one node to another. It may be lost, delayed, duplicated or reordered. */
-sealed interface NodeMessage {
+public sealed interface NodeMessage {
   /** The address of the sending node. */
   String from();
 
@@ -19,7 +19,7 @@ sealed interface NodeMessage {
    */
   record PeerDelivery(String from, String group, PeerId sender, PeerId to, Envelope envelope)
       implements NodeMessage {
-    PeerMessage message() {
+    public PeerMessage message() {
       return envelope.message();
     }
   }
@@ -41,7 +41,7 @@ sealed interface NodeMessage {
     Duration MAX_TIMEOUT = Duration.ofDays(1);
 
     /** The id of the request, which the reply repeats. */
-    RequestId id();
+    public RequestId id();
 
     /** The timeout as sent by the requester, in milliseconds. */
     long timeoutMillis();
@@ -64,7 +64,7 @@ sealed interface NodeMessage {
    *
    * @param groupId the id of the group as the sending node knows it; {@link GroupId#NONE} if a
    *     group with any id may answer
-   * @param request the request, serialized by {@link ClientMessageFormat}
+   * @param request the request, serialized by {@code ClientMessageFormat}
    */
   record ClientRequest(
       String from,
@@ -77,7 +77,7 @@ sealed interface NodeMessage {
       implements NodeRequest {}
 
   /**
-   * Sends a request to a {@link NodeService} of the receiving node.
+   * Sends a request to a {@code NodeService} of the receiving node.
    *
    * @param content the request, in the format of the service
    */
@@ -88,7 +88,7 @@ sealed interface NodeMessage {
   /**
    * Replies to a {@link NodeRequest}.
    *
-   * @param content the reply, serialized by {@link ClientMessageFormat}. Empty if the peer or
+   * @param content the reply, serialized by {@code ClientMessageFormat}. Empty if the peer or
    *     service does not run on the replying node, or if the service declines the request; in these
    *     cases the request has certainly had no effect
    */

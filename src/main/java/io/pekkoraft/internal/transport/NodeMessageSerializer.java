@@ -62,7 +62,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
    * The position of a manifest in this list, counted from 1, is its frame type in the TCP
    * transport, so add new manifests only at the end.
    */
-  static final List<String> MANIFESTS_BY_FRAME_TYPE =
+  public static final List<String> MANIFESTS_BY_FRAME_TYPE =
       List.of(
           PEER_DELIVERY,
           COALESCED_MESSAGES,

@@ -54,7 +54,7 @@ public record NodeSettings(
     }
   }
 
-  static NodeSettings of(Config config) {
+  public static NodeSettings of(Config config) {
     return SettingsReader.read(NodeSettings.class, config.getConfig("pekko-raft"), "node");
   }
 
@@ -62,7 +62,7 @@ public record NodeSettings(
    * @throws IllegalArgumentException when {@code heartbeatWait} exceeds half of a group's heartbeat
    *     interval
    */
-  void requireValidHeartbeatWait(Duration heartbeatInterval) {
+  public void requireValidHeartbeatWait(Duration heartbeatInterval) {
     if (heartbeatWait.isPresent()
         && heartbeatWait.get().multipliedBy(2).compareTo(heartbeatInterval) > 0) {
       throw invalidSetting(

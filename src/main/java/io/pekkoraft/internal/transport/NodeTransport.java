@@ -12,12 +12,12 @@ import org.apache.pekko.actor.Address;
  * Sends messages to other nodes and receives theirs. Messages may be lost, delayed, duplicated or
  * reordered, but arrive unchanged. Thread-safe.
  */
-interface NodeTransport {
+public interface NodeTransport {
   /**
    * The maximum number of bytes that headers add to a command, a batch of entries or a snapshot
    * chunk on the wire.
    */
-  int MAX_OVERHEAD_BYTES = 32 * 1024;
+  public int MAX_OVERHEAD_BYTES = 32 * 1024;
 
   /**
    * Receives the messages and failures of a transport, on any thread. It must neither block nor

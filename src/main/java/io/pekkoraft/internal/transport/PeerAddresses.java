@@ -20,7 +20,7 @@ import org.apache.pekko.actor.Address;
  * a peer comes from its group's {@link PeerLocator}. If the locator does not list the peer, the
  * address comes from an announcement of the peer's node.
  */
-final class PeerAddresses {
+public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerKey, Address> announced = new ConcurrentHashMap<>();
 
@@ -41,7 +41,7 @@ final class PeerAddresses {
   /** The nodes of listed and announced peers, and the active clients, keyed by address string. */
   private volatile Map<String, Address> nodes = Map.of();
 
-  synchronized void useLocator(String group, PeerLocator locator) {
+  public synchronized void useLocator(String group, PeerLocator locator) {
     var previous = locatorsByGroup.put(group, locator);
     if (previous != null || !locators.contains(locator)) {
       locators = Set.copyOf(locatorsByGroup.values());
@@ -49,11 +49,11 @@ final class PeerAddresses {
     }
   }
 
-  boolean hasLocator(String group) {
+  public boolean hasLocator(String group) {
     return locatorsByGroup.containsKey(group);
   }
 
-  Optional<Address> of(String group, PeerId peer) {
+  public Optional<Address> of(String group, PeerId peer) {
     var locator = locatorsByGroup.get(group);
     if (locator == null) {
       return Optional.empty();
@@ -70,7 +70,7 @@ final class PeerAddresses {
    *
    * @return whether the node of the peer has changed
    */
-  boolean recordAnnouncement(
+  public boolean recordAnnouncement(
       String group, PeerId peer, Address node, Predicate<Address> isReachable) {
     var peerKey = new PeerKey(group, peer);
     var previous = announced.get(peerKey);
@@ -91,18 +91,18 @@ final class PeerAddresses {
   }
 
   /** Forgets the peers that were not announced since the last call. */
-  void forgetSilentPeers() {
+  public void forgetSilentPeers() {
     announced.keySet().retainAll(recentlyAnnounced);
     recentlyAnnounced.clear();
   }
 
-  boolean isMoving(String group, PeerId peer) {
+  public boolean isMoving(String group, PeerId peer) {
     var locator = locatorsByGroup.get(group);
     return locator != null && locator.isMoving(group, peer);
   }
 
   /** The peers of a group that its locator lists or that were announced. */
-  SortedSet<PeerId> peersOf(String group) {
+  public SortedSet<PeerId> peersOf(String group) {
     var peers = new TreeSet<PeerId>();
     announced.keySet().stream()
         .filter(peerKey -> peerKey.group().equals(group))
@@ -116,7 +116,7 @@ final class PeerAddresses {
    * All nodes of listed and announced peers, and the active clients, as of the last {@link
    * #refresh}.
    */
-  Collection<Address> nodes() {
+  public Collection<Address> nodes() {
     return nodes.values();
   }
 
@@ -124,7 +124,7 @@ final class PeerAddresses {
    * The node with this address string; empty unless the node runs a known peer or is an allowed
    * client.
    */
-  Optional<Address> node(String address) {
+  public Optional<Address> node(String address) {
     return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));
   }
 
@@ -141,7 +141,7 @@ final class PeerAddresses {
    * each message would take too long. Synchronized, so that the result of an earlier call does not
    * replace that of a later one.
    */
-  synchronized void refresh() {
+  public synchronized void refresh() {
     var clients = indexByString(locators.stream().flatMap(locator -> locator.clients().stream()));
     allowedClients = clients;
     activeClients.removeIf(client -> !clients.containsKey(client.toString()));

@@ -12,12 +12,13 @@ import com.typesafe.config.Config;
  * @param ordinary the limit for requests that fit an ordinary frame
  * @param large the limit for requests on the stream for large messages
  */
-record SendQueueLimits(int ordinary, int large) {
+public record SendQueueLimits(int ordinary, int large) {
   /** No limit, for a transport that refuses messages itself when its send buffer is full. */
-  static final SendQueueLimits NONE = new SendQueueLimits(Integer.MAX_VALUE, Integer.MAX_VALUE);
+  public static final SendQueueLimits NONE =
+      new SendQueueLimits(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
   private static final String ADVANCED = "pekko.remote.artery.advanced.";
-  static final String ORDINARY_SETTING = ADVANCED + "outbound-message-queue-size";
+  public static final String ORDINARY_SETTING = ADVANCED + "outbound-message-queue-size";
   static final String LARGE_SETTING = ADVANCED + "outbound-large-message-queue-size";
 
   static SendQueueLimits of(Config config) {
@@ -29,12 +30,12 @@ record SendQueueLimits(int ordinary, int large) {
     return Math.max(1, size / 3);
   }
 
-  int limit(boolean isLarge) {
+  public int limit(boolean isLarge) {
     return isLarge ? large : ordinary;
   }
 
   /** The name of Artery's setting for the capacity of the queue. */
-  static String setting(boolean isLarge) {
+  public static String setting(boolean isLarge) {
     return isLarge ? LARGE_SETTING : ORDINARY_SETTING;
   }
 }

@@ -192,7 +192,7 @@ class EmbeddedJournalTest {
   @ValueSource(
       strings = {
         "fork-join-executor",
-        "io.pekkoraft.internal.transport.EventLoopExecutorConfigurator"
+        "io.pekkoraft.internal.transport.tcp.EventLoopExecutorConfigurator"
       })
   @DisplayName("while the disk stalls, other actors on the journal's dispatcher keep running")
   void stalledDisk(String executor) {

@@ -24,12 +24,13 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.TextCodec;
 import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.membership.PeerIdentity;
+import io.pekkoraft.internal.peer.PeerSetup;
+import io.pekkoraft.internal.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.protocol.PeerNetwork;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
-import io.pekkoraft.internal.role.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.internal.storage.MemoryBudget;
@@ -46,7 +47,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * Builds a {@link PeerUnderTest}: sets the journal, the group and the settings with which the peer
  * p1 starts. By default, p1 belongs to a group of three peers, is in term 0 and has an empty log.
  */
-final class GivenPeer {
+public final class GivenPeer {
   private Term term = Term.ZERO;
   private Optional<PeerId> vote = Optional.empty();
   private Duration promisedLease = Duration.ZERO;
@@ -64,31 +65,31 @@ final class GivenPeer {
 
   private GivenPeer() {}
 
-  static GivenPeer given() {
+  public static GivenPeer given() {
     return new GivenPeer();
   }
 
-  GivenPeer inTerm(long value) {
+  public GivenPeer inTerm(long value) {
     term = Term.of(value);
     return this;
   }
 
-  GivenPeer havingVotedFor(PeerId candidate) {
+  public GivenPeer havingVotedFor(PeerId candidate) {
     vote = Optional.of(candidate);
     return this;
   }
 
-  GivenPeer havingPromised(Duration lease) {
+  public GivenPeer havingPromised(Duration lease) {
     promisedLease = lease;
     return this;
   }
 
-  GivenPeer withEntriesOfTerms(long... terms) {
+  public GivenPeer withEntriesOfTerms(long... terms) {
     log = entries(terms);
     return this;
   }
 
-  GivenPeer withEntries(LogEntry... entries) {
+  public GivenPeer withEntries(LogEntry... entries) {
     log = List.of(entries);
     return this;
   }
@@ -98,25 +99,25 @@ final class GivenPeer {
    *
    * @param base the log base; the entries of {@link #withEntries} follow it
    */
-  GivenPeer withSnapshot(SnapshotMeta meta, State state, LogPosition base) {
+  public GivenPeer withSnapshot(SnapshotMeta meta, State state, LogPosition base) {
     this.snapshot = Optional.of(new Loaded(meta, state));
     this.base = base;
     return this;
   }
 
-  GivenPeer ofPeers(int count) {
+  public GivenPeer ofPeers(int count) {
     founders = Configuration.of(List.of(P1, P2, P3, P4, P5).subList(0, count));
     return in(founders);
   }
 
   /** Sets the configuration that the peer finds in its journal. */
-  GivenPeer in(Configuration configuration) {
+  public GivenPeer in(Configuration configuration) {
     this.configuration = configuration;
     return this;
   }
 
   /** The configuration in the journal records no incarnations of its peers. */
-  GivenPeer withoutIncarnations() {
+  public GivenPeer withoutIncarnations() {
     knowsIncarnations = false;
     return this;
   }
@@ -134,12 +135,12 @@ final class GivenPeer {
    *
    * @param config settings in HOCON, relative to {@code pekko-raft}
    */
-  GivenPeer withSettings(String config) {
+  public GivenPeer withSettings(String config) {
     settings = config;
     return this;
   }
 
-  GivenPeer withMemoryBudget(MemoryBudget budget) {
+  public GivenPeer withMemoryBudget(MemoryBudget budget) {
     memory = budget;
     return this;
   }
@@ -151,11 +152,11 @@ final class GivenPeer {
 
   // Methods that start the peer in each role.
 
-  PeerUnderTest follower() {
+  public PeerUnderTest follower() {
     return new PeerUnderTest(this);
   }
 
-  PeerUnderTest preCandidate() {
+  public PeerUnderTest preCandidate() {
     var peer = follower();
     peer.electionTimerExpires();
     peer.clearOutput();
@@ -163,7 +164,7 @@ final class GivenPeer {
   }
 
   /** A candidate whose term is one higher than that of {@link #inTerm}. */
-  PeerUnderTest candidate() {
+  public PeerUnderTest candidate() {
     var peer = follower();
     peer.electionTimerExpires();
     peer.winsPreVote();
@@ -172,7 +173,7 @@ final class GivenPeer {
   }
 
   /** A {@link #candidate()} that has won its election and has appended its no-op to the log. */
-  PeerUnderTest leader() {
+  public PeerUnderTest leader() {
     var peer = candidate();
     peer.winsElection();
     peer.clearOutput();
@@ -180,7 +181,7 @@ final class GivenPeer {
   }
 
   /** A {@link #leader()} that replicates to its followers, which have acknowledged its log. */
-  PeerUnderTest replicatingLeader() {
+  public PeerUnderTest replicatingLeader() {
     var peer = leader();
     for (var follower : configuration.peersExcept(P1)) {
       peer.receives(accepted(follower, peer.term(), peer.lastIndex()));

@@ -54,9 +54,9 @@ import org.apache.pekko.pattern.StatusReply;
  * disk, and records the peer's output. Journal writes finish at once unless the test stalls the
  * disk.
  */
-final class PeerUnderTest {
+public final class PeerUnderTest {
   /** The uid that the failure detector reports for every running peer. */
-  static final long UID = 1;
+  public static final long UID = 1;
 
   private final Set<PeerId> stoppedPeers = new TreeSet<>();
 
@@ -132,7 +132,7 @@ final class PeerUnderTest {
 
   // Messages that the test sends to the peer.
 
-  void receives(RaftMessage... messages) {
+  public void receives(RaftMessage... messages) {
     for (var message : messages) {
       kit.run(message instanceof PeerMessage toPeer ? new Envelope(GROUP, toPeer) : message);
     }
@@ -167,29 +167,29 @@ final class PeerUnderTest {
   }
 
   /** Removes and returns the commands that the peer has sent to its snapshot writer. */
-  List<SnapshotWriter.Command> drainSnapshotWrites() {
+  public List<SnapshotWriter.Command> drainSnapshotWrites() {
     return kit.<SnapshotWriter.Command>childInbox("snapshot-writer").getAllReceived();
   }
 
-  <W extends SnapshotWriter.Command> List<W> drainSnapshotWrites(Class<W> type) {
+  public <W extends SnapshotWriter.Command> List<W> drainSnapshotWrites(Class<W> type) {
     return drainSnapshotWrites().stream().filter(type::isInstance).map(type::cast).toList();
   }
 
   /** Removes and returns the commands that the peer has sent to its snapshot reader. */
-  List<SnapshotReader.Command> drainSnapshotReads() {
+  public List<SnapshotReader.Command> drainSnapshotReads() {
     return kit.<SnapshotReader.Command>childInbox("snapshot-reader").getAllReceived();
   }
 
-  <R extends SnapshotReader.Command> List<R> drainSnapshotReads(Class<R> type) {
+  public <R extends SnapshotReader.Command> List<R> drainSnapshotReads(Class<R> type) {
     return drainSnapshotReads().stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  void electionTimerExpires() {
+  public void electionTimerExpires() {
     receivesNothingFor(Duration.ofMillis(301)); // The default election-timeout.max is 300 ms.
   }
 
   /** Delivers the failure detector's report that the process of another peer has ended. */
-  void receivesEndOf(PeerId other) {
+  public void receivesEndOf(PeerId other) {
     stoppedPeers.add(other);
     receives(new PeerDown(other, UID, true));
   }
@@ -198,7 +198,7 @@ final class PeerUnderTest {
    * Advances the clock in steps of 7 ms, and delivers only a tick of the election timer after each
    * step. The duration is rounded down to whole steps.
    */
-  void receivesNothingFor(Duration duration) {
+  public void receivesNothingFor(Duration duration) {
     var step = Duration.ofMillis(7);
     for (var left = duration; left.compareTo(step) >= 0; left = left.minus(step)) {
       advanceTime(step);
@@ -206,12 +206,12 @@ final class PeerUnderTest {
     }
   }
 
-  void advanceTime(Duration duration) {
+  public void advanceTime(Duration duration) {
     nowNanos += duration.toNanos();
   }
 
   /** Delivers one tick of the heartbeat timer, without advancing the clock. */
-  void heartbeats() {
+  public void heartbeats() {
     receives(new HeartbeatTick());
   }
 
@@ -220,7 +220,7 @@ final class PeerUnderTest {
    *
    * @param replies the followers' replies to each heartbeat
    */
-  void heartbeatsFor(Duration duration, RaftMessage... replies) {
+  public void heartbeatsFor(Duration duration, RaftMessage... replies) {
     for (var left = duration; left.compareTo(Duration.ZERO) > 0; left = left.minusMillis(50)) {
       advanceTime(Duration.ofMillis(50));
       heartbeats();
@@ -236,7 +236,7 @@ final class PeerUnderTest {
     }
   }
 
-  void winsElection() {
+  public void winsElection() {
     for (var voter : List.of(P2, P3, P4, P5)) {
       if (role() == RaftStatus.Role.CANDIDATE) {
         receives(vote(voter, term().value()));
@@ -248,51 +248,51 @@ final class PeerUnderTest {
     onUnregister = action;
   }
 
-  void markAsMoving(PeerId other) {
+  public void markAsMoving(PeerId other) {
     moving.add(other);
   }
 
-  void diskStalls() {
+  public void diskStalls() {
     diskStalled = true;
   }
 
-  void diskRecovers() {
+  public void diskRecovers() {
     diskStalled = false;
     settle();
   }
 
   /** Confirms the first of the stalled writes. */
-  void diskFinishesOneWrite() {
+  public void diskFinishesOneWrite() {
     finishOneWrite();
     settle();
   }
 
-  TestInbox<StatusReply<String>> receivesProposal(String command) {
+  public TestInbox<StatusReply<String>> receivesProposal(String command) {
     var inbox = TestInbox.<StatusReply<String>>create();
     receives(new Propose<>(new Text(command), inbox.getRef()));
     return inbox;
   }
 
-  TestInbox<StatusReply<String>> receivesRead(String query) {
+  public TestInbox<StatusReply<String>> receivesRead(String query) {
     var inbox = TestInbox.<StatusReply<String>>create();
     receives(new Read<>(new Text(query), inbox.getRef()));
     return inbox;
   }
 
-  TestInbox<StatusReply<String>> receivesRead(String query, ReadConsistency consistency) {
+  public TestInbox<StatusReply<String>> receivesRead(String query, ReadConsistency consistency) {
     var inbox = TestInbox.<StatusReply<String>>create();
     receives(new Read<>(new Text(query), consistency, inbox.getRef()));
     return inbox;
   }
 
-  TestInbox<StatusReply<PeerId>> receivesTransferTo(PeerId successor) {
+  public TestInbox<StatusReply<PeerId>> receivesTransferTo(PeerId successor) {
     return receivesTransferTo(Optional.of(successor));
   }
 
   /**
    * @param successor the next leader, or empty if the leader may choose it
    */
-  TestInbox<StatusReply<PeerId>> receivesTransferTo(Optional<PeerId> successor) {
+  public TestInbox<StatusReply<PeerId>> receivesTransferTo(Optional<PeerId> successor) {
     var inbox = TestInbox.<StatusReply<PeerId>>create();
     receives(new TransferLeadership(successor, inbox.getRef()));
     return inbox;
@@ -304,18 +304,18 @@ final class PeerUnderTest {
    * Forgets the messages that the peer has sent and the store events that it has written. The
    * published events, which {@link #events()} returns, are kept.
    */
-  void clearOutput() {
+  public void clearOutput() {
     sent.clear();
     coalesced.clear();
     written.clear();
   }
 
-  List<Sent> sent() {
+  public List<Sent> sent() {
     return sent;
   }
 
   /** The receivers of the messages that the peer has sent with {@code sendCoalesced}. */
-  List<PeerId> coalescedTo() {
+  public List<PeerId> coalescedTo() {
     return coalesced.stream().map(Sent::to).toList();
   }
 
@@ -323,7 +323,7 @@ final class PeerUnderTest {
    * Asserts that exactly these messages were sent to {@code to}, and then forgets them. Heartbeat
    * round numbers are not compared.
    */
-  void sends(PeerId to, PeerMessage... messages) {
+  public void sends(PeerId to, PeerMessage... messages) {
     assertThat(
             sent.stream()
                 .filter(s -> s.to().equals(to))
@@ -345,15 +345,15 @@ final class PeerUnderTest {
     return message;
   }
 
-  void sendsNothing() {
+  public void sendsNothing() {
     assertThat(sent).isEmpty();
   }
 
-  <M extends PeerMessage> List<M> sent(Class<M> type) {
+  public <M extends PeerMessage> List<M> sent(Class<M> type) {
     return sent.stream().map(Sent::message).filter(type::isInstance).map(type::cast).toList();
   }
 
-  <M extends PeerMessage> List<M> sentTo(PeerId to, Class<M> type) {
+  public <M extends PeerMessage> List<M> sentTo(PeerId to, Class<M> type) {
     return sent.stream()
         .filter(s -> s.to().equals(to))
         .map(Sent::message)
@@ -362,45 +362,45 @@ final class PeerUnderTest {
         .toList();
   }
 
-  List<StoreEvent> written() {
+  public List<StoreEvent> written() {
     return written;
   }
 
-  <E extends StoreEvent> List<E> written(Class<E> type) {
+  public <E extends StoreEvent> List<E> written(Class<E> type) {
     return written.stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  List<RaftEvent> events() {
+  public List<RaftEvent> events() {
     return events;
   }
 
-  <E extends RaftEvent> List<E> events(Class<E> type) {
+  public <E extends RaftEvent> List<E> events(Class<E> type) {
     return events.stream().filter(type::isInstance).map(type::cast).toList();
   }
 
-  BehaviorTestKit<RaftMessage> kit() {
+  public BehaviorTestKit<RaftMessage> kit() {
     return kit;
   }
 
-  RaftStatus status() {
+  public RaftStatus status() {
     var inbox = TestInbox.<RaftStatus>create();
     kit.run(new GetStatus(inbox.getRef()));
     return inbox.receiveMessage();
   }
 
-  RaftStatus.Role role() {
+  public RaftStatus.Role role() {
     return status().role();
   }
 
-  Term term() {
+  public Term term() {
     return status().term();
   }
 
-  long commitIndex() {
+  public long commitIndex() {
     return status().commitIndex().value();
   }
 
-  long lastIndex() {
+  public long lastIndex() {
     return status().lastIndex().value();
   }
 }

@@ -29,13 +29,13 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.pattern.StatusReply;
 
 /** The peers p1 to p5 of an example group, their log entries and their messages. */
-final class SampleGroup {
-  static final GroupId GROUP = GroupId.of(4711);
-  static final PeerId P1 = PeerId.of("p1");
-  static final PeerId P2 = PeerId.of("p2");
-  static final PeerId P3 = PeerId.of("p3");
-  static final PeerId P4 = PeerId.of("p4");
-  static final PeerId P5 = PeerId.of("p5");
+public final class SampleGroup {
+  public static final GroupId GROUP = GroupId.of(4711);
+  public static final PeerId P1 = PeerId.of("p1");
+  public static final PeerId P2 = PeerId.of("p2");
+  public static final PeerId P3 = PeerId.of("p3");
+  public static final PeerId P4 = PeerId.of("p4");
+  public static final PeerId P5 = PeerId.of("p5");
 
   /**
    * The default heartbeat round of a reply. It is higher than any real round number, so a leader
@@ -45,12 +45,12 @@ final class SampleGroup {
 
   private SampleGroup() {}
 
-  static Incarnation incarnationOf(PeerId id) {
+  public static Incarnation incarnationOf(PeerId id) {
     return Incarnation.of(id.hashCode());
   }
 
   /** The configuration with the incarnations of all its peers. */
-  static Configuration withIncarnations(Configuration configuration) {
+  public static Configuration withIncarnations(Configuration configuration) {
     var incarnations = new TreeMap<PeerId, Incarnation>();
     configuration.peers().forEach(id -> incarnations.put(id, incarnationOf(id)));
     return configuration.withIncarnations(incarnations);
@@ -58,28 +58,28 @@ final class SampleGroup {
 
   // Log positions and entries.
 
-  static Term term(long value) {
+  public static Term term(long value) {
     return Term.of(value);
   }
 
-  static LogIndex index(long value) {
+  public static LogIndex index(long value) {
     return LogIndex.of(value);
   }
 
-  static LogPosition at(Term term, LogIndex index) {
+  public static LogPosition at(Term term, LogIndex index) {
     return new LogPosition(term, index);
   }
 
-  static LogEntry entry(long term, String command) {
+  public static LogEntry entry(long term, String command) {
     return LogEntry.command(Term.of(term), Bytes.wrap(command.getBytes(StandardCharsets.UTF_8)));
   }
 
-  static LogEntry entry(long term, Configuration configuration) {
+  public static LogEntry entry(long term, Configuration configuration) {
     return LogEntry.configuration(Term.of(term), ConfigurationFormat.encode(configuration));
   }
 
   /** One entry for each of {@code terms}, with the commands c1, c2 and so on. */
-  static List<LogEntry> entries(long... terms) {
+  public static List<LogEntry> entries(long... terms) {
     var entries = new ArrayList<LogEntry>();
     for (var term : terms) {
       entries.add(entry(term, "c" + (entries.size() + 1)));
@@ -88,17 +88,18 @@ final class SampleGroup {
   }
 
   /** A proposal whose reply the test ignores. */
-  static Propose<String> proposal(String command) {
+  public static Propose<String> proposal(String command) {
     return new Propose<>(new Text(command), TestInbox.<StatusReply<String>>create().getRef());
   }
 
   // Replication messages.
 
-  static AppendEntries append(long term, PeerId leader, LogPosition previous, LogEntry... entries) {
+  public static AppendEntries append(
+      long term, PeerId leader, LogPosition previous, LogEntry... entries) {
     return append(term, leader, previous, 0, entries);
   }
 
-  static AppendEntries append(
+  public static AppendEntries append(
       long term, PeerId leader, LogPosition previous, long commitIndex, LogEntry... entries) {
     return new AppendEntries(
         leader,
@@ -110,7 +111,7 @@ final class SampleGroup {
         0);
   }
 
-  static AppendEntries inRound(long round, AppendEntries request) {
+  public static AppendEntries inRound(long round, AppendEntries request) {
     return new AppendEntries(
         request.from(),
         request.term(),
@@ -122,7 +123,7 @@ final class SampleGroup {
   }
 
   /** A copy of {@code request} that asks the follower to promise a lease (thesis §6.4.1). */
-  static AppendEntries withLease(Duration lease, AppendEntries request) {
+  public static AppendEntries withLease(Duration lease, AppendEntries request) {
     return new AppendEntries(
         request.from(),
         request.term(),
@@ -134,52 +135,52 @@ final class SampleGroup {
   }
 
   /** A reply in term 1. */
-  static AppendAccepted accepted(PeerId from, long matchIndex) {
+  public static AppendAccepted accepted(PeerId from, long matchIndex) {
     return accepted(from, Term.of(1), matchIndex);
   }
 
-  static AppendAccepted accepted(PeerId from, Term term, long matchIndex) {
+  public static AppendAccepted accepted(PeerId from, Term term, long matchIndex) {
     return new AppendAccepted(
         from, term, LogIndex.of(matchIndex), LATEST_ROUND, incarnationOf(from));
   }
 
   /** A reply in term 1. */
-  static AppendAccepted accepted(PeerId from, long matchIndex, Incarnation incarnation) {
+  public static AppendAccepted accepted(PeerId from, long matchIndex, Incarnation incarnation) {
     return new AppendAccepted(from, Term.of(1), LogIndex.of(matchIndex), LATEST_ROUND, incarnation);
   }
 
-  static AppendAccepted inRound(long round, AppendAccepted reply) {
+  public static AppendAccepted inRound(long round, AppendAccepted reply) {
     return new AppendAccepted(
         reply.from(), reply.term(), reply.matchIndex(), round, reply.incarnation());
   }
 
   /** A reply in term 1. */
-  static AppendRejected rejected(PeerId from, long previous, LogPosition hint) {
+  public static AppendRejected rejected(PeerId from, long previous, LogPosition hint) {
     return rejected(from, Term.of(1), previous, hint);
   }
 
-  static AppendRejected rejected(PeerId from, Term term, long previous, LogPosition hint) {
+  public static AppendRejected rejected(PeerId from, Term term, long previous, LogPosition hint) {
     return new AppendRejected(
         from, term, LogIndex.of(previous), hint, LATEST_ROUND, incarnationOf(from));
   }
 
-  static AppendRejected inRound(long round, AppendRejected reply) {
+  public static AppendRejected inRound(long round, AppendRejected reply) {
     return new AppendRejected(
         reply.from(), reply.term(), reply.previous(), reply.hint(), round, reply.incarnation());
   }
 
   // Election messages.
 
-  static RequestVote requestVote(PeerId candidate, long term, LogPosition last) {
+  public static RequestVote requestVote(PeerId candidate, long term, LogPosition last) {
     return new RequestVote(candidate, Term.of(term), last, false);
   }
 
   /** The request of a candidate to which the leader transfers leadership (thesis §3.10). */
-  static RequestVote requestVoteInTransfer(PeerId candidate, long term, LogPosition last) {
+  public static RequestVote requestVoteInTransfer(PeerId candidate, long term, LogPosition last) {
     return new RequestVote(candidate, Term.of(term), last, true);
   }
 
-  static VoteReply vote(PeerId voter, long term) {
+  public static VoteReply vote(PeerId voter, long term) {
     return new VoteReply(voter, Term.of(term), true, incarnationOf(voter));
   }
 
@@ -190,16 +191,16 @@ final class SampleGroup {
   /**
    * Starts the reply to a pre-vote request, from a voter whose current term is {@code voterTerm}.
    */
-  static PreVoteReplyBuilder preVoteReply(PeerId voter, Term voterTerm) {
+  public static PreVoteReplyBuilder preVoteReply(PeerId voter, Term voterTerm) {
     return new PreVoteReplyBuilder(voter, voterTerm);
   }
 
-  record PreVoteReplyBuilder(PeerId voter, Term voterTerm) {
+  public record PreVoteReplyBuilder(PeerId voter, Term voterTerm) {
     PreVoteReply granting(Term requestTerm) {
       return new PreVoteReply(voter, voterTerm, requestTerm, true, incarnationOf(voter));
     }
 
-    PreVoteReply refusing(Term requestTerm) {
+    public PreVoteReply refusing(Term requestTerm) {
       return new PreVoteReply(voter, voterTerm, requestTerm, false, incarnationOf(voter));
     }
   }

@@ -29,13 +29,13 @@ import java.util.List;
  * Creates snapshots whose content is a text, and the messages with which p2, the leader of term 2,
  * transfers them.
  */
-final class SnapshotDsl {
+public final class SnapshotDsl {
   private static final Term TERM = Term.of(2);
 
   private SnapshotDsl() {}
 
   /** A snapshot with the founders' configuration and their incarnations. */
-  static SnapshotMeta snapshot(LogPosition position, String content) {
+  public static SnapshotMeta snapshot(LogPosition position, String content) {
     return snapshot(position, content, VersionedConfiguration.initial(founders()));
   }
 
@@ -43,7 +43,7 @@ final class SnapshotDsl {
     return withIncarnations(Configuration.of(List.of(P1, P2, P3)));
   }
 
-  static SnapshotMeta snapshot(
+  public static SnapshotMeta snapshot(
       LogPosition position, String content, VersionedConfiguration configuration) {
     var bytes = bytes(content);
     return new SnapshotMeta(
@@ -53,15 +53,15 @@ final class SnapshotDsl {
         Checksum.of(bytes));
   }
 
-  static State state(String machineState) {
+  public static State state(String machineState) {
     return new State(machineState, new SessionTable().encode());
   }
 
-  static Bytes bytes(String text) {
+  public static Bytes bytes(String text) {
     return Bytes.wrap(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  static SnapshotTransfer transfer(long number) {
+  public static SnapshotTransfer transfer(long number) {
     return new SnapshotTransfer(TERM, number);
   }
 
@@ -84,7 +84,7 @@ final class SnapshotDsl {
   /**
    * Acknowledges that the first {@code written} bytes of the snapshot are on the follower's disk.
    */
-  static SnapshotAck ack(SnapshotTransfer transfer, long written, Decision decision) {
+  public static SnapshotAck ack(SnapshotTransfer transfer, long written, Decision decision) {
     return new SnapshotAck(transfer, 0, written, written, decision);
   }
 }

@@ -13,7 +13,7 @@ import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.PlacementStatus;

@@ -12,7 +12,7 @@ import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
 import io.pekkoraft.internal.sharding.Account.Get;
 import io.pekkoraft.internal.sharding.Account.Unsendable;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;

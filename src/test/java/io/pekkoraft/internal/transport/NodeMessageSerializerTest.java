@@ -26,6 +26,7 @@ import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
+import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

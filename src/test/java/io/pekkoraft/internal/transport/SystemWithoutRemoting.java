@@ -7,8 +7,8 @@ import com.typesafe.config.ConfigFactory;
  * The configuration of an actor system without remoting, in which an {@link ArteryTransport} can be
  * created.
  */
-final class SystemWithoutRemoting {
-  static final Config CONFIG =
+public final class SystemWithoutRemoting {
+  public static final Config CONFIG =
       ConfigFactory.parseString(
               "pekko.remote.artery.large-message-destinations = [\"/system/"
                   + ArteryTransport.LARGE_ENDPOINT

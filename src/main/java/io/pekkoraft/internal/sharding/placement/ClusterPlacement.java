@@ -6,7 +6,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.sharding.placement.StartedTypes.StartedType;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;

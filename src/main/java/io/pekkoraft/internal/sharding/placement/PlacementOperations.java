@@ -9,7 +9,7 @@ import io.pekkoraft.internal.sharding.placement.PlacementMessage.TableChanged;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
-import io.pekkoraft.internal.transport.RaftNode;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.PlacementStatus.State;

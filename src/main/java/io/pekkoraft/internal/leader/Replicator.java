@@ -1,0 +1,522 @@
+package io.pekkoraft.internal.leader;
+
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.log.EntryBatch;
+import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
+import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
+import io.pekkoraft.internal.replication.HeartbeatRounds;
+import io.pekkoraft.internal.replication.Progress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Replicates a leader's log to its followers (§5.3). New entries are collected in batches. Each
+ * batch goes to the leader's own store and to the followers in parallel (thesis §10.2.1).
+ */
+public final class Replicator {
+  private final Peer peer;
+  private final PeerState state;
+  private final Term term;
+  private final SortedMap<PeerId, Progress> followers = new TreeMap<>();
+
+  /** When each follower last answered, or else when replication to it started, in nanoseconds. */
+  private final SortedMap<PeerId, Long> lastHeardAt = new TreeMap<>();
+
+  private final HeartbeatRounds rounds;
+
+  /** The duration of the leader's lease, in nanoseconds. */
+  private final long leaseNanos;
+
+  /**
+   * The followers that needed a snapshot, and whose match index has not reached the leader's newest
+   * snapshot yet.
+   */
+  private final SortedSet<PeerId> catchingUp = new TreeSet<>();
+
+  /**
+   * The heartbeat round in which replication to a follower was restarted. The follower's replies to
+   * earlier rounds do not count.
+   */
+  private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
+
+  private final LeaderSnapshots snapshots;
+  private final CommandLatency commandLatency;
+  private final LogIndex firstOwnIndex;
+
+  /** The last index that was passed to the store and can be sent. */
+  private LogIndex lastBatchedIndex;
+
+  private int unbatchedBytes;
+  private long lastHeartbeatAtNanos;
+
+  /** The last index of the log at the most recent regular heartbeat. */
+  private LogIndex lastIndexAtRegularHeartbeat;
+
+  /** The last round that began before the most recent regular heartbeat. */
+  private long roundBeforeRegularHeartbeat;
+
+  public Replicator(Peer peer) {
+    this.peer = peer;
+    this.state = peer.state();
+    this.term = state.term();
+    this.snapshots = new LeaderSnapshots(peer);
+    this.commandLatency = new CommandLatency(peer);
+    this.lastBatchedIndex = state.log().lastIndex();
+    this.firstOwnIndex = lastBatchedIndex.next();
+    this.lastIndexAtRegularHeartbeat = lastBatchedIndex;
+    this.lastHeartbeatAtNanos = peer.nanoTime();
+    this.leaseNanos =
+        peer.settings().reads().leaseDuration(peer.settings().electionTimeout()).toNanos();
+    this.rounds = new HeartbeatRounds(state.id(), lastHeartbeatAtNanos);
+    state.configuration().peersExcept(state.id()).forEach(this::startReplication);
+  }
+
+  /**
+   * The index of the first entry of the leader's own term. Until it is committed, the leader does
+   * not know which earlier entries are committed (§8).
+   */
+  public LogIndex firstOwnIndex() {
+    return firstOwnIndex;
+  }
+
+  private void startReplication(PeerId follower) {
+    lastHeardAt.put(follower, peer.clock().now());
+    followers.put(follower, new Progress(lastBatchedIndex.next(), peer.settings().replication()));
+  }
+
+  /**
+   * Starts replication to a peer from scratch. Earlier replies do not count, because the peer may
+   * have had another disk.
+   */
+  void restartReplication(PeerId follower) {
+    forget(follower);
+    startReplication(follower);
+    startedInRound.put(follower, rounds.begin(peer.nanoTime()));
+  }
+
+  public boolean replicatesTo(PeerId id) {
+    return followers.containsKey(id);
+  }
+
+  void forget(PeerId follower) {
+    followers.remove(follower);
+    lastHeardAt.remove(follower);
+    startedInRound.remove(follower);
+    rounds.forget(follower);
+    snapshots.end(follower);
+    catchingUp.remove(follower);
+  }
+
+  // Sending.
+
+  /**
+   * Appends an entry to the log and to the current batch. The batch is sent with the next flush, or
+   * as soon as it is full.
+   */
+  public LogIndex append(LogEntry entry) {
+    var index = state.append(entry);
+    peer.requestFlush();
+    // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
+    // wait for it.
+    unbatchedBytes += entry.payload().size();
+    if (unbatchedBytes >= peer.settings().replication().maxBatchBytes()) {
+      endBatch();
+    }
+    return index;
+  }
+
+  /** Whether entries have been appended since the last batch ended. */
+  public boolean hasOpenBatch() {
+    return state.log().lastIndex().isAfter(lastBatchedIndex);
+  }
+
+  /** Passes the new entries to the store and sends them to the followers. */
+  public void endBatch() {
+    stageNew();
+    followers.forEach(this::replicate);
+  }
+
+  /**
+   * Passes new entries to the store. They are in the log, so they must be stored even if this peer
+   * steps down before it sends them.
+   */
+  public void stageNew() {
+    unbatchedBytes = 0;
+    while (hasOpenBatch()) {
+      var first = lastBatchedIndex.next();
+      var batch = pack(first, state.log().lastIndex());
+      state.write(first, batch);
+      lastBatchedIndex = lastBatchedIndex.plus(batch.size());
+      commandLatency.sent(lastBatchedIndex, batch.size());
+    }
+  }
+
+  private EntryBatch pack(LogIndex first, LogIndex last) {
+    return state.log().pack(first, last, peer.settings().replication().maxBatchBytes());
+  }
+
+  /**
+   * Sends a follower new entries as far as its in-flight window allows, or starts to send a
+   * snapshot if the follower's next entry is discarded.
+   */
+  private void replicate(PeerId follower, Progress progress) {
+    if (progress.next().previous().compareTo(state.log().base().index()) < 0) {
+      progress.becomeSnapshot();
+      catchingUp.add(follower);
+      snapshots.begin(follower);
+    }
+    while (progress.maySend() && lastBatchedIndex.isAtLeast(progress.next())) {
+      send(follower, progress, pack(progress.next(), lastBatchedIndex), false);
+    }
+  }
+
+  /**
+   * @param mayCoalesce whether the message may wait briefly to be combined with those of other
+   *     groups, if the follower already has all entries
+   */
+  private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
+    // A follower that needs a snapshot rejects this message, which shows that it still follows.
+    var previous = state.log().at(progress.next().previous().max(state.log().base().index()));
+    progress.sent(batch);
+    var message =
+        new AppendEntries(
+            state.id(), term, previous, batch, state.log().committed(), rounds.last(), leaseNanos);
+    if (mayCoalesce && progress.isUpToDate()) {
+      peer.outbox().sendCoalesced(follower, message);
+    } else {
+      peer.outbox().sendNow(follower, message);
+    }
+  }
+
+  // Rounds.
+
+  /**
+   * Begins a round: sends a message to each follower at once, with entries if there are any. The
+   * replies prove that the followers still follow this leader.
+   */
+  void beginRound() {
+    beginRound(followers.keySet(), false);
+  }
+
+  /**
+   * Begins a round and asks only the fastest followers that make up a quorum, if they are known. If
+   * one of these peers does not answer, the replies to the next heartbeat can confirm the round.
+   */
+  void beginRoundWithFastestQuorum() {
+    var fastest = rounds.fastestQuorum(state.configuration());
+    beginRound(fastest.isEmpty() ? followers.keySet() : fastest, false);
+  }
+
+  private void beginRound(Set<PeerId> asked, boolean mayCoalesce) {
+    rounds.begin(peer.nanoTime());
+    if (asked.containsAll(followers.keySet())) {
+      rounds.sentToAll();
+    }
+    stageNew();
+    followers.forEach(
+        (follower, progress) -> {
+          if (progress.maySend() && lastBatchedIndex.isAtLeast(progress.next())) {
+            replicate(follower, progress);
+          } else if (asked.contains(follower)) {
+            send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
+          }
+        });
+    rounds.updateConfirmed(state.configuration());
+  }
+
+  /**
+   * How long it has been since a quorum answered, not counting time in which this peer did not read
+   * its mailbox. The replies need not belong to the same round, because a slow follower still
+   * follows this leader.
+   *
+   * @param since the time before which silence does not count, in nanoseconds
+   */
+  public Duration quorumSilentFor(long since) {
+    var answered = new TreeSet<>(Set.of(state.id()));
+    var silence = Duration.ZERO;
+    var shortestSilenceFirst =
+        silentFor(since).entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
+    for (var follower : shortestSilenceFirst) {
+      if (state.configuration().isQuorum(answered)) {
+        break;
+      }
+      answered.add(follower.getKey());
+      silence = follower.getValue();
+    }
+    return silence;
+  }
+
+  /**
+   * Sends a heartbeat to all followers. A follower that is being probed may be probed again, in
+   * case the last probe was lost.
+   */
+  public void heartbeat() {
+    heartbeat(false);
+  }
+
+  /**
+   * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
+   */
+  void heartbeatOnSchedule() {
+    lastIndexAtRegularHeartbeat = state.log().lastIndex();
+    roundBeforeRegularHeartbeat = rounds.last();
+    snapshots.tick();
+    heartbeat(true);
+  }
+
+  private void heartbeat(boolean mayCoalesce) {
+    lastHeartbeatAtNanos = peer.nanoTime();
+    followers.values().forEach(Progress::heartbeat);
+    beginRound(followers.keySet(), mayCoalesce);
+  }
+
+  /**
+   * Whether a follower lags by at most about one heartbeat interval: it has answered the last round
+   * that began before the most recent regular heartbeat, and has all entries that were in the log
+   * at that heartbeat.
+   */
+  public boolean keepsUp(PeerId follower) {
+    return rounds.answeredBy(follower) >= roundBeforeRegularHeartbeat
+        && match(follower).isAtLeast(lastIndexAtRegularHeartbeat);
+  }
+
+  public boolean isHeartbeatDue() {
+    return peer.nanoTime() - lastHeartbeatAtNanos >= peer.settings().heartbeatInterval().toNanos();
+  }
+
+  HeartbeatRounds rounds() {
+    return rounds;
+  }
+
+  // Quiescence.
+
+  /** Whether all followers have the whole log and have answered recently. */
+  public boolean areAllUpToDate() {
+    var last = state.log().lastIndex();
+    return recentlyHeard().containsAll(followers.keySet())
+        && followers.values().stream()
+            .map(Progress::status)
+            .allMatch(
+                status -> status.state() == State.REPLICATE && status.matchIndex().equals(last));
+  }
+
+  /**
+   * Asks all followers to become quiescent.
+   *
+   * @return the round of the request
+   */
+  long requestQuiescence() {
+    lastHeartbeatAtNanos = peer.nanoTime();
+    rounds.begin(lastHeartbeatAtNanos);
+    var request = new Quiesce(state.id(), term, state.log().last(), rounds.last(), leaseNanos);
+    followers.keySet().forEach(follower -> peer.outbox().sendNow(follower, request));
+    rounds.updateConfirmed(state.configuration());
+    return rounds.last();
+  }
+
+  void answered(QuiesceAck reply) {
+    answered(reply.from(), reply.round());
+  }
+
+  SortedSet<PeerId> followers() {
+    return new TreeSet<>(followers.keySet());
+  }
+
+  /** Whether some follower has not answered since the time {@code since}, in nanoseconds. */
+  boolean isAnySilentSince(long since) {
+    return lastHeardAt.values().stream().anyMatch(at -> at - since < 0);
+  }
+
+  // Receiving.
+
+  /** Whether {@code round} began before replication to {@code follower} was restarted. */
+  public boolean isOutdatedRound(PeerId follower, long round) {
+    return round < startedInRound.getOrDefault(follower, 0L);
+  }
+
+  public void accepted(AppendAccepted reply) {
+    var progress = followers.get(reply.from());
+    answered(reply.from(), reply.round());
+    progress.accepted(reply.matchIndex(), reply.round());
+    endSnapshotTransferIfDone(reply.from(), progress);
+    if (hasCaughtUp(progress) && catchingUp.remove(reply.from())) {
+      peer.snapshots().discardLog(logNeededAfter());
+    }
+    replicate(reply.from(), progress);
+  }
+
+  public void rejected(AppendRejected reply) {
+    var progress = followers.get(reply.from());
+    answered(reply.from(), reply.round());
+    if (progress.rejected(reply.previous(), reply.hint(), reply.round(), state.log())) {
+      progress.probeInRound(rounds.begin(peer.nanoTime()));
+      replicate(reply.from(), progress);
+    }
+  }
+
+  /** Ends a snapshot transfer if the follower can continue with the log. */
+  private void endSnapshotTransferIfDone(PeerId follower, Progress progress) {
+    if (progress.isAwaitingSnapshot()
+        && progress.next().previous().isAtLeast(state.log().base().index())) {
+      snapshots.end(follower);
+      progress.probe();
+      progress.probeInRound(rounds.begin(peer.nanoTime()));
+    }
+  }
+
+  public void snapshotAnswered(InstallSnapshotReply reply) {
+    var progress = followers.get(reply.from());
+    snapshots
+        .onInstallSnapshotReply(reply)
+        .ifPresent(
+            index -> {
+              progress.installed(index);
+              progress.probeInRound(rounds.begin(peer.nanoTime()));
+              replicate(reply.from(), progress);
+            });
+  }
+
+  public CommandLatency commandLatency() {
+    return commandLatency;
+  }
+
+  public LeaderSnapshots snapshots() {
+    return snapshots;
+  }
+
+  private boolean hasCaughtUp(Progress progress) {
+    return peer.snapshots()
+        .inEffect()
+        .map(newest -> progress.match().isAtLeast(newest.position().index()))
+        .orElse(true);
+  }
+
+  /**
+   * The indexes after which followers still need the log, because they are installing a snapshot or
+   * have just done so. If those entries were discarded meanwhile, the followers would need another
+   * snapshot, and might never catch up. A follower that has been silent for {@code
+   * resend-after-heartbeats} heartbeats does not count, because it may never return.
+   */
+  public Collection<LogIndex> logNeededAfter() {
+    var needed = new ArrayList<>(snapshots.logNeededAfter());
+    for (var follower : catchingUp) {
+      var progress = followers.get(follower);
+      if (!progress.isAwaitingSnapshot() && isResponsive(follower)) {
+        needed.add(progress.match());
+      }
+    }
+    return needed;
+  }
+
+  /** Discards entries that were kept for followers that have been silent for too long. */
+  public void discardUnneeded() {
+    if (!catchingUp.isEmpty()) {
+      peer.snapshots().discardLog(logNeededAfter());
+    }
+  }
+
+  private boolean isResponsive(PeerId follower) {
+    var heartbeats = peer.settings().snapshots().transferLimits().resendAfterHeartbeats();
+    var maxSilence = peer.settings().heartbeatInterval().multipliedBy(heartbeats);
+    return peer.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
+  }
+
+  private void answered(PeerId follower, long round) {
+    if (rounds.answered(follower, round)) {
+      lastHeardAt.put(follower, peer.clock().now());
+      rounds.updateConfirmed(state.configuration());
+    }
+  }
+
+  /** Counts a follower as silent, because another incarnation of it sent a message. */
+  public void countAsSilent(PeerId follower) {
+    var before = recentlyHeardSince() - 1;
+    lastHeardAt.computeIfPresent(follower, (id, at) -> at - before < 0 ? at : before);
+  }
+
+  private long recentlyHeardSince() {
+    return peer.clock().now() - peer.electionTimeout().max().toNanos();
+  }
+
+  /** The leader, and the followers that have not been silent for an election timeout. */
+  Set<PeerId> recentlyHeard() {
+    var recentlyHeard = new TreeSet<PeerId>();
+    recentlyHeard.add(state.id());
+    var since = recentlyHeardSince();
+    lastHeardAt.forEach(
+        (follower, last) -> {
+          if (last - since >= 0) {
+            recentlyHeard.add(follower);
+          }
+        });
+    return recentlyHeard;
+  }
+
+  /**
+   * The best successor among the {@code eligible} voters: preferably one that has answered
+   * recently, and of these the one with the highest match index.
+   */
+  Optional<PeerId> bestSuccessor(Predicate<PeerId> eligible) {
+    return followers.keySet().stream()
+        .filter(state.configuration()::isVoter)
+        .filter(eligible)
+        .max(
+            Comparator.<PeerId, Boolean>comparing(recentlyHeard()::contains)
+                .thenComparing(this::match)
+                .thenComparingLong(rounds::answeredBy));
+  }
+
+  /**
+   * How long each follower has been silent.
+   *
+   * @param since the time before which silence does not count, in nanoseconds
+   */
+  public SortedMap<PeerId, Duration> silentFor(long since) {
+    var now = peer.clock().now();
+    var silenceByFollower = new TreeMap<PeerId, Duration>();
+    lastHeardAt.forEach(
+        (follower, at) ->
+            silenceByFollower.put(follower, Duration.ofNanos(now - Math.max(at, since))));
+    return silenceByFollower;
+  }
+
+  /** The voters that have not answered for at least {@code silence}. */
+  public SortedSet<PeerId> silentVoters(Duration silence) {
+    var before = peer.clock().now() - silence.toNanos();
+    var silent = state.otherVoters();
+    silent.removeIf(voter -> lastHeardAt.getOrDefault(voter, before) - before > 0);
+    return silent;
+  }
+
+  /** The index through which a follower's log is known to equal the leader's. */
+  public LogIndex match(PeerId follower) {
+    return replicatesTo(follower) ? followers.get(follower).match() : LogIndex.ZERO;
+  }
+
+  public SortedMap<PeerId, FollowerStatus> status() {
+    var status = new TreeMap<PeerId, FollowerStatus>();
+    followers.forEach((follower, progress) -> status.put(follower, progress.status()));
+    return status;
+  }
+}

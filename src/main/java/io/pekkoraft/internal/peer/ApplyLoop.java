@@ -1,0 +1,177 @@
+package io.pekkoraft.internal.peer;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.apply.Applier;
+import io.pekkoraft.internal.apply.Applier.CapturedState;
+import io.pekkoraft.internal.apply.Applier.FailedEntry;
+import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.replication.CatchUpTarget;
+import io.pekkoraft.internal.util.SafetyViolation;
+import java.util.Collections;
+import java.util.SortedMap;
+
+/**
+ * Applies committed entries (§5.3) in batches of limited size and duration. Between two batches the
+ * peer handles its other messages, so that a long log does not delay its replies to the leader.
+ */
+public final class ApplyLoop {
+  private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
+
+  private final Peer peer;
+  private final PeerState state;
+  private final Applier<?> applier;
+  private final SnapshotFormat<Object> format;
+  private final CatchUpTarget catchUpTarget;
+  private SortedMap<String, String> unavailableParts = Collections.emptySortedMap();
+  private boolean continueRequested;
+
+  ApplyLoop(Peer peer, SnapshotFormat<Object> format) {
+    this.peer = peer;
+    this.state = peer.state();
+    this.applier = peer.applier();
+    this.format = format;
+    this.catchUpTarget = new CatchUpTarget(peer.settings().monitoring().lagThreshold());
+  }
+
+  /** Records the leader's commit index. */
+  public void recordLeaderCommit(LogIndex committed) {
+    catchUpTarget.commitAnnounced(committed, committed.value() - applier.lastApplied().value());
+  }
+
+  /**
+   * The index that this peer has to apply before it has caught up. The group's commit index is not
+   * known until an entry of the current term is committed (§8). Until then, the target is at least
+   * the last index of the log.
+   */
+  public LogIndex catchUpTarget() {
+    var log = state.log();
+    var isCommitIndexKnown = log.at(log.committed()).term().equals(state.term());
+    return isCommitIndexKnown ? catchUpTarget.index() : log.lastIndex().max(catchUpTarget.index());
+  }
+
+  /**
+   * Advances the commit index, and checks that the newly committed {@code SKIP} entries skip no
+   * command that this peer has already applied.
+   *
+   * @return whether the commit index has changed
+   */
+  public boolean commitThrough(LogIndex index) {
+    var before = state.log().committed();
+    if (!state.commitThrough(index)) {
+      return false;
+    }
+    state.log().skipped(before, index).forEach(this::requireNotApplied);
+    return true;
+  }
+
+  /**
+   * Checks that this peer has not applied a command that the group skips. If this peer has applied
+   * the command, its state differs from that of the other peers.
+   */
+  private void requireNotApplied(LogIndex skipped) {
+    if (!applier.lastApplied().isAtLeast(skipped)) {
+      return;
+    }
+    var problem =
+        "The group skips the entry at index "
+            + skipped
+            + ", but "
+            + state.id()
+            + " has already applied it. ";
+    if (peer.snapshots()
+        .inEffect()
+        .map(meta -> meta.position().index().isAtLeast(skipped))
+        .orElse(false)) {
+      throw new SafetyViolation(
+          problem
+              + "Its snapshot includes the entry, so the peer can't restore a state without it."
+              + " Replace the peer.");
+    }
+    throw new IllegalStateException(
+        problem + "After a restart, it applies its log again without the entry.");
+  }
+
+  /**
+   * Applies committed entries, unless the next entry has failed and its retry backoff has not
+   * ended.
+   *
+   * @return whether an entry could not be applied
+   */
+  public boolean applyCommitted(Applier.Listener listener) {
+    if (peer.applyRetry().isWaiting()) {
+      return false;
+    }
+    var startNanos = peer.nanoTime();
+    var limitNanos = peer.settings().heartbeatInterval().toNanos() / 2;
+    var hasMore =
+        applier.applyCommitted(
+            state.log(),
+            appliedCount ->
+                appliedCount < peer.settings().maxApplyBatch()
+                    && peer.nanoTime() - startNanos < limitNanos,
+            (index, entry, outcome) -> {
+              peer.snapshots().applied(entry);
+              peer.consistencyCheck().applied(index, entry);
+              listener.applied(index, entry, outcome);
+            });
+    applier.failedEntry().filter(FailedEntry::hasPersisted).ifPresent(this::requireUndone);
+    if (hasMore && !continueRequested) {
+      continueRequested = true;
+      peer.context().getSelf().tell(CONTINUE);
+    }
+    var hasFailed = peer.applyRetry().recordResult();
+    peer.snapshots().takeIfDue();
+    reportUnavailableParts();
+    return hasFailed;
+  }
+
+  /**
+   * Checks that a failed entry has left no change in the state. A state that needs a copy to be
+   * frozen is changed in place, so the next attempt would apply the command a second time.
+   */
+  private void requireUndone(FailedEntry failed) {
+    var frozen = frozenState();
+    format.release(frozen);
+    if (frozen != applier.machineState()) {
+      throw new IllegalStateException(
+          state.id()
+              + " can't undo the command at index "
+              + failed.index()
+              + ", because the state machine changes its state in place. After a restart, it"
+              + " applies its log again. "
+              + failed.reason());
+    }
+  }
+
+  /** Applies further entries after the peer has handled the messages that arrived meanwhile. */
+  public boolean continueApplying(Applier.Listener listener) {
+    continueRequested = false;
+    return applyCommitted(listener);
+  }
+
+  private void reportUnavailableParts() {
+    var current = applier.unavailableParts();
+    // The state machine returns the same map until the parts change.
+    if (current != unavailableParts) {
+      current.forEach(
+          (part, reason) -> {
+            if (!reason.equals(unavailableParts.get(part))) {
+              peer.publish(new RaftEvent.PartUnavailable(state.group(), state.id(), part, reason));
+            }
+          });
+      unavailableParts = current;
+    }
+  }
+
+  /** Captures the replicated state for a snapshot (§7). */
+  CapturedState captureState() {
+    return applier.captureState(format::freeze);
+  }
+
+  /** A copy or view of the state machine's current state that later commands do not change. */
+  Object frozenState() {
+    return format.freeze(applier.machineState());
+  }
+}

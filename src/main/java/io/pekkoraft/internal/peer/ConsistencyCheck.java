@@ -1,0 +1,97 @@
+package io.pekkoraft.internal.peer;
+
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.storage.SnapshotWriter;
+import org.slf4j.event.Level;
+
+/**
+ * Computes digests of this peer's state ({@code pekko-raft.monitoring.state-check}), so that the
+ * leader can detect state divergence. A digest is always computed right after a no-op entry: all
+ * peers apply the no-op at the same index, so their states must be equal at that point.
+ */
+public final class ConsistencyCheck {
+  private final Peer peer;
+  private final PeerState state;
+  private boolean digesting;
+
+  /** Whether an entry that may change the state has been applied since the last no-op. */
+  private boolean stateChanged;
+
+  /** Whether this peer, as leader, has appended a no-op that it has not applied yet. */
+  private boolean noOpPending;
+
+  private long checkedAtNanos;
+
+  ConsistencyCheck(Peer peer) {
+    this.peer = peer;
+    this.state = peer.state();
+    this.checkedAtNanos = peer.nanoTime();
+  }
+
+  /** Records an applied entry. After a no-op, starts to compute a digest if checks are on. */
+  void applied(LogIndex index, LogEntry entry) {
+    if (entry.kind() != LogEntry.Kind.NO_OP) {
+      stateChanged |= entry.kind() != LogEntry.Kind.CONFIGURATION;
+      return;
+    }
+    stateChanged = false;
+    noOpPending = false;
+    checkedAtNanos = peer.nanoTime();
+    var settings = peer.settings().monitoring().stateCheck();
+    if (settings.interval().isPresent() && !digesting && isNearCommitIndex(index)) {
+      digest(index, settings.maxBytes());
+    }
+  }
+
+  private void digest(LogIndex index, long maxBytes) {
+    try {
+      var frozenState = peer.applyLoop().frozenState();
+      peer.snapshots()
+          .workers()
+          .writer()
+          .tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
+      digesting = true;
+    } catch (RuntimeException e) {
+      peer.peerEventLog()
+          .log(
+              Level.DEBUG,
+              "can't capture its state at index {}, so this state is not compared with those of the"
+                  + " other peers. Cause: {}",
+              index,
+              e.toString());
+    }
+  }
+
+  /**
+   * Whether {@code index} is close to the commit index. This keeps a peer that replays a long log
+   * after its start from computing a digest at every old no-op.
+   */
+  private boolean isNearCommitIndex(LogIndex index) {
+    return state.log().committed().value() - index.value() <= peer.settings().maxApplyBatch();
+  }
+
+  public void digestComputed() {
+    digesting = false;
+  }
+
+  /**
+   * Whether the leader has to append a no-op so that the states can be compared after it. The
+   * previous no-op must have been applied; otherwise the log of a leader without a quorum would
+   * keep growing.
+   */
+  public boolean isDue() {
+    return stateChanged
+        && !noOpPending
+        && peer.settings()
+            .monitoring()
+            .stateCheck()
+            .interval()
+            .filter(interval -> peer.nanoTime() - checkedAtNanos >= interval.toNanos())
+            .isPresent();
+  }
+
+  public void noOpAppended() {
+    noOpPending = true;
+  }
+}

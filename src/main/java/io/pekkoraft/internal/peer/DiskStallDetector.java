@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.peer;
+
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.internal.election.MailboxClock;
+import io.pekkoraft.internal.protocol.SelfMessage;
+import java.time.Duration;
+
+/**
+ * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeout}.
+ * The timer is not restarted for each write, because most writes end long before it expires.
+ */
+public final class DiskStallDetector {
+  private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
+
+  private final Peer peer;
+  private final PeerState state;
+  private final long timeoutNanos;
+  private final MailboxClock clock;
+  private boolean isTimerRunning;
+  private boolean isStalled;
+
+  DiskStallDetector(Peer peer) {
+    this.peer = peer;
+    this.state = peer.state();
+    this.timeoutNanos = peer.leadershipSettings().diskTimeout().toNanos();
+    this.clock = new MailboxClock(peer::nanoTime, peer.usualTimerDelay());
+  }
+
+  public boolean isStalled() {
+    return isStalled;
+  }
+
+  /** How long the current write has been in progress; zero if there is none. */
+  public Duration writingFor() {
+    return peer.store().isWriting()
+        ? Duration.ofNanos(peer.nanoTime() - peer.store().writingSinceNanos())
+        : Duration.ZERO;
+  }
+
+  /** Starts the timer if a write is in progress and the timer is not running yet. */
+  public void watchWrite() {
+    if (!isTimerRunning && peer.store().isWriting()) {
+      scheduleCheck(timeoutNanos);
+    }
+  }
+
+  private void scheduleCheck(long nanos) {
+    isTimerRunning = true;
+    peer.timers().startSingleTimer(CHECK, CHECK, Duration.ofNanos(nanos));
+    clock.timerSet(Duration.ofNanos(nanos));
+  }
+
+  /**
+   * Handles the timer's message. If the timer is late, the disk's confirmation may still be in the
+   * peer's mailbox, so the peer checks again later.
+   *
+   * @return whether the disk has just been found to be stalled
+   */
+  public boolean check() {
+    isTimerRunning = false;
+    var timerDelayNanos = Math.min(clock.timerFired().toNanos(), timeoutNanos);
+    if (!peer.store().isWriting() || isStalled) {
+      return false;
+    }
+    var remainingNanos = Math.max(timeoutNanos - writingFor().toNanos(), timerDelayNanos);
+    if (remainingNanos > 0) {
+      scheduleCheck(remainingNanos);
+      return false;
+    }
+    isStalled = true;
+    peer.publish(new RaftEvent.DiskStalled(state.group(), state.id(), writingFor()));
+    return true;
+  }
+
+  public void writeConfirmed() {
+    if (isStalled) {
+      isStalled = false;
+      peer.publish(new RaftEvent.DiskRecovered(state.group(), state.id(), writingFor()));
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package io.pekkoraft.internal.peer;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftMetrics;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.apply.CommandCodec;
+import io.pekkoraft.internal.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.protocol.PeerNetwork;
+import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.storage.MemoryBudget;
+import io.pekkoraft.internal.storage.RaftStore;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * Everything that is needed to create a peer.
+ *
+ * @param group the name of the group
+ * @param founders the first configuration of the group, which contains {@code id}; {@link
+ *     Configuration#NONE} for a peer that joins a group and receives the configuration from the
+ *     leader. The founders are only used while the journal is empty
+ * @param codec serializes and deserializes the state machine's commands
+ * @param format how the state machine's state is written to snapshots
+ * @param store starts the child actor that stores the persistent state
+ */
+public record PeerSetup(
+    String group,
+    PeerId id,
+    Configuration founders,
+    RaftSettings settings,
+    StateMachine<?> machine,
+    CommandCodec codec,
+    SnapshotFormat<?> format,
+    RaftStore.Factory store,
+    PeerEnvironment environment) {
+  public PeerSetup {
+    if (!founders.equals(Configuration.NONE) && !founders.contains(id)) {
+      throw new IllegalArgumentException(
+          "founders must contain the peer " + id + " itself, but are " + founders.peers() + ".");
+    }
+  }
+
+  /**
+   * The parts of a peer's environment that a simulation replaces.
+   *
+   * @param nanoTime a monotonic clock, in nanoseconds
+   * @param snapshots opens the store of this peer's snapshots; returns the same store each time
+   * @param events receives each event that the peer publishes
+   * @param memory the memory budget that all peers of the actor system share
+   */
+  public record PeerEnvironment(
+      PeerNetwork network,
+      LongSupplier nanoTime,
+      RandomGenerator random,
+      Supplier<SnapshotStore> snapshots,
+      Consumer<RaftEvent> events,
+      RaftMetrics metrics,
+      PeerFailureDetector failureDetector,
+      MemoryBudget memory) {
+    /** Creates an environment without metrics, failure detection or memory limit. */
+    public PeerEnvironment(
+        PeerNetwork network,
+        LongSupplier nanoTime,
+        RandomGenerator random,
+        Supplier<SnapshotStore> snapshots,
+        Consumer<RaftEvent> events) {
+      this(
+          network,
+          nanoTime,
+          random,
+          snapshots,
+          events,
+          RaftMetrics.NONE,
+          PeerFailureDetector.UNKNOWN,
+          MemoryBudget.unlimited());
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package io.pekkoraft.internal.peer;
+
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.storage.CancellationFlag;
+import io.pekkoraft.internal.storage.SnapshotReader;
+import io.pekkoraft.internal.storage.SnapshotWriter;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+
+/**
+ * The child actors of a peer that read and write snapshots. They block, so they run on their own
+ * dispatcher.
+ *
+ * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
+ */
+public record SnapshotWorkers(
+    ActorRef<SnapshotWriter.Command> writer,
+    ActorRef<SnapshotReader.Command> reader,
+    CancellationFlag cancellationFlag) {
+  public static SnapshotWorkers spawn(ActorContext<RaftMessage> context, PeerSetup setup) {
+    var cancellationFlag = new CancellationFlag();
+    var self = context.getSelf();
+    var store = setup.environment().snapshots();
+    var dispatcher = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
+    @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
+    var format = (SnapshotFormat<Object>) setup.format();
+    var peerName = setup.group() + "/" + setup.id();
+    var writer =
+        context.spawn(
+            SnapshotWriter.create(peerName, store, format, cancellationFlag, self.narrow()),
+            "snapshot-writer",
+            dispatcher);
+    var reader =
+        context.spawn(SnapshotReader.create(store, self.narrow()), "snapshot-reader", dispatcher);
+    context.watch(writer);
+    context.watch(reader);
+    return new SnapshotWorkers(writer, reader, cancellationFlag);
+  }
+}

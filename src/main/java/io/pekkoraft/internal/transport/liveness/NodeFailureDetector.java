@@ -1,0 +1,218 @@
+package io.pekkoraft.internal.transport.liveness;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.election.MailboxClock;
+import io.pekkoraft.internal.transport.NodeMessage.NodeLeaving;
+import io.pekkoraft.internal.transport.NodeMessage.PeerAnnouncement;
+import io.pekkoraft.internal.transport.NodeMessage.Ping;
+import io.pekkoraft.internal.transport.NodeMessage.Pong;
+import io.pekkoraft.internal.transport.NodeSettings;
+import io.pekkoraft.internal.transport.NodeTransport;
+import io.pekkoraft.internal.transport.PeerAddresses;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.Address;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable.
+ * Along with the pings, it sends the announcements of this node's peers. Thread-safe.
+ */
+public final class NodeFailureDetector {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
+
+  /** The maximum number of peer announcements that are sent to a node along with each ping. */
+  private static final int ANNOUNCEMENTS_PER_PING = 20;
+
+  private final NodeTransport nodeTransport;
+  private final PeerAddresses peerAddresses;
+  private final NodeLiveness liveness;
+  private final Duration pingInterval;
+
+  /**
+   * A clock that stops while this node is paused or short of CPU time, so that a local pause does
+   * not make the other nodes count as unreachable.
+   */
+  private final MailboxClock clock;
+
+  private final List<Consumer<NodeEvent>> listeners = new CopyOnWriteArrayList<>();
+
+  /**
+   * The announcements of this node's peers, in the order in which they are sent. They are repeated
+   * in rotation, because a node that has restarted no longer knows the peers.
+   */
+  private final Deque<PeerAnnouncement> announcements = new ArrayDeque<>();
+
+  /**
+   * Whether the last refresh of the peers' addresses succeeded. Only the first failure in a row is
+   * logged.
+   */
+  private volatile boolean lastRefreshSucceeded = true;
+
+  /**
+   * @param nanoTime a monotonic clock, in nanoseconds
+   */
+  public NodeFailureDetector(
+      NodeTransport nodeTransport,
+      PeerAddresses peerAddresses,
+      NodeSettings settings,
+      LongSupplier nanoTime) {
+    this.pingInterval = settings.pingInterval();
+    this.clock = new MailboxClock(nanoTime, pingInterval.dividedBy(4));
+    this.nodeTransport = nodeTransport;
+    this.peerAddresses = peerAddresses;
+    this.liveness = new NodeLiveness(settings);
+  }
+
+  public void subscribe(Consumer<NodeEvent> listener) {
+    listeners.add(listener);
+  }
+
+  /** Announces a peer of this node to nodes whose {@code PeerLocator} may not list it. */
+  public synchronized void announce(String group, PeerId peer) {
+    stopAnnouncing(group, peer);
+    announcements.addFirst(new PeerAnnouncement(nodeTransport.self(), group, peer));
+  }
+
+  public synchronized void stopAnnouncing(String group, PeerId peer) {
+    announcements.remove(new PeerAnnouncement(nodeTransport.self(), group, peer));
+  }
+
+  /** Returns the announcements for the next ping, and moves them to the end of the rotation. */
+  synchronized List<PeerAnnouncement> nextAnnouncements() {
+    var next = announcements.stream().limit(ANNOUNCEMENTS_PER_PING).toList();
+    next.forEach(announcement -> announcements.add(announcements.remove()));
+    return next;
+  }
+
+  /**
+   * Refreshes the peers' addresses, pings all nodes and reports those that have become unreachable.
+   * Called once per ping interval. It must not throw, because a periodic task ends with its first
+   * exception.
+   */
+  public void tick() {
+    try {
+      peerAddresses.refresh();
+      lastRefreshSucceeded = true;
+    } catch (RuntimeException e) { // From a PeerLocator.
+      if (lastRefreshSucceeded) {
+        LOG.warn(
+            "A PeerLocator threw an exception, so node {} does not learn the addresses of new"
+                + " nodes. The locator is called again every {} ms, and further failures in a row"
+                + " are not logged. Correct the cause that the stack trace shows",
+            nodeTransport.self(),
+            pingInterval.toMillis(),
+            e);
+      }
+      lastRefreshSucceeded = false;
+    }
+    var now = advanceClock();
+    pingAll(now);
+    notifyListeners(markUnreachable(now));
+  }
+
+  private synchronized long advanceClock() {
+    clock.timerSet(pingInterval);
+    return clock.now();
+  }
+
+  private void pingAll(long now) {
+    var next = nextAnnouncements();
+    for (var node : peerAddresses.nodes()) {
+      if (!node.toString().equals(nodeTransport.self())) {
+        next.forEach(announcement -> nodeTransport.send(node, announcement, 0));
+        nodeTransport.send(node, new Ping(nodeTransport.self(), nodeTransport.uid(), now), 0);
+      }
+    }
+  }
+
+  private synchronized List<NodeEvent> markUnreachable(long now) {
+    return liveness.tick(now);
+  }
+
+  public void onPing(Address from, Ping ping) {
+    recordPing(from);
+    nodeTransport.send(from, new Pong(nodeTransport.self(), nodeTransport.uid(), ping.sentAt()), 0);
+  }
+
+  private synchronized void recordPing(Address from) {
+    liveness.onPing(from, clock.now());
+  }
+
+  /**
+   * Whether the node has sent a ping recently. If so, it is running and may still be waiting for
+   * replies to its requests.
+   */
+  public synchronized boolean hasPinged(Address node) {
+    return liveness.hasPinged(node);
+  }
+
+  public void onPong(Address from, Pong pong) {
+    notifyListeners(recordPong(from, pong));
+  }
+
+  private synchronized List<NodeEvent> recordPong(Address from, Pong pong) {
+    return liveness.onPong(from, pong, clock.now());
+  }
+
+  public void onProcessEnded(Address node) {
+    notifyListeners(recordProcessEnd(node));
+  }
+
+  private synchronized List<NodeEvent> recordProcessEnd(Address node) {
+    return liveness.onProcessEnded(node);
+  }
+
+  /** Whether the process that had this uid has certainly ended. */
+  public synchronized boolean hasEnded(Address node, long uid) {
+    return liveness.hasEnded(node, uid);
+  }
+
+  public void onLeaving(Address from, NodeLeaving nodeLeaving) {
+    notifyListeners(recordLeaving(from, nodeLeaving));
+  }
+
+  private synchronized List<NodeEvent> recordLeaving(Address from, NodeLeaving nodeLeaving) {
+    return liveness.onLeaving(from, nodeLeaving.uid());
+  }
+
+  /** Tells the other nodes that this node is shutting down. */
+  public void announceLeaving() {
+    for (var node : peerAddresses.nodes()) {
+      if (!node.toString().equals(nodeTransport.self())) {
+        nodeTransport.send(node, new NodeLeaving(nodeTransport.self(), nodeTransport.uid()), 0);
+      }
+    }
+  }
+
+  public synchronized Optional<Long> uidOf(Address node) {
+    return liveness.uidOf(node, clock.now());
+  }
+
+  private void notifyListeners(List<NodeEvent> events) {
+    events.forEach(event -> listeners.forEach(listener -> notifyListener(listener, event)));
+  }
+
+  /** Calls a listener and logs its exception, so that the other listeners are still called. */
+  private static void notifyListener(Consumer<NodeEvent> listener, NodeEvent event) {
+    try {
+      listener.accept(event);
+    } catch (RuntimeException e) {
+      LOG.warn(
+          "The failure detector's listener {} threw an exception while handling the event {}. If"
+              + " the node in this event is unreachable, requests to it may wait until they time"
+              + " out, and quiescent groups"
+              + " may not detect its failure. Report this as a bug, with the stack trace.",
+          listener.getClass().getName(),
+          event,
+          e);
+    }
+  }
+}

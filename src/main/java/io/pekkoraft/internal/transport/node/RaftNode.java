@@ -1,0 +1,412 @@
+package io.pekkoraft.internal.transport.node;
+
+import io.pekkoraft.ClientMessage;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.transport.ArteryTransport;
+import io.pekkoraft.internal.transport.FrameLimits;
+import io.pekkoraft.internal.transport.LocalPeers;
+import io.pekkoraft.internal.transport.NodeCounters;
+import io.pekkoraft.internal.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.transport.NodeMessage;
+import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
+import io.pekkoraft.internal.transport.NodeSettings;
+import io.pekkoraft.internal.transport.NodeTransport;
+import io.pekkoraft.internal.transport.PeerAddresses;
+import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.internal.transport.PeerLocator;
+import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer;
+import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
+import io.pekkoraft.internal.transport.liveness.NodeEvent;
+import io.pekkoraft.internal.transport.liveness.NodeFailureDetector;
+import io.pekkoraft.internal.transport.request.ClientMessageFormat;
+import io.pekkoraft.internal.transport.request.InboundRequests;
+import io.pekkoraft.internal.transport.request.NodeService;
+import io.pekkoraft.internal.transport.request.OutboundRequests;
+import io.pekkoraft.internal.transport.tcp.TcpSettings;
+import io.pekkoraft.internal.transport.tcp.TcpTransport;
+import io.pekkoraft.internal.util.ExtensionKey;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.tls.ArteryTls;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.serialization.SerializationExtension;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Connects this actor system to the other nodes that run peers. The first call of {@link #get}
+ * starts this extension. It needs Pekko's remoting: add {@code include "pekko-raft-node"} to the
+ * application's configuration to enable remoting with suitable settings. Thread-safe.
+ */
+public final class RaftNode implements Extension {
+  private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
+
+  /**
+   * How often a node that is shutting down checks whether it has answered all requests. The first
+   * check also waits this long, so that requests which are still on their way can arrive.
+   */
+  private static final Duration SHUTDOWN_CHECK_INTERVAL = Duration.ofMillis(50);
+
+  /**
+   * How often announced peers are cleaned up. A peer is forgotten if it was not announced again
+   * during the last interval.
+   */
+  private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
+
+  private final Scheduler scheduler;
+  private final ExecutionContextExecutor dispatcher;
+  private final Address address;
+  private final NodeSettings settings;
+  private final NodeTransport nodeTransport;
+  private final Optional<HeartbeatCoalescer> heartbeatCoalescer;
+  private final UnansweredHeartbeats unansweredHeartbeats = new UnansweredHeartbeats();
+  private final PeerAddresses peerAddresses = new PeerAddresses();
+  private final NodeFailureDetector nodeFailureDetector;
+  private final OutboundRequests outboundRequests;
+  private final InboundRequests inboundRequests;
+  private final DropCounters dropCounters = new DropCounters();
+  private final InboundMessageHandler inboundMessageHandler;
+  private volatile LocalPeers localPeers = LocalPeers.NONE;
+
+  private RaftNode(ActorSystem<?> system) {
+    this.scheduler = system.scheduler();
+    this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
+    var classic = (ExtendedActorSystem) system.classicSystem();
+    this.address = reachableAddress(classic);
+    var config = system.settings().config();
+    ArteryTls.requireConfigured(config);
+    FrameLimits.ofArtery(config); // Throws if pekko-raft-node is not included.
+    this.settings = NodeSettings.of(config);
+    var format = new ClientMessageFormat(SerializationExtension.get(system));
+    var uid = new SplittableRandom().nextLong();
+    this.nodeTransport =
+        TcpSettings.of(config)
+            .<NodeTransport>map(tcp -> new TcpTransport(classic, address, uid, tcp))
+            .orElseGet(() -> new ArteryTransport(classic, address, uid));
+    this.nodeFailureDetector =
+        new NodeFailureDetector(nodeTransport, peerAddresses, settings, System::nanoTime);
+    this.outboundRequests =
+        new OutboundRequests(this::scheduleOnce, nodeTransport, format, settings.maxPending());
+    this.inboundRequests =
+        new InboundRequests(
+            this::scheduleOnce, nodeTransport, format, settings.maxPending(), dropCounters);
+    this.inboundMessageHandler =
+        new InboundMessageHandler(
+            peerAddresses,
+            outboundRequests,
+            inboundRequests,
+            nodeFailureDetector,
+            unansweredHeartbeats,
+            dropCounters,
+            settings.acceptNewcomers());
+    this.heartbeatCoalescer = settings.heartbeatWait().map(this::heartbeatCoalescer);
+    nodeFailureDetector.subscribe(this::onNodeEvent);
+    nodeTransport.start(new TransportListener());
+    CoordinatedShutdown.get(system)
+        .addTask(
+            // The previous phase has already transferred leadership.
+            CoordinatedShutdown.PhaseServiceUnbind(), "pekko-raft-announce-leaving", this::leave);
+    scheduler.scheduleWithFixedDelay(
+        Duration.ZERO, settings.pingInterval(), nodeFailureDetector::tick, dispatcher);
+    scheduler.scheduleWithFixedDelay(
+        ANNOUNCEMENT_CLEANUP_INTERVAL,
+        ANNOUNCEMENT_CLEANUP_INTERVAL,
+        peerAddresses::forgetSilentPeers,
+        dispatcher);
+  }
+
+  private static Address reachableAddress(ExtendedActorSystem system) {
+    var address = system.provider().getDefaultAddress();
+    if (!address.hasGlobalScope()) {
+      throw new IllegalArgumentException(
+          "Other nodes can't reach the actor system "
+              + system.name()
+              + ". Set pekko.actor.provider to remote or cluster, for example with include"
+              + " \"pekko-raft-node\" in the configuration.");
+    }
+    return address;
+  }
+
+  /**
+   * Closes the connections of this library at once, as if the process was killed. Has no effect on
+   * Pekko's remoting. For demos and tests.
+   */
+  public void disconnect() {
+    nodeTransport.disconnect();
+  }
+
+  private HeartbeatCoalescer heartbeatCoalescer(Duration wait) {
+    return new HeartbeatCoalescer(
+        nodeTransport::send,
+        nodeTransport.frameLimits().maxOrdinaryBytes() - NodeTransport.MAX_OVERHEAD_BYTES,
+        flush -> scheduleOnce(wait, flush));
+  }
+
+  private final class TransportListener implements NodeTransport.Listener {
+    @Override
+    public void received(Object message) {
+      inboundMessageHandler.receive(message);
+    }
+
+    @Override
+    public void malformed(String from, Throwable cause) {
+      dropCounters.recordMalformed(from, cause);
+    }
+
+    @Override
+    public void processEnded(Address node) {
+      nodeFailureDetector.onProcessEnded(node);
+    }
+
+    @Override
+    public void notSent(Address to, NodeMessage message) {
+      if (message instanceof NodeMessage.NodeRequest nodeRequest
+          && nodeRequest.id().requesterUid() == nodeTransport.uid()) {
+        outboundRequests.onRequestNotSent(nodeRequest);
+      } else if (message instanceof NodeMessage.Reply reply && nodeFailureDetector.hasPinged(to)) {
+        inboundRequests.onReplyNotSent(to, reply);
+      }
+    }
+  }
+
+  private Cancellable scheduleOnce(Duration delay, Runnable task) {
+    return scheduler.scheduleOnce(delay, task, dispatcher);
+  }
+
+  /**
+   * Tells the other nodes that this node is shutting down. Completes when this node has answered
+   * their requests in flight, or after the shutdown timeout.
+   */
+  private CompletionStage<Done> leave() {
+    nodeFailureDetector.announceLeaving();
+    var done = new CompletableFuture<Done>();
+    try {
+      scheduleOnce(
+          SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, System.nanoTime()));
+    } catch (IllegalStateException e) { // The scheduler has already stopped.
+      done.complete(Done.done());
+    }
+    return done;
+  }
+
+  private void completeWhenRequestsAnswered(CompletableFuture<Done> done, long startNanos) {
+    if (inboundRequests.hasRequestsInFlight()
+        && System.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
+      scheduleOnce(SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, startNanos));
+    } else {
+      done.complete(Done.done());
+    }
+  }
+
+  /**
+   * Fails the requests in flight to a node that has become unreachable, and replaces the connection
+   * to it. If a node has announced its shutdown, the requests fail only after the shutdown timeout,
+   * because the node may still answer them.
+   */
+  private void onNodeEvent(NodeEvent event) {
+    var latestRequestNumber = outboundRequests.latestRequestNumber();
+    if (event instanceof NodeEvent.Unreachable unreachable) {
+      outboundRequests.failRequestsTo(unreachable.node(), latestRequestNumber);
+      // A node that already has a new uid was restarted, and its connection works.
+      if (nodeFailureDetector.uidOf(unreachable.node()).isEmpty()) {
+        nodeTransport.reconnect(unreachable.node());
+      }
+    } else if (event instanceof NodeEvent.Leaving leaving) {
+      try {
+        scheduleOnce(
+            settings.shutdownTimeout(),
+            () -> outboundRequests.failRequestsTo(leaving.node(), latestRequestNumber));
+      } catch (IllegalStateException e) {
+        // This actor system is terminating, which ends all requests.
+      }
+    }
+  }
+
+  /**
+   * Returns this node, and starts it at the first call.
+   *
+   * @throws IllegalArgumentException when a setting is missing or invalid
+   */
+  public static RaftNode get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** This node, if it was started. */
+  public static Optional<RaftNode> find(ActorSystem<?> system) {
+    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+  }
+
+  /** The address at which other nodes reach this one. */
+  public Address address() {
+    return address;
+  }
+
+  /** Sets the receiver of messages from other nodes. */
+  public void serve(LocalPeers peers) {
+    localPeers = peers;
+    inboundMessageHandler.serve(peers);
+  }
+
+  /**
+   * Sets the locator of a group's peers. Messages of groups without a locator are neither sent nor
+   * accepted.
+   */
+  public void useLocator(String group, PeerLocator locator) {
+    peerAddresses.useLocator(group, locator);
+  }
+
+  /**
+   * Announces a peer of this node periodically to all other nodes. Nodes whose {@link PeerLocator}
+   * does not list the peer accept the announcement if their setting {@code accept-newcomers} is on.
+   */
+  public void announce(String group, PeerId peer) {
+    nodeFailureDetector.announce(group, peer);
+  }
+
+  /** Ends the announcements of a peer, so that the other nodes forget it. */
+  public void stopAnnouncing(String group, PeerId peer) {
+    nodeFailureDetector.stopAnnouncing(group, peer);
+  }
+
+  /** Whether the peer is being added to its group or removed from it. */
+  public boolean isMoving(String group, PeerId peer) {
+    return peerAddresses.isMoving(group, peer);
+  }
+
+  /** The peers of a group that its locator lists, or that were announced to this node. */
+  public SortedSet<PeerId> peersOf(String group) {
+    return peerAddresses.peersOf(group);
+  }
+
+  /** The node of a peer; empty when it is unknown. */
+  public Optional<Address> nodeOf(String group, PeerId peer) {
+    return peerAddresses.of(group, peer);
+  }
+
+  /**
+   * Sends a message to a peer on another node, without waiting for a reply. If the message answers
+   * a coalesced heartbeat, it may wait to be coalesced with the replies of other groups.
+   */
+  public void send(Address node, String group, PeerId to, Envelope envelope) {
+    var delivery = delivery(group, to, envelope);
+    if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
+      sendCoalesced(node, delivery);
+    } else {
+      nodeTransport.send(node, delivery, nodeTransport.sizeOf(envelope.message()));
+    }
+  }
+
+  /** Sends a heartbeat, which may wait to be coalesced with those of other groups. */
+  public void sendCoalesced(Address node, String group, PeerId to, Envelope envelope) {
+    sendCoalesced(node, delivery(group, to, envelope));
+  }
+
+  private void sendCoalesced(Address node, PeerDelivery delivery) {
+    heartbeatCoalescer.ifPresentOrElse(
+        coalescer -> coalescer.add(node, delivery), () -> nodeTransport.send(node, delivery, 0));
+  }
+
+  private PeerDelivery delivery(String group, PeerId to, Envelope envelope) {
+    return new PeerDelivery(nodeTransport.self(), group, envelope.message().from(), to, envelope);
+  }
+
+  /**
+   * Sends a request to a peer on another node. If this node runs a peer of the group, a peer of
+   * another group with the same name refuses the request. Such a peer still answers {@code
+   * Explain}, so that operators can find the misconfiguration.
+   *
+   * @param request the request. Its {@code replyTo} is ignored, because the returned future gets
+   *     the reply
+   * @param timeout how long to wait for the reply; limited to one day
+   * @return the peer's reply. Fails with a {@link java.util.concurrent.TimeoutException} after
+   *     {@code timeout}. If the node can't be reached or restarts meanwhile, a {@code
+   *     ClientMessage.Request} is answered with an error {@code StatusReply}; for any other
+   *     message, the future fails at once. Callbacks on the future must not block
+   */
+  public CompletableFuture<Object> ask(
+      Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
+    var groupId =
+        request instanceof ClientMessage.Explain ? GroupId.NONE : localPeers.groupIdOf(group);
+    return outboundRequests.ask(node, new PeerKey(group, to), groupId, request, timeout);
+  }
+
+  /** Offers a service to other nodes, under the given name. */
+  public void serve(String name, NodeService service) {
+    inboundRequests.serve(name, service);
+  }
+
+  /**
+   * Sends a request to a service of another node.
+   *
+   * <p>A request may arrive after later ones in two cases: Artery sends it as a large message, or
+   * it has already failed with an unknown outcome and is still on its way.
+   *
+   * @return a {@link org.apache.pekko.pattern.StatusReply} with the peer that served the request,
+   *     or with the failure; fails like {@link #ask}
+   */
+  public CompletableFuture<Object> call(
+      Address node, String service, byte[] content, Duration timeout) {
+    return outboundRequests.call(node, service, content, timeout);
+  }
+
+  /** Whether another small request to {@code node} would be sent at once. */
+  public boolean hasCapacity(Address node) {
+    return outboundRequests.hasCapacity(node);
+  }
+
+  /** Whether the node's process with this uid has certainly ended. */
+  public boolean hasEnded(Address node, long uid) {
+    return nodeFailureDetector.hasEnded(node, uid);
+  }
+
+  /** The uid of a node; empty if the node is not reachable. */
+  public Optional<Long> uidOf(Address node) {
+    return nodeFailureDetector.uidOf(node);
+  }
+
+  /**
+   * Subscribes to changes in the reachability of other nodes.
+   *
+   * @param listener receives the events of all other nodes, on any thread
+   */
+  public void subscribe(Consumer<NodeEvent> listener) {
+    nodeFailureDetector.subscribe(listener);
+  }
+
+  /** The numbers of messages from other nodes that were dropped or not handled. */
+  public NodeCounters counters() {
+    return dropCounters.counters();
+  }
+
+  /**
+   * Checks that a group's settings are compatible with the settings of this node.
+   *
+   * @throws IllegalArgumentException when the messages of a group with these settings would be too
+   *     large to be sent between nodes, or its heartbeats would be delayed too much
+   */
+  public void requireSupported(RaftSettings group) {
+    settings.requireValidHeartbeatWait(group.heartbeatInterval());
+    var frameLimits = nodeTransport.frameLimits();
+    frameLimits.requireCapacityFor(
+        "pekko-raft.proposals.max-command-size", group.proposals().maxCommandBytes());
+    frameLimits.requireCapacityFor(
+        "pekko-raft.replication.max-batch-size", group.replication().maxBatchBytes());
+    frameLimits.requireCapacityFor(
+        "pekko-raft.snapshots.chunk-size", group.snapshots().transferLimits().chunkBytes());
+  }
+}

@@ -1,0 +1,25 @@
+package io.pekkoraft.internal.transport.request;
+
+import io.pekkoraft.PeerId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * Handles requests from other nodes that are addressed to a service name instead of a peer, such as
+ * the commands for entities.
+ */
+public interface NodeService {
+  /**
+   * Handles a request. Runs on a thread of the transport, and must not block.
+   *
+   * @param content the request, in the format of the service
+   * @param timeout how long the requester waits for the reply
+   * @return a future reply with the id of the peer that served the request, or with a {@link
+   *     io.pekkoraft.RaftException} that describes the failure; empty if the service declines the
+   *     request without any effect. The requester then gets the same reply as if the service did
+   *     not run on this node
+   */
+  Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout);
+}

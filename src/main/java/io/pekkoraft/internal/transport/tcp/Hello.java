@@ -1,0 +1,54 @@
+package io.pekkoraft.internal.transport.tcp;
+
+import io.pekkoraft.internal.util.PrintableText;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ProtocolException;
+
+/**
+ * The first frame of a TCP connection between nodes. It identifies the sender and the receiver of
+ * all further frames.
+ *
+ * @param from the address of the node that has opened the connection
+ * @param to the address under which that node knows the receiver
+ */
+record Hello(String from, String to) {
+  /** The frame type of a hello. The frame types of messages start at 1. */
+  static final int TYPE = 0;
+
+  private static final String PROTOCOL = "pekko-raft/1";
+
+  byte[] toBytes() {
+    var bytes = new ByteArrayOutputStream();
+    try {
+      var out = new DataOutputStream(bytes);
+      out.writeUTF(PROTOCOL);
+      out.writeUTF(from);
+      out.writeUTF(to);
+    } catch (IOException e) { // Impossible, because the bytes are written to memory.
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  /**
+   * @throws IOException when the sender uses another protocol
+   */
+  static Hello read(byte[] bytes) throws IOException {
+    var in = new DataInputStream(new ByteArrayInputStream(bytes));
+    var protocol = in.readUTF();
+    if (!protocol.equals(PROTOCOL)) {
+      throw new ProtocolException(
+          "The other node uses the protocol "
+              + PrintableText.line(protocol)
+              + ", but this node uses "
+              + PROTOCOL
+              + ". Run compatible versions on all nodes.");
+    }
+    return new Hello(in.readUTF(), in.readUTF());
+  }
+}

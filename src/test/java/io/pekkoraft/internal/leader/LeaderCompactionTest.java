@@ -1,0 +1,236 @@
+package io.pekkoraft.internal.leader;
+
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.SETTINGS;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.SNAPSHOT;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.SNAPSHOT_LENGTH;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.accepted;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.commitsThreeCommands;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.leader;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.leaderWithEmptyFollower;
+import static io.pekkoraft.internal.leader.LeaderWithSnapshot.reply;
+import static io.pekkoraft.internal.role.SampleGroup.P2;
+import static io.pekkoraft.internal.role.SampleGroup.P3;
+import static io.pekkoraft.internal.role.SampleGroup.append;
+import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.index;
+import static io.pekkoraft.internal.role.SampleGroup.term;
+import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
+import io.pekkoraft.internal.protocol.SnapshotProgress.Taken;
+import io.pekkoraft.internal.role.PeerUnderTest;
+import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
+import io.pekkoraft.internal.storage.SnapshotReader.KeepOpen;
+import io.pekkoraft.internal.storage.SnapshotWriter.Retain;
+import io.pekkoraft.internal.storage.SnapshotWriter.Take;
+import io.pekkoraft.internal.storage.StoreEvent.Compacted;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+
+/**
+ * When a leader discards log entries and snapshot files (§7). The tests start from {@link
+ * LeaderWithSnapshot}. During a snapshot transfer, a follower counts as silent after two heartbeats
+ * without a reply.
+ */
+class LeaderCompactionTest {
+  @Nested
+  @DisplayName("Sending a snapshot")
+  class SendingSnapshot {
+    @Test
+    @DisplayName("while a snapshot is being sent, the leader keeps the entries that follow it")
+    void keepsEntriesDuringTheTransfer() {
+      var leader = leaderWithEmptyFollower();
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
+
+      leader.clearOutput();
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED), accepted(P2, 5));
+      assertThat(leader.sentTo(P2, InstallSnapshot.class)).isEmpty();
+
+      // Once the follower has the entries, the next snapshot discards them.
+      leader.receives(accepted(P2, 9));
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(13));
+    }
+
+    @Test
+    @DisplayName(
+        "after a follower has installed a snapshot, the leader keeps the later entries until the"
+            + " follower has them")
+    void keepsEntriesAfterTheTransfer() {
+      var leader = leaderWithEmptyFollower();
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
+      assertThat(leader.status().followers().get(P2).state()).isNotEqualTo(State.SNAPSHOT);
+
+      leader.receives(accepted(P2, 11));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
+
+      leader.clearOutput();
+      leader.receives(accepted(P2, 12));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(13));
+      assertThat(leader.written()).singleElement().isInstanceOf(Compacted.class);
+    }
+
+    @Test
+    @DisplayName(
+        "the leader keeps no entries for a follower that falls silent after installing a snapshot")
+    void followerSilentAfterTheTransfer() {
+      var leader = leaderWithEmptyFollower();
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
+      leader.heartbeatsFor(Duration.ofSeconds(1), accepted(P3, 6));
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
+    }
+
+    @Test
+    @DisplayName(
+        "the leader keeps no entries for a follower that falls silent while receiving a snapshot")
+    void followerSilentDuringTheTransfer() {
+      var leader = leaderWithEmptyFollower();
+      leader.heartbeats();
+      leader.heartbeats();
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
+    }
+
+    @Test
+    @DisplayName(
+        "a snapshot file that is being sent is kept, even if the leader has taken a newer snapshot")
+    void keepsTheFile() {
+      var leader = leaderWithEmptyFollower();
+      commitsThreeCommands(leader);
+      leader.drainSnapshotWrites();
+      leader.drainSnapshotReads();
+      var newer = snapshot(at(term(2), index(9)), "more");
+      leader.receives(new Taken(newer));
+      assertThat(leader.drainSnapshotReads(KeepOpen.class))
+          .containsExactly(new KeepOpen(List.of(SNAPSHOT.id())));
+      assertThat(leader.drainSnapshotWrites(Retain.class))
+          .containsExactly(new Retain(List.of(SNAPSHOT.id(), newer.id())));
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
+      assertThat(leader.drainSnapshotWrites(Retain.class))
+          .containsExactly(new Retain(List.of(newer.id())));
+    }
+
+    @Test
+    @DisplayName("a leader that steps down closes and releases the files that it was sending")
+    void closesFiles() {
+      var leader = leaderWithEmptyFollower();
+      leader.drainSnapshotWrites();
+      leader.drainSnapshotReads();
+      leader.receives(append(3, P3, at(term(1), index(5))));
+      assertThat(leader.drainSnapshotReads(KeepOpen.class))
+          .containsExactly(new KeepOpen(List.of()));
+      assertThat(leader.drainSnapshotWrites(Retain.class))
+          .containsExactly(new Retain(List.of(SNAPSHOT.id())));
+    }
+  }
+
+  @Nested
+  @DisplayName("A full log")
+  class FullLog {
+    private PeerUnderTest leaderWithFullLog() {
+      var leader =
+          leader(
+              "snapshots { min-entries = 1000, max-entries = 1000, keep-entries = 1000,"
+                  + " max-size = 60, max-log-size = 60, retry-after = 5 s }");
+      leader.receivesProposal("x".repeat(60));
+      leader.receives(accepted(P3, 7));
+      return leader;
+    }
+
+    @Test
+    @DisplayName("a full log is compacted as soon as possible, however few entries it has")
+    void fewLargeEntries() {
+      var leader = leaderWithFullLog();
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
+      leader.receives(new Taken(snapshot(at(term(2), index(7)), "all")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(8));
+      assertThat(leader.receivesProposal("z").hasMessages()).isFalse();
+    }
+
+    @Test
+    @DisplayName("commands are refused while the log is full")
+    void refusesCommands() {
+      var leader =
+          leader(
+              "snapshots { min-entries = 2, max-entries = 99, max-size = 60, max-log-size = 60,"
+                  + " keep-entries = 0 }");
+      var first = leader.receivesProposal("x".repeat(60));
+      assertThat(first.hasMessages()).isFalse();
+
+      var refused = leader.receivesProposal("y");
+      assertThat(refused.receiveMessage().getError())
+          .isInstanceOf(Overloaded.class)
+          .hasMessageContaining("max-log-size");
+
+      leader.receives(accepted(P3, 7));
+      assertThat(first.receiveMessage().isSuccess()).isTrue();
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
+
+      leader.receives(new Taken(snapshot(at(term(2), index(7)), "all")));
+      var last = leader.receivesProposal("z");
+      leader.receives(accepted(P3, 8));
+      assertThat(last.receiveMessage().isSuccess()).isTrue();
+    }
+
+    @Test
+    @DisplayName("a snapshot that could not be written is tried again after retry-after")
+    void retriesAFailedSnapshot() {
+      var leader = leaderWithFullLog();
+      leader.drainSnapshotWrites();
+      leader.receives(new NotTaken(at(term(2), index(7)), "on purpose"));
+      leader.receivesProposal("refused");
+      assertThat(leader.drainSnapshotWrites()).isEmpty();
+      leader.advanceTime(Duration.ofSeconds(5));
+      assertThat(leader.receivesProposal("refused").receiveMessage().isError()).isTrue();
+      assertThat(leader.drainSnapshotWrites(Take.class)).hasSize(1);
+    }
+
+    @Test
+    @DisplayName(
+        "a log that fills up before the snapshot is written is compacted, although a follower needs"
+            + " its entries")
+    void fullBeforeTheSnapshot() {
+      var leader =
+          leaderWithEmptyFollower(SETTINGS + ", snapshots { max-size = 10, max-log-size = 10 }");
+      commitsThreeCommands(leader);
+      var last = leader.lastIndex();
+      assertThat(leader.receivesProposal("one too many").receiveMessage().isError()).isTrue();
+      leader.receives(accepted(P3, last));
+      leader.receives(new Taken(snapshot(at(term(2), index(last)), "more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(last + 1));
+    }
+
+    @Test
+    @DisplayName("entries that were kept for a follower are discarded when the log is full")
+    void fullAfterTheSnapshot() {
+      var leader =
+          leaderWithEmptyFollower(SETTINGS + ", snapshots { max-size = 100, max-log-size = 100 }");
+      commitsThreeCommands(leader);
+      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
+      var replies =
+          Stream.generate(() -> leader.receivesProposal("long enough")).limit(20).toList();
+      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
+      assertThat(replies.get(4).hasMessages()).isFalse();
+    }
+  }
+}

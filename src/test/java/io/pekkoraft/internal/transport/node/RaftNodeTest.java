@@ -1,0 +1,236 @@
+package io.pekkoraft.internal.transport.node;
+
+import static io.pekkoraft.ConnectedNodes.OVER_ARTERY;
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.ClientMessage;
+import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.transport.LocalPeers;
+import io.pekkoraft.internal.transport.PeerLocator;
+import io.pekkoraft.internal.transport.liveness.NodeEvent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.pattern.StatusReply;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RaftNodeTest {
+  private static final PeerId P1 = PeerId.of("p1");
+  private static final PeerId P2 = PeerId.of("p2");
+  private static final String ONE_THREAD_AND_ABRUPT_STOP =
+      """
+      pekko.actor.default-dispatcher {
+        executor = thread-pool-executor
+        thread-pool-executor.fixed-pool-size = 1
+      }
+      pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+      """;
+
+  @Test
+  @DisplayName("heartbeats and failure detection work while the application blocks its threads")
+  void worksWhileApplicationBlocks() throws Exception {
+    var release = new CountDownLatch(1);
+    try (var nodes = new ConnectedNodes(OVER_ARTERY + ONE_THREAD_AND_ABRUPT_STOP, "p1", "p2")) {
+      var node1 = RaftNode.get(nodes.system("p1"));
+      var node2 = RaftNode.get(nodes.system("p2"));
+      var events = new LinkedBlockingQueue<NodeEvent>();
+      var terms = new LinkedBlockingQueue<Term>();
+      node1.subscribe(events::add);
+      node2.serve(peersThatRecordTerms(terms));
+      for (var node : List.of(node1, node2)) {
+        node.useLocator("kv", PeerLocator.of(nodes.addresses()));
+      }
+      // The nodes connect first, because Pekko resolves host names on the application's threads.
+      node1.send(node2.address(), "kv", P2, envelopeInTerm(6));
+      assertThat(terms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(6));
+      assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(NodeEvent.Reachable.class);
+
+      try {
+        blockDefaultDispatcher(nodes.system("p1"), release);
+
+        node1.sendCoalesced(node2.address(), "kv", P2, envelopeInTerm(7));
+        assertThat(terms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(7));
+        nodes.stop("p2");
+        assertThat(events.poll(10, TimeUnit.SECONDS))
+            .isEqualTo(new NodeEvent.Unreachable(node2.address()));
+      } finally {
+        release.countDown();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @DisplayName(
+      "a node with an unsuitable configuration refuses to start, and the error says what to change")
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "pekko-raft.tls { certificate = pom.xml, private-key = pom.xml, authority = pom.xml }"
+            + " | ArteryTls.configure(config)",
+        "pekko.remote.artery.large-message-destinations = [] | include \"pekko-raft-node\"",
+        "pekko.remote.artery.advanced.compression.actor-refs.max = 256 | Set it to off",
+        "pekko.actor.provider = local | include \"pekko-raft-node\""
+      })
+  void refusesToStart(String settings, String expectedAdvice) throws Exception {
+    var system =
+        ActorSystem.create(
+            Behaviors.empty(),
+            "refused",
+            ConfigFactory.parseString(
+                    "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = "
+                        + FreePorts.next()
+                        + " }")
+                .withFallback(ConfigFactory.parseString(settings + "\n" + OVER_ARTERY))
+                .withFallback(ConfigFactory.parseResources("pekko-raft-node.conf"))
+                .withFallback(ConfigFactory.load("in-memory.conf")));
+    try {
+      assertThatThrownBy(() -> RaftNode.get(system))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContaining(expectedAdvice);
+    } finally {
+      system.terminate();
+      await(system.getWhenTerminated());
+    }
+  }
+
+  @Test
+  @DisplayName("a node without peers gets all replies, even if they exceed the send buffer")
+  void deliversRepliesThatExceedSendBuffer() throws Exception {
+    try (var nodes = new ConnectedNodes("pekko-raft.node.accept-newcomers = on", "p1")) {
+      var node1 = RaftNode.get(nodes.system("p1"));
+      var peers = PeerLocator.of(nodes.addresses());
+      node1.useLocator("kv", peers);
+      var pendingReplies = new LinkedBlockingQueue<CompletableFuture<Object>>();
+      node1.serve(peersThatQueueReplies(pendingReplies));
+      var system = nodes.start(PeerId.of("client"), FreePorts.next());
+      var client = RaftNode.get(system);
+      client.useLocator("kv", peers);
+      awaitUntil(() -> client.uidOf(node1.address()).isPresent());
+
+      var replies = new ArrayList<CompletableFuture<Object>>();
+      for (var i = 0; i < 10; i++) {
+        replies.add(
+            client.ask(
+                node1.address(),
+                "kv",
+                P1,
+                new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),
+                Duration.ofSeconds(20)));
+      }
+      var replyOf4MiB = StatusReply.success("x".repeat(4 << 20));
+      for (var ignored : replies) {
+        pendingReplies.take().complete(replyOf4MiB);
+      }
+      for (var reply : replies) {
+        assertThat(await(reply)).isEqualTo(replyOf4MiB);
+      }
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a request to a disconnected node fails with NotLeader, so it can be retried elsewhere")
+  void requestToDisconnectedNodeFails() throws Exception {
+    try (var nodes = new ConnectedNodes("", "p1")) {
+      var system = nodes.system("p1");
+      var disconnectedNode = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
+      var reply =
+          RaftNode.get(system)
+              .ask(
+                  disconnectedNode,
+                  "kv",
+                  P2,
+                  new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),
+                  Duration.ofSeconds(10));
+      assertThat(((StatusReply<?>) await(reply)).getError()).isInstanceOf(NotLeader.class);
+    }
+  }
+
+  private static void blockDefaultDispatcher(ActorSystem<?> system, CountDownLatch release)
+      throws InterruptedException {
+    var isBlocked = new CountDownLatch(1);
+    system
+        .executionContext()
+        .execute(
+            () -> {
+              isBlocked.countDown();
+              try {
+                release.await();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              }
+            });
+    assertThat(isBlocked.await(10, TimeUnit.SECONDS))
+        .as("the thread is blocked within 10 s")
+        .isTrue();
+  }
+
+  private static Envelope envelopeInTerm(long term) {
+    return new Envelope(GroupId.of(1), new TimeoutNow(P1, Term.of(term)));
+  }
+
+  private static LocalPeers peersThatQueueReplies(
+      LinkedBlockingQueue<CompletableFuture<Object>> pendingReplies) {
+    return new LocalPeers() {
+      @Override
+      public boolean tell(String group, PeerId to, Envelope envelope) {
+        return false;
+      }
+
+      @Override
+      public Optional<CompletionStage<Object>> askHere(
+          String group,
+          PeerId to,
+          Function<ActorRef<Object>, ClientMessage> message,
+          Duration timeout) {
+        var reply = new CompletableFuture<Object>();
+        pendingReplies.add(reply);
+        return Optional.of(reply);
+      }
+    };
+  }
+
+  private static LocalPeers peersThatRecordTerms(LinkedBlockingQueue<Term> terms) {
+    return new LocalPeers() {
+      @Override
+      public boolean tell(String group, PeerId to, Envelope envelope) {
+        return terms.add(envelope.message().term());
+      }
+
+      @Override
+      public Optional<CompletionStage<Object>> askHere(
+          String group,
+          PeerId to,
+          Function<ActorRef<Object>, ClientMessage> message,
+          Duration timeout) {
+        return Optional.empty();
+      }
+    };
+  }
+}

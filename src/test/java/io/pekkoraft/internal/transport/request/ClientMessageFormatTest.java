@@ -1,0 +1,266 @@
+package io.pekkoraft.internal.transport.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.ClientMessage;
+import io.pekkoraft.ClientMessage.Request;
+import io.pekkoraft.Command;
+import io.pekkoraft.Configuration;
+import io.pekkoraft.Diagnostic;
+import io.pekkoraft.Explanation;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.MembershipChange;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.SerialNumber;
+import io.pekkoraft.SessionId;
+import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.SumMachine.Get;
+import io.pekkoraft.Term;
+import io.pekkoraft.VersionedConfiguration;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ClientMessageFormatTest {
+  private static final PeerId P1 = PeerId.of("p1");
+  private static final PeerId P2 = PeerId.of("p2");
+  private static final VersionedConfiguration MEMBERS =
+      new VersionedConfiguration(LogIndex.of(4), Configuration.of(PeerId.setOf("p1", "p2", "p3")));
+
+  private final ActorTestKit kit = ActorTestKit.create();
+  private final ClientMessageFormat format =
+      new ClientMessageFormat(SerializationExtension.get(kit.system()));
+
+  @AfterAll
+  void shutdown() {
+    kit.shutdownTestKit();
+  }
+
+  private <T> ActorRef<T> ignoreRef() {
+    return kit.system().ignoreRef();
+  }
+
+  private Stream<ClientMessage> requests() {
+    var session = SessionId.of(9);
+    return Stream.of(
+        new ClientMessage.Propose<>(new Add(1), ignoreRef()),
+        new ClientMessage.Read<>(new Get(), ReadConsistency.linearizable(), ignoreRef()),
+        new ClientMessage.Read<>(new Get(), ReadConsistency.lease(), ignoreRef()),
+        new ClientMessage.Read<>(new Get(), ReadConsistency.follower(), ignoreRef()),
+        new ClientMessage.Read<>(
+            new Get(), ReadConsistency.stale(Duration.ofMillis(1500)), ignoreRef()),
+        new ClientMessage.Read<>(new Get(), ReadConsistency.atLeast(LogIndex.of(7)), ignoreRef()),
+        new ClientMessage.Read<>(new Get(), ReadConsistency.session(), ignoreRef()),
+        new ClientMessage.ReadWithIndex<>(new Get(), ReadConsistency.linearizable(), ignoreRef()),
+        new ClientMessage.OpenSession(ignoreRef()),
+        new ClientMessage.ProposeOnce<>(new SerialNumber(session, 5, 3), new Add(1), ignoreRef()),
+        new ClientMessage.KeepAlive(session, 3, ignoreRef()),
+        new ClientMessage.CloseSession(session, ignoreRef()),
+        new ClientMessage.TransferLeadership(Optional.of(P2), ignoreRef()),
+        new ClientMessage.TransferLeadership(Optional.empty(), ignoreRef()),
+        new ClientMessage.TakeSnapshot(ignoreRef()),
+        new ClientMessage.ChangeMembership(
+            new MembershipChange(
+                PeerId.setOf("p4"), PeerId.setOf("p1"), PeerId.setOf("p5"), LogIndex.of(4)),
+            ignoreRef()),
+        new ClientMessage.SkipEntry(LogIndex.of(7), ignoreRef()),
+        new ClientMessage.GetMembers(ignoreRef()),
+        new ClientMessage.Explain(ignoreRef()),
+        new ClientMessage.GetStatus(ignoreRef()));
+  }
+
+  @Test
+  @DisplayName("each request can be read back, and gets the replyTo that the reader supplies")
+  void requestsRoundTrip() throws IOException {
+    for (var request : requests().toList()) {
+      ActorRef<Object> ignored = ignoreRef();
+      assertThat(format.readRequest(format.write(request), ignored)).isEqualTo(request);
+      ActorRef<Object> other = kit.createTestProbe(Object.class).ref();
+      assertThat(replyTo(format.readRequest(format.write(request), other))).isEqualTo(other);
+    }
+  }
+
+  private static Object replyTo(ClientMessage message) {
+    if (message instanceof Request<?> request) {
+      return request.replyTo();
+    } else if (message instanceof ClientMessage.Explain explain) {
+      return explain.replyTo();
+    }
+    return ((ClientMessage.GetStatus) message).replyTo();
+  }
+
+  @Test
+  @DisplayName("the format supports all requests except those that are never sent to another node")
+  void coversAllRemoteRequests() {
+    var allTypes =
+        Stream.of(ClientMessage.class)
+            .flatMap(ClientMessageFormatTest::concreteTypes)
+            .map(Class::getSimpleName)
+            .collect(Collectors.toSet());
+    var coveredTypes =
+        requests().map(request -> request.getClass().getSimpleName()).collect(Collectors.toSet());
+    var localOnlyTypes = Set.of("PrepareToStop", "Inspect");
+    coveredTypes.addAll(localOnlyTypes);
+    assertThat(coveredTypes).isEqualTo(allTypes);
+  }
+
+  private static Stream<Class<?>> concreteTypes(Class<?> type) {
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses())
+            .flatMap(ClientMessageFormatTest::concreteTypes)
+        : Stream.of(type);
+  }
+
+  @Test
+  @DisplayName("the value of each successful StatusReply can be read back")
+  void statusRepliesRoundTrip() throws IOException {
+    for (var value :
+        List.of(
+            "result",
+            5L,
+            new IndexedResult<>("result", LogIndex.of(3)),
+            SessionId.of(9),
+            P2,
+            new LogPosition(Term.of(3), LogIndex.of(8)),
+            MEMBERS)) {
+      var read = (StatusReply<?>) format.readReply(format.writeReply(StatusReply.success(value)));
+      assertThat(read.getValue()).isEqualTo(value);
+    }
+  }
+
+  @Test
+  @DisplayName("a RaftStatus and an Explanation can be read back")
+  void raftStatusAndExplanationRoundTrip() throws IOException {
+    var followers =
+        new TreeMap<>(
+            Map.of(
+                P2,
+                new FollowerStatus(
+                    LogIndex.of(3), LogIndex.of(4), FollowerStatus.State.REPLICATE)));
+    for (var reply :
+        List.of(
+            RaftStatus.recovering(P1, "kv")
+                .withRole(RaftStatus.Role.LEADER)
+                .withTerm(Term.of(3))
+                .withLeader(Optional.of(P1))
+                .withCommitIndex(LogIndex.of(5))
+                .withLastIndex(LogIndex.of(6))
+                .withFollowers(followers)
+                .withConfiguration(MEMBERS)
+                .withQuiescent(true)
+                .withGroupId(GroupId.of(300)),
+            new Explanation(
+                P1, "kv", Optional.of(RaftStatus.Role.LEADER), Term.of(3), diagnostics()))) {
+      assertThat(format.readReply(format.writeReply(reply))).isEqualTo(reply);
+    }
+  }
+
+  private static List<Diagnostic> diagnostics() {
+    var duration = Duration.ofMillis(20);
+    var all =
+        List.<Diagnostic>of(
+            new Diagnostic.Down(Optional.of("no space left")),
+            new Diagnostic.Unresponsive(duration),
+            new Diagnostic.Recovering(duration),
+            new Diagnostic.GroupProblem("waits for p2"),
+            new Diagnostic.OtherGroupDetected(P2, GroupId.of(300)),
+            new Diagnostic.NotAMember(),
+            new Diagnostic.IncarnationMismatch(),
+            new Diagnostic.PartUnavailable("entity a", "unreadable"),
+            new Diagnostic.Quiescent(),
+            new Diagnostic.DiskStalled(duration),
+            new Diagnostic.PreparingToStop(),
+            new Diagnostic.ApplyFailing(LogIndex.of(7), "StackOverflowError", duration),
+            new Diagnostic.SnapshotFailed("no space left"),
+            new Diagnostic.ApplyingBacklog(5),
+            new Diagnostic.NoLeader(duration),
+            new Diagnostic.ElectionUndecided(PeerId.setOf("p2")),
+            new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(1), LogIndex.of(2))),
+            new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, duration))),
+            new Diagnostic.NothingCommitted(),
+            new Diagnostic.TooManyPending(8),
+            new Diagnostic.MemoryFull(9, 8),
+            new Diagnostic.TransferringLeadership(P2),
+            new Diagnostic.ChangingMembership(PeerId.setOf("p1"), PeerId.setOf("p2")),
+            new Diagnostic.FollowerSilent(P2, duration),
+            new Diagnostic.FollowerLagging(P2, 5, FollowerStatus.State.PROBE),
+            new Diagnostic.SendingSnapshot(P2, 7),
+            new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
+    assertThat(all).hasSize(Diagnostic.class.getPermittedSubclasses().length);
+    return all;
+  }
+
+  @Test
+  @DisplayName("each error keeps its type, message, reason and leader")
+  void errorsRoundTrip() throws IOException {
+    var allTypes = Set.of(RaftException.class.getPermittedSubclasses());
+    var errors =
+        List.of(
+            new NotLeader("p2 is the leader", Optional.of(P2)),
+            new NotLeader("no leader", Optional.empty()),
+            new ChangeRefused(ChangeRefused.Reason.OUTDATED, "stale"),
+            new RaftException.Overloaded("full"),
+            new CommandRefused(CommandRefused.Reason.TOO_LARGE, "too large"),
+            new RaftException.OutcomeUnknown("unknown outcome"),
+            new RaftException.CommandFailed("command failed", new IllegalStateException("x")),
+            new RaftException.SessionExpired("session expired"),
+            new RaftException.ResultLost("lost"));
+    assertThat(errors.stream().map(Object::getClass).collect(Collectors.toSet()))
+        .isEqualTo(allTypes);
+    for (var error : errors) {
+      var read = (StatusReply<?>) format.readReply(format.writeReply(StatusReply.error(error)));
+      assertThat(read.getError()).hasSameClassAs(error).hasMessage(error.getMessage());
+      if (error instanceof NotLeader notLeader) {
+        assertThat(((NotLeader) read.getError()).leader()).isEqualTo(notLeader.leader());
+      } else if (error instanceof ChangeRefused refused) {
+        assertThat(((ChangeRefused) read.getError()).reason()).isEqualTo(refused.reason());
+      } else if (error instanceof CommandRefused refused) {
+        assertThat(((CommandRefused) read.getError()).reason()).isEqualTo(refused.reason());
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("a command that can't be serialized is rejected")
+  void rejectsUnserializableCommand() {
+    assertThatThrownBy(
+            () -> format.write(new ClientMessage.Propose<>(new Command<Long>() {}, ignoreRef())))
+        .isInstanceOf(RuntimeException.class);
+  }
+
+  @Test
+  @DisplayName("malformed bytes are rejected when they are read as a request")
+  void rejectsMalformedRequest() {
+    for (var bytes : List.of(new byte[0], new byte[] {1}, new byte[] {3, 'a', 'b', 'c', 1, 2})) {
+      assertThatThrownBy(() -> format.readRequest(bytes, ignoreRef()))
+          .isInstanceOf(IOException.class);
+    }
+  }
+}
