@@ -361,20 +361,20 @@
         </configuration>
         <executions>
           <execution>
-            <!-- The simulator, with which applications test their state machines. -->
-            <id>testkit</id>
-            <goals><goal>test-jar</goal></goals>
+            <id>default-jar</id>
             <configuration>
               <excludes>
-                <!-- The simulator's own tests, and classes that only they use. -->
-                <exclude>io/pekkoraft/testkit/**/*Test.class</exclude>
-                <exclude>io/pekkoraft/testkit/**/*Test$*</exclude>
-                <exclude>io/pekkoraft/testkit/**/*Testbed*</exclude>
-                <exclude>io/pekkoraft/testkit/linearizability/ExhaustiveSearch*</exclude>
-                <exclude>io/pekkoraft/testkit/Lab*</exclude>
-                <exclude>io/pekkoraft/testkit/OracleTrials*</exclude>
-                <exclude>io/pekkoraft/testkit/Register*</exclude>
+                <exclude>io/pekkoraft/testkit/**</exclude>
+                <exclude>simulation.conf</exclude>
               </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The simulator, with which applications test their state machines. -->
+            <id>testkit</id>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>testkit</classifier>
               <includes>
                 <include>io/pekkoraft/testkit/**</include>
                 <include>simulation.conf</include>

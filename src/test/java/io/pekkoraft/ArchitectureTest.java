@@ -61,6 +61,7 @@ class ArchitectureTest {
   private static final JavaClasses MAIN_CLASSES =
       new ClassFileImporter()
           .withImportOption(new DoNotIncludeTests())
+          .withImportOption(location -> !location.contains("/io/pekkoraft/testkit/"))
           .importPackages("io.pekkoraft");
 
   /** Packages with Raft's rules: functions and value classes without actors, I/O and threads. */
@@ -385,6 +386,13 @@ class ArchitectureTest {
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
               "org.apache.pekko.http..");
+
+  static final ArchRule NOTHING_DEPENDS_ON_THE_TEST_KIT =
+      noClasses()
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.pekkoraft.testkit..")
+          .because("the test kit ships as a jar of its own");
 
   static final ArchRule A_PEER_IS_DETERMINISTIC =
       noClasses()

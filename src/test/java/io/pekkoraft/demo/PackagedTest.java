@@ -122,9 +122,9 @@ class PackagedTest {
   }
 
   @Test
-  @DisplayName("the test artifact has the classes that the guide uses, and no tests")
+  @DisplayName("the testkit jar has the classes that the guide uses, and no tests")
   void testArtifact() throws IOException {
-    try (var jar = new JarFile(artifact("-tests"))) {
+    try (var jar = new JarFile(artifact("-testkit"))) {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("simulation.conf")
           .contains(
@@ -132,6 +132,18 @@ class PackagedTest {
                   .map(type -> type.getName().replace('.', '/') + ".class")
                   .toArray(String[]::new))
           .noneMatch(name -> name.matches(".*Test(\\$.*)?\\.class|.*/Lab.*"));
+    }
+  }
+
+  @Test
+  @DisplayName("neither the library's artifact nor the executable jar has the test kit")
+  void testKitIsSeparate() throws IOException {
+    for (var file : List.of(library(), JAR.toFile())) {
+      try (var jar = new JarFile(file)) {
+        assertThat(jar.stream().map(JarEntry::getName))
+            .doesNotContain("simulation.conf")
+            .noneMatch(name -> name.startsWith("io/pekkoraft/testkit"));
+      }
     }
   }
 
