@@ -12,6 +12,7 @@ import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreEvent;
+import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,6 +54,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
 
   @Override
   public Integer call() {
+    refuseEntities();
     var peers = new ArrayList<Peer>();
     var exitCode = verify(Ansi.AUTO.enabled(), report -> selectPeers(report, peers));
     if (exitCode != ExitCode.OK || !yes) {
@@ -60,6 +62,18 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     }
     forceNewGroups(peers);
     return ExitCode.OK;
+  }
+
+  private void refuseEntities() {
+    if (Files.isDirectory(directory.resolve("sharding"))) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "["
+              + directory
+              + "] belongs to a node with entities. A node has only some of their groups, so"
+              + " starting again from it would destroy healthy groups. Nothing was changed. Recover"
+              + " a lost disk, or restore a backup.");
+    }
   }
 
   /** Prints what {@code --yes} would do, and adds the affected peers to {@code peers}. */

@@ -211,6 +211,17 @@ class JournalTest {
     Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
   }
 
+  @Test
+  @DisplayName("force-new-group refuses the directory of a node with entities")
+  void forceNewGroupRefusesEntities() throws Exception {
+    var directory = temporary.resolve("entities");
+    var groupId = writeWithSinglePeer(directory);
+    Files.createDirectory(directory.resolve("sharding"));
+    var refused = Shell.run("journal", "force-new-group", directory.toString(), "--yes");
+    assertThat(refused.exits(ExitCode.FAILED).err()).contains("entities", "Nothing was changed");
+    assertThat(writeWithSinglePeer(directory)).isEqualTo(groupId);
+  }
+
   /** Starts a group with the single peer n1, writes a value, and returns the group's id. */
   private static GroupId writeWithSinglePeer(Path directory) throws Exception {
     var config =
