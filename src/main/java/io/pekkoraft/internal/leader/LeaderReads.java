@@ -80,11 +80,6 @@ public final class LeaderReads {
         || isFull();
   }
 
-  /** Whether reads wait for a round that can begin now. */
-  public boolean needsRound() {
-    return reads.needsRound();
-  }
-
   /**
    * Whether a read with this consistency can be answered at once from the current state.
    *

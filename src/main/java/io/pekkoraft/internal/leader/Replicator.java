@@ -147,7 +147,7 @@ public final class Replicator {
   }
 
   /** Whether entries have been appended since the last batch ended. */
-  public boolean hasOpenBatch() {
+  private boolean hasOpenBatch() {
     return state.log().lastIndex().isAfter(lastBatchedIndex);
   }
 

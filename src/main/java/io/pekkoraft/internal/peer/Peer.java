@@ -20,7 +20,6 @@ import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreWriter;
-import io.pekkoraft.internal.util.IdleTasks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -299,18 +298,6 @@ public final class Peer {
       flushRequested = true;
       context.getSelf().tell(FLUSH);
     }
-  }
-
-  /**
-   * Postpones the {@code Flush} that is being handled until the peer's event loop is idle.
-   *
-   * @return false if the peer does not run on an event loop; the flush is then not postponed
-   */
-  public boolean postponeFlush() {
-    var self = context.getSelf();
-    var idleTasks = IdleTasks.ofCurrentThread();
-    idleTasks.ifPresent(tasks -> tasks.add(() -> self.tell(FLUSH)));
-    return idleTasks.isPresent();
   }
 
   public void flush() {

@@ -74,12 +74,6 @@ final class Leader extends Role {
   /** How long each other voter had been silent at the last heartbeat tick. */
   private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
 
-  /**
-   * The number of commands that had no reply when a flush last ended a batch. It is set to 0 when a
-   * flush is postponed, so that the next flush is not postponed again.
-   */
-  private int pendingAtLastFlush;
-
   Leader(Peer peer, RoleTransitions become) {
     super(peer, become);
     this.term = state.term();
@@ -289,25 +283,9 @@ final class Leader extends Role {
 
   @Override
   Role onFlush() {
-    if (expectsMoreCommands() && !reads.needsRound() && peer.postponeFlush()) {
-      pendingAtLastFlush = 0;
-      return this;
-    }
-    if (replicator.hasOpenBatch()) {
-      pendingAtLastFlush = commands.pendingCount();
-    }
     replicator.endBatch();
     reads.beginRound(this::answer);
     return super.onFlush();
-  }
-
-  /**
-   * Whether more commands are likely to arrive at once, because some clients have had a reply since
-   * the last batch and have not sent their next command yet. These commands would otherwise form a
-   * second batch, which needs its own messages and syncs.
-   */
-  private boolean expectsMoreCommands() {
-    return replicator.hasOpenBatch() && commands.pendingCount() < pendingAtLastFlush;
   }
 
   /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */

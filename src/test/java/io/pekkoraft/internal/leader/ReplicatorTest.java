@@ -19,17 +19,14 @@ import io.pekkoraft.ClientMessage.Read;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.TextCodec.Text;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.SelfMessage.Flush;
 import io.pekkoraft.internal.role.PeerUnderTest;
 import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
-import io.pekkoraft.internal.util.IdleTasks;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
@@ -52,92 +49,6 @@ class ReplicatorTest {
     return leader.sentTo(follower, AppendEntries.class).stream()
         .flatMap(message -> message.entries().entries().stream())
         .toList();
-  }
-
-  @Nested
-  @DisplayName("Batches on an event loop")
-  class OnEventLoop {
-    private final IdleTasks idleTasks = new IdleTasks();
-    private final PeerUnderTest leader = given().replicatingLeader();
-
-    private void leaderReceives(RaftMessage... messages) {
-      idleTasks.bindWhile(() -> leader.receives(messages));
-    }
-
-    private void loopBecomesIdle() {
-      idleTasks.runAll();
-      leaderReceives();
-    }
-
-    private void leaderAnswersThreeCommands() {
-      leaderReceives(proposal("a"), proposal("b"), proposal("c"));
-      leaderReceives(accepted(P2, 4));
-      leader.clearOutput();
-    }
-
-    private List<Integer> batchSizes() {
-      return leader.sentTo(P2, AppendEntries.class).stream()
-          .map(message -> message.entries().size())
-          .toList();
-    }
-
-    @Test
-    @DisplayName("the commands of a single client are sent at once")
-    void singleClient() {
-      leaderReceives(proposal("a"));
-      leaderReceives(accepted(P2, 2), proposal("b"));
-      assertThat(batchSizes()).containsExactly(1, 1);
-    }
-
-    @Test
-    @DisplayName("a batch is sent at once if it replaces all commands that were answered")
-    void allClientsAreBack() {
-      leaderAnswersThreeCommands();
-      leaderReceives(proposal("d"), proposal("e"), proposal("f"));
-      assertThat(batchSizes()).containsExactly(3);
-    }
-
-    @Test
-    @DisplayName("a smaller batch collects further commands until the loop is idle, but no longer")
-    void waitsUntilIdle() {
-      leaderAnswersThreeCommands();
-      leaderReceives(proposal("d"));
-      leaderReceives(proposal("e"));
-      assertThat(batchSizes()).isEmpty();
-
-      loopBecomesIdle();
-      assertThat(batchSizes()).containsExactly(2);
-      assertThat(leader.written(EntriesAppended.class)).hasSize(1);
-    }
-
-    @Test
-    @DisplayName("a leader that steps down while its batch waits still stores the batch")
-    void stepsDownWhileWaiting() {
-      leaderAnswersThreeCommands();
-      leaderReceives(proposal("d"));
-      leaderReceives(append(2, P2, at(term(1), index(5)), 4));
-      loopBecomesIdle();
-      assertThat(leader.written(EntriesAppended.class)).hasSize(1);
-      assertThat(leader.sentTo(P2, AppendAccepted.class))
-          .extracting(AppendAccepted::matchIndex)
-          .contains(index(5));
-    }
-
-    @Test
-    @DisplayName("a batch does not wait if a read needs a heartbeat round")
-    void readDoesNotWait() {
-      leaderAnswersThreeCommands();
-      leaderReceives(proposal("d"), read());
-      assertThat(batchSizes()).containsExactly(1, 0);
-    }
-
-    @Test
-    @DisplayName("a leader that does not run on an event loop never waits")
-    void otherDispatcher() {
-      leaderAnswersThreeCommands();
-      leader.receives(proposal("d"));
-      assertThat(batchSizes()).containsExactly(1);
-    }
   }
 
   @Nested

@@ -32,10 +32,7 @@ final class EventLoops {
     this.settings = settings;
     this.group =
         Sockets.best()
-            .newLoops(
-                "raft-loop-" + settings.name(),
-                TcpSettings.threads(settings.config()),
-                TcpSettings.busyPoll(settings.config()));
+            .newLoops("raft-loop-" + settings.name(), TcpSettings.threads(settings.config()));
     this.loops =
         StreamSupport.stream(group.spliterator(), false)
             .map(EventLoop.class::cast)

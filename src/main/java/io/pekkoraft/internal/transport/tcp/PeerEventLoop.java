@@ -6,8 +6,6 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
-import io.pekkoraft.internal.util.IdleTasks;
-import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -34,16 +32,6 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
    */
   private static final long MAX_TASK_MILLIS = 1;
 
-  /**
-   * How long the loop polls for other work before it starts its {@link IdleTasks}, if {@link
-   * BusyPolling} allows polling. A thread that the loop has just woken with a reply needs about
-   * this long to send its next request.
-   */
-  private static final long IDLE_AFTER_NANOS = TimeUnit.MICROSECONDS.toNanos(15);
-
-  /** A busy loop starts its {@link IdleTasks} in its first turn after this time. */
-  private static final long MAX_IDLE_TASK_DELAY_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
-
   /** When a blocking call has taken this long, the standby thread takes over the loop. */
   private static final long LONG_CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -59,19 +47,14 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   private final StandbyThread standby = new StandbyThread();
   private volatile boolean hasBlockingCallReturned;
 
-  // Only the thread that runs the loop uses the following fields.
-  private final IdleTasks idleTasks = new IdleTasks();
-  private final BusyPolling busyPolling;
-  private long workingSinceNanos = System.nanoTime();
+  /** Only the thread that runs the loop uses this field. */
   private boolean isRunningIo;
-  private boolean isPolling;
 
   /**
    * @param primary starts the primary thread. Tasks may block only if that thread comes from the
    *     factory {@link #threads}
-   * @param busyPoll how long the loop may poll before it sleeps; zero turns {@link BusyPolling} off
    */
-  PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io, Duration busyPoll) {
+  PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io) {
     super(
         parent,
         primary,
@@ -79,7 +62,6 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         Integer.MAX_VALUE,
         RejectedExecutionHandlers.reject(),
         MAX_TASK_MILLIS);
-    this.busyPolling = new BusyPolling(busyPoll);
   }
 
   static DefaultThreadFactory threads(String name) {
@@ -96,7 +78,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
     if (Thread.currentThread() instanceof PrimaryThread primary) {
       primary.loop = this;
     }
-    idleTasks.bindWhile(super::run);
+    super.run();
   }
 
   @Override
@@ -109,84 +91,10 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
   protected int runIo() {
     isRunningIo = true;
     try {
-      if (!idleTasks.isEmpty()) {
-        return pollBeforeIdleTasks();
-      }
-      return hasWork() ? super.runIo() : awaitWork();
+      return super.runIo();
     } finally {
       isRunningIo = false;
     }
-  }
-
-  private boolean hasWork() {
-    return super.hasTasks() || hasScheduledTasks();
-  }
-
-  /**
-   * Handles the connections that are ready, and starts the idle tasks if no other work arrives or
-   * if they are overdue.
-   *
-   * @return the number of connections that were ready and have been handled
-   */
-  private int pollBeforeIdleTasks() {
-    var isOverdue = System.nanoTime() - idleTasks.firstAddedAtNanos() >= MAX_IDLE_TASK_DELAY_NANOS;
-    var handled = poll();
-    if (handled == 0 && !hasWork() && !isOverdue) {
-      handled = awaitWork();
-    }
-    if (isOverdue || handled == 0 && !hasWork()) {
-      execute(idleTasks::runAll);
-    }
-    return handled;
-  }
-
-  /**
-   * Waits until a connection is ready or a task is due: first by polling, then by sleeping. While
-   * there are idle tasks, the loop polls only briefly and does not sleep.
-   *
-   * @return the number of connections that were ready and have been handled
-   */
-  private int awaitWork() {
-    var start = System.nanoTime();
-    busyPolling.worked(start - workingSinceNanos);
-    var maySleep = idleTasks.isEmpty();
-    var maxPollNanos = maySleep ? Long.MAX_VALUE : IDLE_AFTER_NANOS;
-    var handled = 0;
-    while (handled == 0
-        && !hasWork()
-        && System.nanoTime() - start < Math.min(maxPollNanos, busyPolling.allowedNanos())) {
-      yieldCore();
-      handled = poll();
-    }
-    if (handled == 0 && !hasWork() && maySleep) {
-      handled = super.runIo();
-    }
-    workingSinceNanos = System.nanoTime();
-    busyPolling.waited(workingSinceNanos - start);
-    return handled;
-  }
-
-  /** Lets other threads that are ready to run on this core go first. */
-  private void yieldCore() {
-    var start = System.nanoTime();
-    Thread.yield();
-    busyPolling.yielded(System.nanoTime() - start);
-  }
-
-  /** Handles the connections that are ready, without sleeping. */
-  private int poll() {
-    isPolling = true;
-    try {
-      return super.runIo();
-    } finally {
-      isPolling = false;
-    }
-  }
-
-  /** Netty sleeps in {@link #runIo} only if there are no tasks, so polling counts as a task. */
-  @Override
-  protected boolean hasTasks() {
-    return isPolling || super.hasTasks();
   }
 
   /** Runs a call that may block, on the primary thread. */
@@ -258,7 +166,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         if (waitNanos > 0) {
           LockSupport.parkNanos(this, waitNanos);
         } else if (runner.compareAndSet(NO_RUNNER, this)) {
-          idleTasks.bindWhile(this::runLoop);
+          runLoop();
         } else {
           isParked = true;
           if (runner.get() == null) {

@@ -16,7 +16,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
@@ -44,7 +43,7 @@ record Sockets(
     }
   }
 
-  EventLoopGroup newLoops(String threadName, int threads, Duration busyPoll) {
+  EventLoopGroup newLoops(String threadName, int threads) {
     // Tasks may block only if there is a single loop. With several loops, a blocking task would
     // delay the groups on its loop even while the other loops are idle.
     var factory =
@@ -54,7 +53,7 @@ record Sockets(
     return new MultiThreadIoEventLoopGroup(threads, factory, ioHandlers) {
       @Override
       protected IoEventLoop newChild(Executor thread, IoHandlerFactory io, Object... arguments) {
-        return new PeerEventLoop(this, thread, io, busyPoll);
+        return new PeerEventLoop(this, thread, io);
       }
     };
   }

@@ -7,7 +7,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
-import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
@@ -29,8 +28,6 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
   private static final int MAX_BYTES = 1 << 30;
 
   private static final String THREADS = TCP + ".threads";
-  private static final String BUSY_POLL = TCP + ".busy-poll";
-  private static final Duration MAX_BUSY_POLL = Duration.ofMillis(10);
 
   /** The setting that limits the size of a message. */
   static final String MAX_FRAME_SIZE = TCP + ".max-frame-size";
@@ -128,21 +125,6 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
           THREADS + " = " + threads + ": it must be from 1 to 256, or auto.");
     }
     return threads;
-  }
-
-  /**
-   * The longest time for which a thread polls its connections before it sleeps; zero if the setting
-   * is {@code off}.
-   *
-   * @throws IllegalArgumentException when the setting is out of range
-   */
-  static Duration busyPoll(Config config) {
-    var time = SettingsReader.durationOrOff(config, BUSY_POLL).orElse(Duration.ZERO);
-    if (time.isNegative() || time.compareTo(MAX_BUSY_POLL) > 0) {
-      throw new IllegalArgumentException(
-          BUSY_POLL + " = " + SettingsReader.text(time) + ": it must be from 0 to 10 ms, or off.");
-    }
-    return time;
   }
 
   /**

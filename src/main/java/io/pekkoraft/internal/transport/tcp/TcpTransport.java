@@ -27,7 +27,6 @@ import io.pekkoraft.tls.NodeTls;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -103,7 +102,7 @@ public final class TcpTransport implements NodeTransport {
     this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
     this.tls = NodeTls.of(system.settings().config(), blockingExecutor);
     this.loops = EventLoops.acquire(system.settings());
-    this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1, Duration.ZERO);
+    this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
     system.registerOnTermination(this::disconnect);
   }
 

@@ -9,9 +9,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.ReferenceCountUtil;
-import io.pekkoraft.internal.util.IdleTasks;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +20,7 @@ import scala.concurrent.BlockContext;
 
 class PeerEventLoopTest {
   private final Sockets sockets = Sockets.best();
-  private final EventLoopGroup group = sockets.newLoops("test", 1, Duration.ofMillis(1));
+  private final EventLoopGroup group = sockets.newLoops("test", 1);
   private final EventLoop loop = group.next();
 
   @AfterEach
@@ -100,46 +98,6 @@ class PeerEventLoopTest {
               return received.await(60, TimeUnit.SECONDS);
             });
     assertThat(isReceived).isTrue();
-  }
-
-  /** Adds an idle task. Must be called on the loop. */
-  private static void whenIdle(Runnable task) {
-    IdleTasks.ofCurrentThread().orElseThrow().add(task);
-  }
-
-  @Test
-  @DisplayName("an idle task runs even on a loop that is never idle")
-  void idleTaskRunsOnBusyLoop() throws Exception {
-    var ran = new CountDownLatch(1);
-    loop.execute(
-        () -> {
-          whenIdle(ran::countDown);
-          keepBusyUntil(ran);
-        });
-    try {
-      assertThat(ran.await(60, TimeUnit.SECONDS)).isTrue();
-    } finally {
-      ran.countDown();
-    }
-  }
-
-  private void keepBusyUntil(CountDownLatch done) {
-    if (done.getCount() > 0) {
-      loop.execute(() -> keepBusyUntil(done));
-    }
-  }
-
-  @Test
-  @DisplayName("while a task blocks, the standby thread accepts and runs idle tasks")
-  void idleTaskRunsWhileOneBlocks() throws Exception {
-    var ran = new CountDownLatch(1);
-    var hasRun =
-        runBlocking(
-            () -> {
-              loop.execute(() -> whenIdle(ran::countDown));
-              return ran.await(30, TimeUnit.SECONDS);
-            });
-    assertThat(hasRun).isTrue();
   }
 
   @Test
