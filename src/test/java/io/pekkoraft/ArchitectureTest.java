@@ -232,6 +232,25 @@ class ArchitectureTest {
           .byAnyPackage(
               "..internal.runtime", "..internal.role", "..internal.leader", "..internal.peer");
 
+  static final ArchRule ONLY_ROLES_KNOW_THE_WHOLE_PEER =
+      noClasses()
+          .that()
+          .resideInAnyPackage("..internal.leader", "..internal.peer")
+          .should()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName("io.pekkoraft.internal.peer.Peer")
+          .because("a part gets the other parts that it needs");
+
+  static final ArchRule NOTHING_TESTS_THE_CLASS_OF_A_ROLE =
+      classes()
+          .that()
+          .areAssignableTo("io.pekkoraft.internal.role.Role")
+          .should(
+              ArchCondition.from(
+                  DescribedPredicate.describe(
+                      "not occur in instanceof",
+                      role -> role.getInstanceofChecksWithTypeOfSelf().isEmpty())));
+
   static final ArchRule ONLY_ROLE_TRANSITIONS_CREATES_ROLES =
       noClasses()
           .that()

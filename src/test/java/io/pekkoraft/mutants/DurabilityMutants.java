@@ -77,21 +77,28 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/peer/Peer.java",
+                    "internal/peer/PeerContext.java",
                     "private long lastNumber;",
-                    "PendingReplies pending; private long lastNumber;"),
+                    "public io.pekkoraft.internal.leader.PendingReplies pending; private long"
+                        + " lastNumber;"),
+                edit(
+                    "internal/leader/PendingReplies.java",
+                    "final class PendingReplies",
+                    "public final class PendingReplies"),
+                edit(
+                    "internal/leader/PendingReplies.java", "void applied(", "public void applied("),
                 edit(
                     "internal/leader/LeaderCommands.java",
-                    "this.pending = new PendingReplies(peer.settings().proposals());",
-                    "if (peer.pending == null) {"
-                        + " peer.pending = new PendingReplies(peer.settings().proposals()); }"
-                        + " this.pending = peer.pending;"),
+                    "this.pending = new PendingReplies(context.settings().proposals());",
+                    "if (context.pending == null) {"
+                        + " context.pending = new PendingReplies(context.settings().proposals()); }"
+                        + " this.pending = context.pending;"),
                 edit("internal/role/Leader.java", "stageNew(); abandonRequests();", "stageNew();"),
                 edit(
                     "internal/role/Role.java",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) { "
-                        + "if (peer.pending != null) { peer.pending.applied(index, outcome); "
+                        + "if (context.pending != null) { context.pending.applied(index, outcome); "
                         + "} }"))
             .withFirstSeed(12),
         mutant(

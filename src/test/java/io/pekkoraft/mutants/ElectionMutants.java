@@ -93,10 +93,9 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/role/MessageTable.java",
-                "onlyInRole(Candidate.class, Candidate::onVoteReply)",
-                "onlyInRole(Candidate.class, Candidate::onVoteReply),"
-                    + " onlyInRole(Candidate.class, Candidate::onVoteReply)")),
+                "internal/role/TermCheck.java",
+                "|| countsFromOlderTerm(message)",
+                "|| countsFromOlderTerm(message) || message instanceof PeerMessage.VoteReply")),
         mutant(
             "a quorum is one peer too small",
             "§5",
@@ -149,10 +148,10 @@ final class ElectionMutants {
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/role/MessageTable.java",
-                    "asFollower(Follower::onAppendEntries), Role::answerOutdatedTerm",
-                    "asFollower(Follower::onAppendEntries),"
-                        + " asFollower(Follower::onAppendEntries)"))
+                    "internal/role/TermCheck.java",
+                    "|| countsFromOlderTerm(message)",
+                    "|| countsFromOlderTerm(message) || message instanceof"
+                        + " PeerMessage.AppendEntries"))
             .withFirstSeed(3),
         mutant(
             "a peer becomes a candidate without a pre-vote",

@@ -21,7 +21,7 @@ final class LeadershipMutants {
             edit(
                 "internal/role/Leader.java",
                 "return"
-                    + " become.toFollowerByQuorumLoss(replicator.silentVoters(peer.electionTimeout().min()),"
+                    + " become.toFollowerByQuorumLoss(replicator.silentVoters(peer.leaderContact().electionTimeout().min()),"
                     + " silence);",
                 "")),
         mutant(
@@ -64,8 +64,8 @@ final class LeadershipMutants {
             Story.REPLIES_BEFORE_TRANSFER,
             edit(
                 "internal/leader/LeadershipTransfer.java",
-                "&& (peer.applier().lastApplied().equals(lastIndex) "
-                    + "|| peer.applyRetry().failedEntry().isPresent())",
+                "&& (applier.lastApplied().equals(lastIndex) "
+                    + "|| applyRetry.failedEntry().isPresent())",
                 "")),
         mutant(
             "a peer with a low priority waits too long for peers with higher priorities to become"

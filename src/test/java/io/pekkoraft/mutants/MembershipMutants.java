@@ -131,9 +131,9 @@ final class MembershipMutants {
             "own: peers ignore messages of other groups",
             Story.OTHER_GROUP,
             edit(
-                "internal/role/MessageTable.java",
-                "if (isDiscovery || envelope.group().equals(peer.state().groupId())) {",
-                "if (true) {")),
+                "internal/role/TermCheck.java",
+                "!envelope.group().equals(state.groupId())",
+                "false")),
         mutant(
             "a group is founded without the incarnations of its founders",
             LOST_DISK_TOLERATED,

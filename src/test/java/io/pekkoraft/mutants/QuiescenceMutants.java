@@ -40,10 +40,7 @@ final class QuiescenceMutants {
             "a command does not wake a quiescent leader",
             AVAILABLE,
             Story.QUIESCENT_IDLE,
-            edit(
-                "internal/role/Leader.java",
-                "return request instanceof ReadRequest",
-                "return request instanceof Propose || request instanceof ReadRequest")),
+            edit("internal/role/Leader.java", "awake(this::onPropose)", "this::onPropose")),
         mutant(
             "a quiescent follower ignores that its leader's process has ended",
             AVAILABLE,

@@ -106,10 +106,10 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.LATE_ACKNOWLEDGEMENT,
                 edit(
-                    "internal/role/MessageTable.java",
-                    "onlyInRole(Leader.class, Leader::onAppendAccepted)",
-                    "onlyInRole(Leader.class, Leader::onAppendAccepted),"
-                        + " onlyInRole(Leader.class, Leader::onAppendAccepted)"))
+                    "internal/role/TermCheck.java",
+                    "|| countsFromOlderTerm(message)",
+                    "|| countsFromOlderTerm(message) || message instanceof"
+                        + " PeerMessage.AppendAccepted"))
             .withFirstSeed(4),
         mutant(
             "the match index advances to the last sent entry, not the last acknowledged one",

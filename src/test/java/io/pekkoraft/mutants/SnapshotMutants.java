@@ -50,10 +50,10 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/peer/PeerSnapshots.java",
-                    "capturedState = peer.applyLoop().captureState();",
-                    "var frozen = peer.applyLoop().captureState(); capturedState = new "
-                        + "io.pekkoraft.internal.apply.Applier.CapturedState(state.log().last(), "
-                        + "frozen.machineState(), frozen.sessions());"))
+                    "capturedState = applier.captureState(context.format()::freeze);",
+                    "var frozen = applier.captureState(context.format()::freeze); capturedState ="
+                        + " new io.pekkoraft.internal.apply.Applier.CapturedState(state.log().last(),"
+                        + " frozen.machineState(), frozen.sessions());"))
             .withFirstSeed(10),
         mutant(
             "a snapshot does not contain the configuration",
@@ -74,8 +74,8 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/role/SnapshotInstaller.java",
-                    "peer.outbox().sendWhenDurable(to, reply(ack.get()))",
-                    "peer.outbox().sendNow(to, reply(ack.get()))"))
+                    "outbox.sendWhenDurable(to, reply(ack.get()))",
+                    "outbox.sendNow(to, reply(ack.get()))"))
             .withFirstSeed(3),
         mutant(
             "a follower keeps conflicting entries after it installs a snapshot",
@@ -108,7 +108,7 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/peer/PeerSnapshots.java",
-                    "peer.applier().restore(new CapturedState(meta.position(),"
+                    "applier.restore(new CapturedState(meta.position(),"
                         + " loaded.machineState(), loaded.sessions()));",
                     ""))
             .withFirstSeed(3));

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.leader;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftMetrics;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerContext;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -11,13 +11,13 @@ import java.util.Deque;
  * is measured for each batch, because reading the clock for each command would cost too much.
  */
 public final class CommandLatency {
-  private final Peer peer;
+  private final PeerContext context;
   private final Deque<Batch> unapplied = new ArrayDeque<>();
 
   private record Batch(LogIndex last, int size, long sentAtNanos) {}
 
-  CommandLatency(Peer peer) {
-    this.peer = peer;
+  CommandLatency(PeerContext context) {
+    this.context = context;
   }
 
   /**
@@ -25,8 +25,8 @@ public final class CommandLatency {
    * and sent.
    */
   void sent(LogIndex last, int size) {
-    if (peer.metrics() != RaftMetrics.NONE) {
-      unapplied.addLast(new Batch(last, size, peer.nanoTime()));
+    if (context.metrics() != RaftMetrics.NONE) {
+      unapplied.addLast(new Batch(last, size, context.nanoTime()));
     }
   }
 
@@ -34,7 +34,7 @@ public final class CommandLatency {
   public void applied(LogIndex index) {
     while (!unapplied.isEmpty() && index.isAtLeast(unapplied.peekFirst().last())) {
       var batch = unapplied.removeFirst();
-      peer.metrics().applied(batch.size(), peer.nanoTime() - batch.sentAtNanos());
+      context.metrics().applied(batch.size(), context.nanoTime() - batch.sentAtNanos());
     }
   }
 }

@@ -20,8 +20,11 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.leader.PendingReplies.ReplyFactory;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.ApplyRetry;
+import io.pekkoraft.internal.peer.PeerContext;
+import io.pekkoraft.internal.peer.PeerSnapshots;
 import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.storage.StoreWriter;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.util.EnumMap;
 import java.util.Map;
@@ -35,20 +38,32 @@ import org.apache.pekko.pattern.StatusReply;
  * when they are applied (§5.3, §8).
  */
 public final class LeaderCommands {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final StoreWriter store;
+  private final ApplyRetry applyRetry;
+  private final PeerSnapshots snapshots;
   private final Term term;
   private final Replicator replicator;
   private final PendingReplies pending;
   private final RefusalReporter refusalReporter;
 
-  public LeaderCommands(Peer peer, Replicator replicator) {
-    this.peer = peer;
-    this.state = peer.state();
+  public LeaderCommands(
+      PeerContext context,
+      PeerState state,
+      StoreWriter store,
+      ApplyRetry applyRetry,
+      PeerSnapshots snapshots,
+      Replicator replicator) {
+    this.context = context;
+    this.state = state;
+    this.store = store;
+    this.applyRetry = applyRetry;
+    this.snapshots = snapshots;
     this.term = state.term();
     this.replicator = replicator;
-    this.pending = new PendingReplies(peer.settings().proposals());
-    this.refusalReporter = new RefusalReporter(peer);
+    this.pending = new PendingReplies(context.settings().proposals());
+    this.refusalReporter = new RefusalReporter(context, state);
   }
 
   /**
@@ -76,7 +91,7 @@ public final class LeaderCommands {
       ReplyFactory reply) {
     try {
       successor.ifPresent(this::refuseDuringTransfer);
-      if (peer.applyRetry().failedEntry().isPresent()) {
+      if (applyRetry.failedEntry().isPresent()) {
         throw cannotApplyError();
       }
       requireCapacityForStagedBytes();
@@ -87,7 +102,7 @@ public final class LeaderCommands {
       var size = entry.payload().size();
       pending.requireCapacityFor(size);
       pending.add(replicator.append(entry), size, request.replyTo(), reply);
-      peer.metrics().proposed(size);
+      context.metrics().proposed(size);
     } catch (RaftException refusal) {
       refusalReporter.add(refusal);
       request.replyTo().tell(StatusReply.error(refusal));
@@ -96,7 +111,7 @@ public final class LeaderCommands {
 
   /** The error for requests while this leader cannot apply a committed entry. */
   public Overloaded cannotApplyError() {
-    var failedEntry = peer.applyRetry().failedEntry().orElseThrow();
+    var failedEntry = applyRetry.failedEntry().orElseThrow();
     return new Overloaded(
         state.id()
             + " leads, but can't apply the entry at index "
@@ -110,7 +125,7 @@ public final class LeaderCommands {
    * apply a committed entry.
    */
   public void applyFailed() {
-    var failedEntry = peer.applyRetry().failedEntry().orElseThrow();
+    var failedEntry = applyRetry.failedEntry().orElseThrow();
     pending.abandon(
         new OutcomeUnknown(
             state.id()
@@ -143,7 +158,7 @@ public final class LeaderCommands {
    * client may already have received its result.
    */
   private void requireSkippable(LogIndex index) {
-    var failedEntry = peer.applyRetry().failedEntry();
+    var failedEntry = applyRetry.failedEntry();
     if (!failedEntry.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
           ChangeRefused.Reason.OUTDATED,
@@ -185,8 +200,8 @@ public final class LeaderCommands {
    * the leader has not. Commands therefore complete while unwritten entries accumulate.
    */
   private void requireCapacityForStagedBytes() {
-    var stagedBytes = peer.store().stagedBytes();
-    var max = peer.settings().proposals().maxPendingBytes();
+    var stagedBytes = store.stagedBytes();
+    var max = context.settings().proposals().maxPendingBytes();
     if (stagedBytes > max) {
       throw new Overloaded(
           stagedBytes
@@ -200,18 +215,18 @@ public final class LeaderCommands {
 
   /** Limits the size of the log, which is kept in memory, in case a snapshot is slow or fails. */
   private void requireCapacityInLog() {
-    peer.snapshots().freeMemoryIfNeeded();
-    if (peer.snapshots().isLogFull()) {
+    snapshots.freeMemoryIfNeeded();
+    if (snapshots.isLogFull()) {
       throw new Overloaded(
           "The log of "
               + state.id()
               + " has "
               + state.log().bytes()
               + " bytes; pekko-raft.snapshots.max-log-size allows "
-              + peer.settings().snapshots().maxLogBytes()
+              + context.settings().snapshots().maxLogBytes()
               + ". Try again after its next snapshot.");
     }
-    peer.sharedMemory().requireCapacity();
+    context.sharedMemory().requireCapacity();
   }
 
   /**
@@ -221,7 +236,7 @@ public final class LeaderCommands {
     Bytes payload;
     try {
       // A committed command that no peer can deserialize would stop all of them.
-      payload = peer.codec().encodeReadable(command);
+      payload = context.codec().encodeReadable(command);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
@@ -231,7 +246,7 @@ public final class LeaderCommands {
               + " class.",
           e.getCause());
     }
-    var max = peer.settings().proposals().maxCommandBytes();
+    var max = context.settings().proposals().maxCommandBytes();
     if (payload.size() > max) {
       throw new CommandRefused(
           CommandRefused.Reason.TOO_LARGE,
@@ -273,7 +288,8 @@ public final class LeaderCommands {
    * pekko-raft.monitoring.refusals-interval}, and once more when the leader steps down.
    */
   public static final class RefusalReporter {
-    private final Peer peer;
+    private final PeerContext context;
+
     private final PeerState state;
     private final Map<Reason, Unreported> unreported = new EnumMap<>(Reason.class);
 
@@ -283,14 +299,14 @@ public final class LeaderCommands {
      */
     private record Unreported(int count, long reportedAt) {}
 
-    RefusalReporter(Peer peer) {
-      this.peer = peer;
-      this.state = peer.state();
+    RefusalReporter(PeerContext context, PeerState state) {
+      this.context = context;
+      this.state = state;
     }
 
     void add(RaftException refusal) {
       var reason = reason(refusal);
-      peer.metrics().refused(reason);
+      context.metrics().refused(reason);
       var before = unreported.get(reason);
       if (before == null) {
         publish(reason, 1);
@@ -302,8 +318,8 @@ public final class LeaderCommands {
 
     /** Publishes the unreported refusals of each reason whose interval has passed. */
     public void publishDue() {
-      var interval = peer.settings().monitoring().refusalsInterval().toNanos();
-      publishIf(refusals -> peer.nanoTime() - refusals.reportedAt() >= interval);
+      var interval = context.settings().monitoring().refusalsInterval().toNanos();
+      publishIf(refusals -> context.nanoTime() - refusals.reportedAt() >= interval);
     }
 
     /** Publishes all unreported refusals, without waiting for the interval. */
@@ -321,8 +337,8 @@ public final class LeaderCommands {
     }
 
     private void publish(Reason reason, int count) {
-      unreported.put(reason, new Unreported(0, peer.nanoTime()));
-      peer.publish(new ProposalsRefused(state.group(), state.id(), reason, count));
+      unreported.put(reason, new Unreported(0, context.nanoTime()));
+      context.publish(new ProposalsRefused(state.group(), state.id(), reason, count));
     }
 
     private static Reason reason(RaftException refusal) {

@@ -14,7 +14,8 @@ import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.membership.CatchUpMonitor;
 import io.pekkoraft.internal.membership.CatchUpMonitor.Verdict;
 import io.pekkoraft.internal.membership.ConfigurationFormat;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.LeaderContact;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
@@ -39,8 +40,9 @@ import org.apache.pekko.pattern.StatusReply;
  * </pre>
  */
 public final class LeaderMembership {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final LeaderContact leaderContact;
   private final Term term;
   private final Replicator replicator;
   private final LeadershipTransfer transfer;
@@ -68,9 +70,15 @@ public final class LeaderMembership {
   private final SortedMap<PeerId, Incarnation> knownIncarnations = new TreeMap<>();
 
   public LeaderMembership(
-      Peer peer, Replicator replicator, LeadershipTransfer transfer, LeaderQuiescence quiescence) {
-    this.peer = peer;
-    this.state = peer.state();
+      PeerContext context,
+      PeerState state,
+      LeaderContact leaderContact,
+      Replicator replicator,
+      LeadershipTransfer transfer,
+      LeaderQuiescence quiescence) {
+    this.context = context;
+    this.state = state;
+    this.leaderContact = leaderContact;
     this.term = state.term();
     this.replicator = replicator;
     this.transfer = transfer;
@@ -79,7 +87,7 @@ public final class LeaderMembership {
     // The previous leader may not have notified these peers. A replica that was moved away is
     // deleted by its node, so it would not answer, and its notices would keep the group awake.
     state.membership().removedPeers().stream()
-        .filter(removed -> !removed.equals(state.id()) && !peer.isMoving(removed))
+        .filter(removed -> !removed.equals(state.id()) && !context.isMoving(removed))
         .forEach(this::notifyRemovedPeer);
   }
 
@@ -111,7 +119,8 @@ public final class LeaderMembership {
         restartReplicationUnlessMember(newVoter);
         catchingUp.put(
             newVoter,
-            new CatchUpMonitor(state.log().lastIndex(), peer.clock().now(), catchUpLimits()));
+            new CatchUpMonitor(
+                state.log().lastIndex(), leaderContact.clock().now(), catchUpLimits()));
       }
       replicator.beginRound(); // Sends entries to the new peers at once.
       requiredRound = replicator.rounds().last();
@@ -177,10 +186,10 @@ public final class LeaderMembership {
   }
 
   private CatchUpMonitor.Limits catchUpLimits() {
-    var membership = peer.settings().membership();
+    var membership = context.settings().membership();
     return new CatchUpMonitor.Limits(
         membership.maxCatchUpRounds(),
-        peer.electionTimeout().min().toNanos(),
+        leaderContact.electionTimeout().min().toNanos(),
         membership.catchUpTimeout().toNanos());
   }
 
@@ -237,7 +246,7 @@ public final class LeaderMembership {
         hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,
         replicator.snapshots().progress(newVoter),
         state.log().lastIndex(),
-        peer.clock().now());
+        leaderContact.clock().now());
   }
 
   private void giveUp(RaftException reason) {
@@ -388,7 +397,8 @@ public final class LeaderMembership {
     removedPeers.put(
         removed,
         new RemovedPeerNotifier(
-            state.membership().version(), peer.settings().membership().removalNoticeHeartbeats()));
+            state.membership().version(),
+            context.settings().membership().removalNoticeHeartbeats()));
   }
 
   /** Stops replicating to a removed peer once its reply shows that it knows of its removal. */

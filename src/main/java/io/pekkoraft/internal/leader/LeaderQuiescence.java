@@ -1,7 +1,8 @@
 package io.pekkoraft.internal.leader;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.LeaderContact;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import java.time.Duration;
@@ -25,7 +26,8 @@ import java.util.TreeMap;
 public final class LeaderQuiescence {
   private static final SelfMessage HEARTBEAT = new SelfMessage.HeartbeatTick();
 
-  private final Peer peer;
+  private final PeerContext context;
+  private final LeaderContact leaderContact;
   private final Replicator replicator;
   private State state = State.AWAKE;
 
@@ -61,15 +63,16 @@ public final class LeaderQuiescence {
     QUIESCENT
   }
 
-  public LeaderQuiescence(Peer peer, Replicator replicator) {
-    this.peer = peer;
+  public LeaderQuiescence(PeerContext context, LeaderContact leaderContact, Replicator replicator) {
+    this.context = context;
+    this.leaderContact = leaderContact;
     this.replicator = replicator;
-    this.idleSince = peer.clock().now();
+    this.idleSince = leaderContact.clock().now();
     this.awakeSince = idleSince;
   }
 
   public void scheduleHeartbeat() {
-    scheduleTick(peer.settings().heartbeatInterval());
+    scheduleTick(context.settings().heartbeatInterval());
   }
 
   /**
@@ -78,13 +81,13 @@ public final class LeaderQuiescence {
    * have answered.
    */
   private void scheduleTick(Duration wait) {
-    peer.timers().startSingleTimer(HEARTBEAT, HEARTBEAT, wait);
-    peer.clock().timerSet(wait);
+    context.timers().startSingleTimer(HEARTBEAT, HEARTBEAT, wait);
+    leaderContact.clock().timerSet(wait);
   }
 
   public void leave() {
-    peer.failureDetector().unwatchAll();
-    peer.timers().cancel(HEARTBEAT);
+    context.failureDetector().unwatchAll();
+    context.timers().cancel(HEARTBEAT);
   }
 
   public boolean isQuiescent() {
@@ -115,8 +118,8 @@ public final class LeaderQuiescence {
       return;
     }
     if (isQuiescent()) {
-      peer.failureDetector().unwatchAll();
-      awakeSince = peer.clock().now();
+      context.failureDetector().unwatchAll();
+      awakeSince = leaderContact.clock().now();
       scheduleHeartbeat();
     }
     state = State.AWAKE;
@@ -129,23 +132,24 @@ public final class LeaderQuiescence {
    * @param idle whether the group has nothing to do
    */
   public void tick(boolean idle) {
-    var after = peer.settings().quiescence().after();
+    var after = context.settings().quiescence().after();
     if (wasUsed || !idle) {
       wasUsed = false;
-      idleSince = peer.clock().now();
+      idleSince = leaderContact.clock().now();
     }
     if (after.isEmpty() || !idle) {
       state = State.AWAKE;
       replicator.heartbeatOnSchedule();
-    } else if (isAwake() && peer.clock().now() - idleSince < after.get().toNanos()) {
+    } else if (isAwake() && leaderContact.clock().now() - idleSince < after.get().toNanos()) {
       replicator.heartbeatOnSchedule();
     } else if (isAwake()) {
       state = State.ASKING;
-      firstRequestAt = peer.clock().now();
+      firstRequestAt = leaderContact.clock().now();
       requestQuiescence();
       firstRequestRound = lastRequestRound;
       becomeQuiescentIfAllAgree();
-    } else if (peer.clock().now() - firstRequestAt > peer.electionTimeout().max().toNanos()) {
+    } else if (leaderContact.clock().now() - firstRequestAt
+        > leaderContact.electionTimeout().max().toNanos()) {
       wake(); // A follower has not agreed.
     } else {
       requestQuiescence();
@@ -159,7 +163,7 @@ public final class LeaderQuiescence {
 
   public void onQuiesceAck(QuiesceAck reply) {
     replicator.answered(reply);
-    var uid = peer.failureDetector().uid(reply.from());
+    var uid = context.failureDetector().uid(reply.from());
     if (!isAwake() && reply.round() >= firstRequestRound && uid.isPresent()) {
       uids.put(reply.from(), uid.getAsLong());
       agreedInRound.merge(reply.from(), reply.round(), Math::max);
@@ -171,10 +175,10 @@ public final class LeaderQuiescence {
     if (state == State.ASKING && haveAllAgreed(firstRequestRound)) {
       state = State.QUIESCENT;
       scheduleCheck();
-      var self = peer.context().getSelf();
+      var self = context.actor().getSelf();
       replicator
           .followers()
-          .forEach(other -> peer.failureDetector().watch(other, uids.get(other), self.narrow()));
+          .forEach(other -> context.failureDetector().watch(other, uids.get(other), self.narrow()));
     }
   }
 
@@ -187,8 +191,8 @@ public final class LeaderQuiescence {
    * Schedules the next check, randomized so that not all groups of a node check at the same time.
    */
   private void scheduleCheck() {
-    var interval = peer.settings().quiescence().heartbeatInterval().toNanos();
-    var wait = Duration.ofNanos(interval * 3 / 4 + peer.random().nextLong(interval / 2));
+    var interval = context.settings().quiescence().heartbeatInterval().toNanos();
+    var wait = Duration.ofNanos(interval * 3 / 4 + context.random().nextLong(interval / 2));
     scheduleTick(wait);
   }
 
@@ -209,6 +213,7 @@ public final class LeaderQuiescence {
   boolean isAvailabilityUnknown() {
     return isQuiescent()
         || replicator.isAnySilentSince(awakeSince)
-            && peer.clock().now() - awakeSince <= peer.electionTimeout().max().toNanos();
+            && leaderContact.clock().now() - awakeSince
+                <= leaderContact.electionTimeout().max().toNanos();
   }
 }

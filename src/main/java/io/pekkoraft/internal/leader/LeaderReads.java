@@ -4,7 +4,9 @@ import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.apply.Applier;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexRequest;
@@ -33,8 +35,10 @@ public final class LeaderReads {
 
   private static final int READS_PER_HEARTBEAT_CHECK = 64;
 
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final Applier<?> applier;
   private final Replicator replicator;
   private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT);
   private final LeaderLease lease;
@@ -51,14 +55,21 @@ public final class LeaderReads {
 
   private record FollowerRead(ReadIndexRequest request) implements Waiting {}
 
-  public LeaderReads(Peer peer, Replicator replicator) {
-    this.peer = peer;
-    this.state = peer.state();
+  public LeaderReads(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      Applier<?> applier,
+      Replicator replicator) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.applier = applier;
     this.replicator = replicator;
     this.lease =
         new LeaderLease(
-            peer.settings().reads().leaseDuration(peer.settings().electionTimeout()),
-            peer.settings().reads().maxClockDrift());
+            context.settings().reads().leaseDuration(context.settings().electionTimeout()),
+            context.settings().reads().maxClockDrift());
   }
 
   /** Whether no read waits for its reply. */
@@ -67,7 +78,7 @@ public final class LeaderReads {
   }
 
   public boolean isFull() {
-    return reads.size() >= peer.settings().reads().maxPending();
+    return reads.size() >= context.settings().reads().maxPending();
   }
 
   /**
@@ -88,7 +99,7 @@ public final class LeaderReads {
    *     promise
    */
   public boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
-    var applied = peer.applier().lastApplied();
+    var applied = applier.lastApplied();
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return applied.isAtLeast(atLeast.index());
     }
@@ -97,13 +108,13 @@ public final class LeaderReads {
     var confirmedRoundStart = replicator.rounds().confirmedRoundStart();
     if (consistency instanceof ReadConsistency.Stale stale) {
       return hasAppliedAllCommitted
-          && peer.nanoTime() - confirmedRoundStart <= stale.maxStaleness().toNanos();
+          && context.nanoTime() - confirmedRoundStart <= stale.maxStaleness().toNanos();
     }
     return consistency instanceof ReadConsistency.Lease
         && hasAppliedAllCommitted
         && !successorMayTakeOver
-        && peer.settings().reads().lease()
-        && lease.isValidAfter(peer.nanoTime() - confirmedRoundStart);
+        && context.settings().reads().lease()
+        && lease.isValidAfter(context.nanoTime() - confirmedRoundStart);
   }
 
   public void add(ReadRequest<?> read) {
@@ -117,7 +128,7 @@ public final class LeaderReads {
 
   private void add(Waiting read) {
     reads.add(read);
-    peer.requestFlush();
+    context.requestFlush();
   }
 
   /**
@@ -150,7 +161,7 @@ public final class LeaderReads {
     reads.confirmed(
         replicator.rounds().confirmed(), state.log().committed().max(replicator.firstOwnIndex()));
     reads.applied(
-        peer.applier().lastApplied(),
+        applier.lastApplied(),
         waiting -> {
           if (waiting instanceof ClientRead read) {
             answerClient.accept(read.read());
@@ -162,10 +173,9 @@ public final class LeaderReads {
   }
 
   private void reply(ReadIndexRequest request) {
-    var index = peer.applier().lastApplied();
-    peer.outbox()
-        .sendNow(
-            request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
+    var index = applier.lastApplied();
+    outbox.sendNow(
+        request.from(), new ReadIndexReply(state.id(), state.term(), request.number(), index));
   }
 
   /** Refuses all reads, because this peer no longer leads. */

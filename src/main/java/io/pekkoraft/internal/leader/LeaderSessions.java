@@ -8,8 +8,9 @@ import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SessionId;
+import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.Outcome;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.session.LeaderClock;
 import io.pekkoraft.internal.session.SessionEntry;
@@ -23,15 +24,22 @@ import org.apache.pekko.pattern.StatusReply;
 public final class LeaderSessions {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Applier<?> applier;
   private final Replicator replicator;
   private final LeaderCommands commands;
   private Optional<LeaderClock> clock = Optional.empty();
 
-  public LeaderSessions(Peer peer, Replicator replicator, LeaderCommands commands) {
-    this.peer = peer;
-    this.state = peer.state();
+  public LeaderSessions(
+      PeerContext context,
+      PeerState state,
+      Applier<?> applier,
+      Replicator replicator,
+      LeaderCommands commands) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
     this.replicator = replicator;
     this.commands = commands;
   }
@@ -42,16 +50,16 @@ public final class LeaderSessions {
    */
   public void applied(LogIndex index) {
     if (clock.isEmpty() && index.isAtLeast(replicator.firstOwnIndex())) {
-      clock = Optional.of(new LeaderClock(peer.applier().sessions(), nowMillis()));
+      clock = Optional.of(new LeaderClock(applier.sessions(), nowMillis()));
     }
   }
 
   private long nowMillis() {
-    return peer.nanoTime() / NANOS_PER_MILLI;
+    return context.nanoTime() / NANOS_PER_MILLI;
   }
 
   private long timestamp() {
-    return clock.map(it -> it.timestampAt(nowMillis())).orElseGet(peer.applier().sessions()::clock);
+    return clock.map(it -> it.timestampAt(nowMillis())).orElseGet(applier.sessions()::clock);
   }
 
   /**
@@ -78,7 +86,7 @@ public final class LeaderSessions {
       return new SessionEntry.Close(close.session(), timestamp());
     }
     return new SessionEntry.Open(
-        SessionId.of(peer.nextNumber()), peer.settings().sessions(), timestamp());
+        SessionId.of(context.nextNumber()), context.settings().sessions(), timestamp());
   }
 
   private static StatusReply<Object> replyWithIndex(LogIndex index, Outcome outcome) {

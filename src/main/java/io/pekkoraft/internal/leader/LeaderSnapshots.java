@@ -3,7 +3,9 @@ package io.pekkoraft.internal.leader;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
+import io.pekkoraft.internal.peer.PeerSnapshots;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
@@ -32,8 +34,10 @@ import org.slf4j.event.Level;
  * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
  */
 public final class LeaderSnapshots {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final PeerSnapshots snapshots;
   private final SortedMap<PeerId, SnapshotSender> senders = new TreeMap<>();
 
   /** The number of chunks of each transfer that are still being read from this peer's disk. */
@@ -47,22 +51,25 @@ public final class LeaderSnapshots {
 
   private long lastTransferNumber;
 
-  LeaderSnapshots(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.snapshots = snapshots;
   }
 
   void begin(PeerId follower) {
     if (senders.containsKey(follower) || toRestart.contains(follower)) {
       return;
     }
-    peer.snapshots()
+    snapshots
         .inEffect()
         .ifPresent(
             meta -> {
               var transfer = new SnapshotTransfer(state.term(), ++lastTransferNumber);
               var sender =
-                  new SnapshotSender(transfer, meta, peer.settings().snapshots().transferLimits());
+                  new SnapshotSender(
+                      transfer, meta, context.settings().snapshots().transferLimits());
               senders.put(follower, sender);
               sendNextChunks(follower, sender);
             });
@@ -74,17 +81,14 @@ public final class LeaderSnapshots {
         send(follower, sender, range.get(), Bytes.EMPTY);
       } else {
         pendingReads.merge(sender.transfer(), 1, Integer::sum);
-        peer.snapshots()
-            .workers()
-            .reader()
-            .tell(new SnapshotReader.Read(sender.meta().id(), range.get()));
+        snapshots.workers().reader().tell(new SnapshotReader.Read(sender.meta().id(), range.get()));
       }
     }
   }
 
   private void send(PeerId follower, SnapshotSender sender, ChunkRange range, Bytes content) {
     var chunk = SnapshotChunk.of(sender.meta(), range, content);
-    peer.outbox().sendNow(follower, new InstallSnapshot(state.id(), state.term(), chunk));
+    outbox.sendNow(follower, new InstallSnapshot(state.id(), state.term(), chunk));
   }
 
   /** Sends a chunk that has been read from disk, or handles the failure to read it. */
@@ -111,8 +115,9 @@ public final class LeaderSnapshots {
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
     end(follower);
     toRestart.add(follower);
-    if (peer.snapshots().replaceUnreadable()) {
-      peer.peerEventLog()
+    if (snapshots.replaceUnreadable()) {
+      context
+          .peerEventLog()
           .log(
               Level.ERROR,
               "can't read its snapshot at index {}, so it takes a new snapshot for follower {}."
@@ -191,7 +196,7 @@ public final class LeaderSnapshots {
     var sender = senders.remove(follower);
     if (sender != null) {
       pendingReads.remove(sender.transfer());
-      peer.snapshots().keepOnly(beingSent());
+      snapshots.keepOnly(beingSent());
     }
   }
 

@@ -10,8 +10,13 @@ import io.pekkoraft.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.apply.Applier;
+import io.pekkoraft.internal.peer.ApplyRetry;
+import io.pekkoraft.internal.peer.LeaderContact;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.peer.TransferReply;
 import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,8 +29,13 @@ import org.apache.pekko.pattern.StatusReply;
 
 /** Transfers leadership to another peer, one transfer at a time (thesis §3.10). */
 public final class LeadershipTransfer {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final Applier<?> applier;
+  private final ApplyRetry applyRetry;
+  private final LeaderContact leaderContact;
+  private final TransferReply transferReply;
   private final Replicator replicator;
   private Optional<PendingTransfer> currentTransfer = Optional.empty();
 
@@ -35,9 +45,22 @@ public final class LeadershipTransfer {
    */
   private boolean timeoutNowSent;
 
-  public LeadershipTransfer(Peer peer, Replicator replicator) {
-    this.peer = peer;
-    this.state = peer.state();
+  public LeadershipTransfer(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      Applier<?> applier,
+      ApplyRetry applyRetry,
+      LeaderContact leaderContact,
+      TransferReply transferReply,
+      Replicator replicator) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.applier = applier;
+    this.applyRetry = applyRetry;
+    this.leaderContact = leaderContact;
+    this.transferReply = transferReply;
     this.replicator = replicator;
   }
 
@@ -95,16 +118,17 @@ public final class LeadershipTransfer {
    */
   private void reply(TransferLeadership request, StatusReply<PeerId> result) {
     if (result.isSuccess()) {
-      peer.transferReply().awaitElection(result.getValue(), request.replyTo());
+      transferReply.awaitElection(result.getValue(), request.replyTo());
     } else {
       request.replyTo().tell(result);
     }
   }
 
   private PendingTransfer begin(PeerId to, Cause cause) {
-    var pendingTransfer = new PendingTransfer(to, peer.clock().now());
+    var pendingTransfer = new PendingTransfer(to, leaderContact.clock().now());
     currentTransfer = Optional.of(pendingTransfer);
-    peer.publish(new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
+    context.publish(
+        new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
     replicator.endBatch();
     return pendingTransfer;
   }
@@ -156,7 +180,7 @@ public final class LeadershipTransfer {
         .filter(this::isReady)
         .ifPresent(
             pendingTransfer -> {
-              peer.outbox().sendNow(pendingTransfer.to(), new TimeoutNow(state.id(), state.term()));
+              outbox.sendNow(pendingTransfer.to(), new TimeoutNow(state.id(), state.term()));
               pendingTransfer.recordTimeoutNowSent();
               timeoutNowSent = true;
             });
@@ -167,8 +191,7 @@ public final class LeadershipTransfer {
     var lastIndex = state.log().lastIndex();
     return state.configuration().isVoter(successor)
         && replicator.match(successor).equals(lastIndex)
-        && (peer.applier().lastApplied().equals(lastIndex)
-            || peer.applyRetry().failedEntry().isPresent());
+        && (applier.lastApplied().equals(lastIndex) || applyRetry.failedEntry().isPresent());
   }
 
   /**
@@ -179,14 +202,16 @@ public final class LeadershipTransfer {
     replicator
         .bestSuccessor(successor -> true)
         .filter(best -> replicator.match(best).equals(state.log().lastIndex()))
-        .ifPresent(best -> peer.outbox().sendNow(best, new TimeoutNow(state.id(), state.term())));
+        .ifPresent(best -> outbox.sendNow(best, new TimeoutNow(state.id(), state.term())));
   }
 
   /** Ends a transfer that has taken longer than an election timeout. */
   public void giveUpIfTimedOut() {
-    var limit = peer.electionTimeout().max();
+    var limit = leaderContact.electionTimeout().max();
     currentTransfer
-        .filter(pendingTransfer -> peer.clock().now() - pendingTransfer.beganAt() > limit.toNanos())
+        .filter(
+            pendingTransfer ->
+                leaderContact.clock().now() - pendingTransfer.beganAt() > limit.toNanos())
         .ifPresent(
             pendingTransfer -> {
               currentTransfer = Optional.empty();
@@ -215,7 +240,7 @@ public final class LeadershipTransfer {
   }
 
   private void publishEnded(PendingTransfer pendingTransfer, Outcome outcome) {
-    peer.publish(
+    context.publish(
         new LeadershipTransferEnded(
             state.group(), state.id(), state.term(), pendingTransfer.to(), outcome));
   }

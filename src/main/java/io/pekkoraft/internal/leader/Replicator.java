@@ -7,7 +7,10 @@ import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.log.EntryBatch;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.LeaderContact;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
+import io.pekkoraft.internal.peer.PeerSnapshots;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
@@ -35,8 +38,11 @@ import java.util.function.Predicate;
  * batch goes to the leader's own store and to the followers in parallel (thesis §10.2.1).
  */
 public final class Replicator {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final PeerSnapshots peerSnapshots;
+  private final LeaderContact leaderContact;
   private final Term term;
   private final SortedMap<PeerId, Progress> followers = new TreeMap<>();
 
@@ -76,18 +82,26 @@ public final class Replicator {
   /** The last round that began before the most recent regular heartbeat. */
   private long roundBeforeRegularHeartbeat;
 
-  public Replicator(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  public Replicator(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      PeerSnapshots peerSnapshots,
+      LeaderContact leaderContact) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.peerSnapshots = peerSnapshots;
+    this.leaderContact = leaderContact;
     this.term = state.term();
-    this.snapshots = new LeaderSnapshots(peer);
-    this.commandLatency = new CommandLatency(peer);
+    this.snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots);
+    this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();
     this.lastIndexAtRegularHeartbeat = lastBatchedIndex;
-    this.lastHeartbeatAtNanos = peer.nanoTime();
+    this.lastHeartbeatAtNanos = context.nanoTime();
     this.leaseNanos =
-        peer.settings().reads().leaseDuration(peer.settings().electionTimeout()).toNanos();
+        context.settings().reads().leaseDuration(context.settings().electionTimeout()).toNanos();
     this.rounds = new HeartbeatRounds(state.id(), lastHeartbeatAtNanos);
     state.configuration().peersExcept(state.id()).forEach(this::startReplication);
   }
@@ -101,8 +115,9 @@ public final class Replicator {
   }
 
   private void startReplication(PeerId follower) {
-    lastHeardAt.put(follower, peer.clock().now());
-    followers.put(follower, new Progress(lastBatchedIndex.next(), peer.settings().replication()));
+    lastHeardAt.put(follower, leaderContact.clock().now());
+    followers.put(
+        follower, new Progress(lastBatchedIndex.next(), context.settings().replication()));
   }
 
   /**
@@ -112,7 +127,7 @@ public final class Replicator {
   void restartReplication(PeerId follower) {
     forget(follower);
     startReplication(follower);
-    startedInRound.put(follower, rounds.begin(peer.nanoTime()));
+    startedInRound.put(follower, rounds.begin(context.nanoTime()));
   }
 
   public boolean replicatesTo(PeerId id) {
@@ -136,11 +151,11 @@ public final class Replicator {
    */
   public LogIndex append(LogEntry entry) {
     var index = state.append(entry);
-    peer.requestFlush();
+    context.requestFlush();
     // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
     // wait for it.
     unbatchedBytes += entry.payload().size();
-    if (unbatchedBytes >= peer.settings().replication().maxBatchBytes()) {
+    if (unbatchedBytes >= context.settings().replication().maxBatchBytes()) {
       endBatch();
     }
     return index;
@@ -173,7 +188,7 @@ public final class Replicator {
   }
 
   private EntryBatch pack(LogIndex first, LogIndex last) {
-    return state.log().pack(first, last, peer.settings().replication().maxBatchBytes());
+    return state.log().pack(first, last, context.settings().replication().maxBatchBytes());
   }
 
   /**
@@ -203,9 +218,9 @@ public final class Replicator {
         new AppendEntries(
             state.id(), term, previous, batch, state.log().committed(), rounds.last(), leaseNanos);
     if (mayCoalesce && progress.isUpToDate()) {
-      peer.outbox().sendCoalesced(follower, message);
+      outbox.sendCoalesced(follower, message);
     } else {
-      peer.outbox().sendNow(follower, message);
+      outbox.sendNow(follower, message);
     }
   }
 
@@ -229,7 +244,7 @@ public final class Replicator {
   }
 
   private void beginRound(Set<PeerId> asked, boolean mayCoalesce) {
-    rounds.begin(peer.nanoTime());
+    rounds.begin(context.nanoTime());
     if (asked.containsAll(followers.keySet())) {
       rounds.sentToAll();
     }
@@ -286,7 +301,7 @@ public final class Replicator {
   }
 
   private void heartbeat(boolean mayCoalesce) {
-    lastHeartbeatAtNanos = peer.nanoTime();
+    lastHeartbeatAtNanos = context.nanoTime();
     followers.values().forEach(Progress::heartbeat);
     beginRound(followers.keySet(), mayCoalesce);
   }
@@ -302,7 +317,8 @@ public final class Replicator {
   }
 
   public boolean isHeartbeatDue() {
-    return peer.nanoTime() - lastHeartbeatAtNanos >= peer.settings().heartbeatInterval().toNanos();
+    return context.nanoTime() - lastHeartbeatAtNanos
+        >= context.settings().heartbeatInterval().toNanos();
   }
 
   HeartbeatRounds rounds() {
@@ -327,10 +343,10 @@ public final class Replicator {
    * @return the round of the request
    */
   long requestQuiescence() {
-    lastHeartbeatAtNanos = peer.nanoTime();
+    lastHeartbeatAtNanos = context.nanoTime();
     rounds.begin(lastHeartbeatAtNanos);
     var request = new Quiesce(state.id(), term, state.log().last(), rounds.last(), leaseNanos);
-    followers.keySet().forEach(follower -> peer.outbox().sendNow(follower, request));
+    followers.keySet().forEach(follower -> outbox.sendNow(follower, request));
     rounds.updateConfirmed(state.configuration());
     return rounds.last();
   }
@@ -361,7 +377,7 @@ public final class Replicator {
     progress.accepted(reply.matchIndex(), reply.round());
     endSnapshotTransferIfDone(reply.from(), progress);
     if (hasCaughtUp(progress) && catchingUp.remove(reply.from())) {
-      peer.snapshots().discardLog(logNeededAfter());
+      peerSnapshots.discardLog(logNeededAfter());
     }
     replicate(reply.from(), progress);
   }
@@ -370,7 +386,7 @@ public final class Replicator {
     var progress = followers.get(reply.from());
     answered(reply.from(), reply.round());
     if (progress.rejected(reply.previous(), reply.hint(), reply.round(), state.log())) {
-      progress.probeInRound(rounds.begin(peer.nanoTime()));
+      progress.probeInRound(rounds.begin(context.nanoTime()));
       replicate(reply.from(), progress);
     }
   }
@@ -381,7 +397,7 @@ public final class Replicator {
         && progress.next().previous().isAtLeast(state.log().base().index())) {
       snapshots.end(follower);
       progress.probe();
-      progress.probeInRound(rounds.begin(peer.nanoTime()));
+      progress.probeInRound(rounds.begin(context.nanoTime()));
     }
   }
 
@@ -392,7 +408,7 @@ public final class Replicator {
         .ifPresent(
             index -> {
               progress.installed(index);
-              progress.probeInRound(rounds.begin(peer.nanoTime()));
+              progress.probeInRound(rounds.begin(context.nanoTime()));
               replicate(reply.from(), progress);
             });
   }
@@ -406,7 +422,7 @@ public final class Replicator {
   }
 
   private boolean hasCaughtUp(Progress progress) {
-    return peer.snapshots()
+    return peerSnapshots
         .inEffect()
         .map(newest -> progress.match().isAtLeast(newest.position().index()))
         .orElse(true);
@@ -432,19 +448,19 @@ public final class Replicator {
   /** Discards entries that were kept for followers that have been silent for too long. */
   public void discardUnneeded() {
     if (!catchingUp.isEmpty()) {
-      peer.snapshots().discardLog(logNeededAfter());
+      peerSnapshots.discardLog(logNeededAfter());
     }
   }
 
   private boolean isResponsive(PeerId follower) {
-    var heartbeats = peer.settings().snapshots().transferLimits().resendAfterHeartbeats();
-    var maxSilence = peer.settings().heartbeatInterval().multipliedBy(heartbeats);
-    return peer.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
+    var heartbeats = context.settings().snapshots().transferLimits().resendAfterHeartbeats();
+    var maxSilence = context.settings().heartbeatInterval().multipliedBy(heartbeats);
+    return leaderContact.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
   }
 
   private void answered(PeerId follower, long round) {
     if (rounds.answered(follower, round)) {
-      lastHeardAt.put(follower, peer.clock().now());
+      lastHeardAt.put(follower, leaderContact.clock().now());
       rounds.updateConfirmed(state.configuration());
     }
   }
@@ -456,7 +472,7 @@ public final class Replicator {
   }
 
   private long recentlyHeardSince() {
-    return peer.clock().now() - peer.electionTimeout().max().toNanos();
+    return leaderContact.clock().now() - leaderContact.electionTimeout().max().toNanos();
   }
 
   /** The leader, and the followers that have not been silent for an election timeout. */
@@ -493,7 +509,7 @@ public final class Replicator {
    * @param since the time before which silence does not count, in nanoseconds
    */
   public SortedMap<PeerId, Duration> silentFor(long since) {
-    var now = peer.clock().now();
+    var now = leaderContact.clock().now();
     var silenceByFollower = new TreeMap<PeerId, Duration>();
     lastHeardAt.forEach(
         (follower, at) ->
@@ -503,7 +519,7 @@ public final class Replicator {
 
   /** The voters that have not answered for at least {@code silence}. */
   public SortedSet<PeerId> silentVoters(Duration silence) {
-    var before = peer.clock().now() - silence.toNanos();
+    var before = leaderContact.clock().now() - silence.toNanos();
     var silent = state.otherVoters();
     silent.removeIf(voter -> lastHeardAt.getOrDefault(voter, before) - before > 0);
     return silent;

@@ -4,7 +4,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.apply.Applier;
-import io.pekkoraft.internal.apply.Applier.CapturedState;
 import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.replication.CatchUpTarget;
@@ -19,20 +18,32 @@ import java.util.SortedMap;
 public final class ApplyLoop {
   private static final SelfMessage CONTINUE = new SelfMessage.ContinueApplying();
 
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
   private final Applier<?> applier;
+  private final ApplyRetry applyRetry;
+  private final PeerSnapshots snapshots;
+  private final ConsistencyCheck consistencyCheck;
   private final SnapshotFormat<Object> format;
   private final CatchUpTarget catchUpTarget;
   private SortedMap<String, String> unavailableParts = Collections.emptySortedMap();
   private boolean continueRequested;
 
-  ApplyLoop(Peer peer, SnapshotFormat<Object> format) {
-    this.peer = peer;
-    this.state = peer.state();
-    this.applier = peer.applier();
-    this.format = format;
-    this.catchUpTarget = new CatchUpTarget(peer.settings().monitoring().lagThreshold());
+  ApplyLoop(
+      PeerContext context,
+      PeerState state,
+      Applier<?> applier,
+      ApplyRetry applyRetry,
+      PeerSnapshots snapshots,
+      ConsistencyCheck consistencyCheck) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
+    this.applyRetry = applyRetry;
+    this.snapshots = snapshots;
+    this.consistencyCheck = consistencyCheck;
+    this.format = context.format();
+    this.catchUpTarget = new CatchUpTarget(context.settings().monitoring().lagThreshold());
   }
 
   /** Records the leader's commit index. */
@@ -80,7 +91,7 @@ public final class ApplyLoop {
             + ", but "
             + state.id()
             + " has already applied it. ";
-    if (peer.snapshots()
+    if (snapshots
         .inEffect()
         .map(meta -> meta.position().index().isAtLeast(skipped))
         .orElse(false)) {
@@ -100,29 +111,29 @@ public final class ApplyLoop {
    * @return whether an entry could not be applied
    */
   public boolean applyCommitted(Applier.Listener listener) {
-    if (peer.applyRetry().isWaiting()) {
+    if (applyRetry.isWaiting()) {
       return false;
     }
-    var startNanos = peer.nanoTime();
-    var limitNanos = peer.settings().heartbeatInterval().toNanos() / 2;
+    var startNanos = context.nanoTime();
+    var limitNanos = context.settings().heartbeatInterval().toNanos() / 2;
     var hasMore =
         applier.applyCommitted(
             state.log(),
             appliedCount ->
-                appliedCount < peer.settings().maxApplyBatch()
-                    && peer.nanoTime() - startNanos < limitNanos,
+                appliedCount < context.settings().maxApplyBatch()
+                    && context.nanoTime() - startNanos < limitNanos,
             (index, entry, outcome) -> {
-              peer.snapshots().applied(entry);
-              peer.consistencyCheck().applied(index, entry);
+              snapshots.applied(entry);
+              consistencyCheck.applied(index, entry);
               listener.applied(index, entry, outcome);
             });
     applier.failedEntry().filter(FailedEntry::hasPersisted).ifPresent(this::requireUndone);
     if (hasMore && !continueRequested) {
       continueRequested = true;
-      peer.context().getSelf().tell(CONTINUE);
+      context.actor().getSelf().tell(CONTINUE);
     }
-    var hasFailed = peer.applyRetry().recordResult();
-    peer.snapshots().takeIfDue();
+    var hasFailed = applyRetry.recordResult();
+    snapshots.takeIfDue();
     reportUnavailableParts();
     return hasFailed;
   }
@@ -132,7 +143,7 @@ public final class ApplyLoop {
    * frozen is changed in place, so the next attempt would apply the command a second time.
    */
   private void requireUndone(FailedEntry failed) {
-    var frozen = frozenState();
+    var frozen = format.freeze(applier.machineState());
     format.release(frozen);
     if (frozen != applier.machineState()) {
       throw new IllegalStateException(
@@ -158,20 +169,11 @@ public final class ApplyLoop {
       current.forEach(
           (part, reason) -> {
             if (!reason.equals(unavailableParts.get(part))) {
-              peer.publish(new RaftEvent.PartUnavailable(state.group(), state.id(), part, reason));
+              context.publish(
+                  new RaftEvent.PartUnavailable(state.group(), state.id(), part, reason));
             }
           });
       unavailableParts = current;
     }
-  }
-
-  /** Captures the replicated state for a snapshot (§7). */
-  CapturedState captureState() {
-    return applier.captureState(format::freeze);
-  }
-
-  /** A copy or view of the state machine's current state that later commands do not change. */
-  Object frozenState() {
-    return format.freeze(applier.machineState());
   }
 }

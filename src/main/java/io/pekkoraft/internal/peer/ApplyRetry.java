@@ -3,6 +3,7 @@ package io.pekkoraft.internal.peer;
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftEvent;
+import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.protocol.SelfMessage.RetryApply;
 import java.time.Duration;
@@ -13,16 +14,18 @@ import java.util.Optional;
  * and replicates as usual: if no peer can apply the entry, the group has to agree on skipping it.
  */
 public final class ApplyRetry {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Applier<?> applier;
   private Optional<FailedEntry> failedEntry = Optional.empty();
   private long failingSinceNanos;
   private int failedAttempts;
   private boolean isBackoffOver;
 
-  ApplyRetry(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  ApplyRetry(PeerContext context, PeerState state, Applier<?> applier) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
   }
 
   /** The entry that could not be applied, with the reason; empty if there is none. */
@@ -49,7 +52,7 @@ public final class ApplyRetry {
    * group has skipped the entry, or this peer has installed a leader's snapshot that includes it.
    */
   private boolean isNext(LogIndex index) {
-    return peer.applier().lastApplied().next().equals(index) && !isSkipped(index);
+    return applier.lastApplied().next().equals(index) && !isSkipped(index);
   }
 
   private boolean isSkipped(LogIndex index) {
@@ -63,7 +66,7 @@ public final class ApplyRetry {
    */
   boolean recordResult() {
     isBackoffOver = false;
-    var latestFailedEntry = peer.applier().failedEntry();
+    var latestFailedEntry = applier.failedEntry();
     if (latestFailedEntry.isEmpty()) {
       failedEntry.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
       if (failedEntry.isPresent()) {
@@ -76,7 +79,7 @@ public final class ApplyRetry {
     var isNew =
         !failedEntry.map(FailedEntry::index).equals(latestFailedEntry.map(FailedEntry::index));
     if (isNew) {
-      failingSinceNanos = peer.nanoTime();
+      failingSinceNanos = context.nanoTime();
       failedAttempts = 0;
     }
     failedEntry = latestFailedEntry;
@@ -84,7 +87,7 @@ public final class ApplyRetry {
     failedAttempts++;
     if (isNew) {
       var reason = latestFailedEntry.get().reason();
-      peer.publish(
+      context.publish(
           new RaftEvent.ApplyFailed(
               state.group(), state.id(), latestFailedEntry.get().index(), reason));
     }
@@ -92,20 +95,20 @@ public final class ApplyRetry {
   }
 
   private void scheduleRetry() {
-    var wait = peer.settings().restartBackoff().delayAfterFailure(failedAttempts);
-    peer.timers().startSingleTimer(this, new RetryApply(), wait);
+    var wait = context.settings().restartBackoff().delayAfterFailure(failedAttempts);
+    context.timers().startSingleTimer(this, new RetryApply(), wait);
   }
 
   private void resumeIfApplied(LogIndex index) {
-    if (peer.applier().lastApplied().isAtLeast(index)) {
+    if (applier.lastApplied().isAtLeast(index)) {
       failedEntry = Optional.empty();
-      peer.timers().cancel(this);
-      peer.publish(new RaftEvent.ApplyResumed(state.group(), state.id(), index, failingFor()));
+      context.timers().cancel(this);
+      context.publish(new RaftEvent.ApplyResumed(state.group(), state.id(), index, failingFor()));
     }
   }
 
   private Duration failingFor() {
-    return Duration.ofNanos(peer.nanoTime() - failingSinceNanos);
+    return Duration.ofNanos(context.nanoTime() - failingSinceNanos);
   }
 
   public Optional<Diagnostic> diagnostic() {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.peer;
 
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.storage.SnapshotWriter;
 import org.slf4j.event.Level;
 
@@ -11,8 +12,10 @@ import org.slf4j.event.Level;
  * peers apply the no-op at the same index, so their states must be equal at that point.
  */
 public final class ConsistencyCheck {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Applier<?> applier;
+  private final SnapshotWorkers workers;
   private boolean digesting;
 
   /** Whether an entry that may change the state has been applied since the last no-op. */
@@ -23,10 +26,13 @@ public final class ConsistencyCheck {
 
   private long checkedAtNanos;
 
-  ConsistencyCheck(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
-    this.checkedAtNanos = peer.nanoTime();
+  ConsistencyCheck(
+      PeerContext context, PeerState state, Applier<?> applier, SnapshotWorkers workers) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
+    this.workers = workers;
+    this.checkedAtNanos = context.nanoTime();
   }
 
   /** Records an applied entry. After a no-op, starts to compute a digest if checks are on. */
@@ -37,8 +43,8 @@ public final class ConsistencyCheck {
     }
     stateChanged = false;
     noOpPending = false;
-    checkedAtNanos = peer.nanoTime();
-    var settings = peer.settings().monitoring().stateCheck();
+    checkedAtNanos = context.nanoTime();
+    var settings = context.settings().monitoring().stateCheck();
     if (settings.interval().isPresent() && !digesting && isNearCommitIndex(index)) {
       digest(index, settings.maxBytes());
     }
@@ -46,14 +52,12 @@ public final class ConsistencyCheck {
 
   private void digest(LogIndex index, long maxBytes) {
     try {
-      var frozenState = peer.applyLoop().frozenState();
-      peer.snapshots()
-          .workers()
-          .writer()
-          .tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
+      var frozenState = context.format().freeze(applier.machineState());
+      workers.writer().tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
       digesting = true;
     } catch (RuntimeException e) {
-      peer.peerEventLog()
+      context
+          .peerEventLog()
           .log(
               Level.DEBUG,
               "can't capture its state at index {}, so this state is not compared with those of the"
@@ -68,7 +72,7 @@ public final class ConsistencyCheck {
    * after its start from computing a digest at every old no-op.
    */
   private boolean isNearCommitIndex(LogIndex index) {
-    return state.log().committed().value() - index.value() <= peer.settings().maxApplyBatch();
+    return state.log().committed().value() - index.value() <= context.settings().maxApplyBatch();
   }
 
   public void digestComputed() {
@@ -83,11 +87,12 @@ public final class ConsistencyCheck {
   public boolean isDue() {
     return stateChanged
         && !noOpPending
-        && peer.settings()
+        && context
+            .settings()
             .monitoring()
             .stateCheck()
             .interval()
-            .filter(interval -> peer.nanoTime() - checkedAtNanos >= interval.toNanos())
+            .filter(interval -> context.nanoTime() - checkedAtNanos >= interval.toNanos())
             .isPresent();
   }
 

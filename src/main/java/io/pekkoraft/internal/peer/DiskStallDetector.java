@@ -3,6 +3,7 @@ package io.pekkoraft.internal.peer;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.internal.election.MailboxClock;
 import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.storage.StoreWriter;
 import java.time.Duration;
 
 /**
@@ -12,18 +13,20 @@ import java.time.Duration;
 public final class DiskStallDetector {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
 
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final StoreWriter store;
   private final long timeoutNanos;
   private final MailboxClock clock;
   private boolean isTimerRunning;
   private boolean isStalled;
 
-  DiskStallDetector(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
-    this.timeoutNanos = peer.leadershipSettings().diskTimeout().toNanos();
-    this.clock = new MailboxClock(peer::nanoTime, peer.usualTimerDelay());
+  DiskStallDetector(PeerContext context, PeerState state, StoreWriter store) {
+    this.context = context;
+    this.state = state;
+    this.store = store;
+    this.timeoutNanos = context.settings().leadership().diskTimeout().toNanos();
+    this.clock = new MailboxClock(context::nanoTime, context.usualTimerDelay());
   }
 
   public boolean isStalled() {
@@ -32,21 +35,21 @@ public final class DiskStallDetector {
 
   /** How long the current write has been in progress; zero if there is none. */
   public Duration writingFor() {
-    return peer.store().isWriting()
-        ? Duration.ofNanos(peer.nanoTime() - peer.store().writingSinceNanos())
+    return store.isWriting()
+        ? Duration.ofNanos(context.nanoTime() - store.writingSinceNanos())
         : Duration.ZERO;
   }
 
   /** Starts the timer if a write is in progress and the timer is not running yet. */
   public void watchWrite() {
-    if (!isTimerRunning && peer.store().isWriting()) {
+    if (!isTimerRunning && store.isWriting()) {
       scheduleCheck(timeoutNanos);
     }
   }
 
   private void scheduleCheck(long nanos) {
     isTimerRunning = true;
-    peer.timers().startSingleTimer(CHECK, CHECK, Duration.ofNanos(nanos));
+    context.timers().startSingleTimer(CHECK, CHECK, Duration.ofNanos(nanos));
     clock.timerSet(Duration.ofNanos(nanos));
   }
 
@@ -59,7 +62,7 @@ public final class DiskStallDetector {
   public boolean check() {
     isTimerRunning = false;
     var timerDelayNanos = Math.min(clock.timerFired().toNanos(), timeoutNanos);
-    if (!peer.store().isWriting() || isStalled) {
+    if (!store.isWriting() || isStalled) {
       return false;
     }
     var remainingNanos = Math.max(timeoutNanos - writingFor().toNanos(), timerDelayNanos);
@@ -68,14 +71,14 @@ public final class DiskStallDetector {
       return false;
     }
     isStalled = true;
-    peer.publish(new RaftEvent.DiskStalled(state.group(), state.id(), writingFor()));
+    context.publish(new RaftEvent.DiskStalled(state.group(), state.id(), writingFor()));
     return true;
   }
 
   public void writeConfirmed() {
     if (isStalled) {
       isStalled = false;
-      peer.publish(new RaftEvent.DiskRecovered(state.group(), state.id(), writingFor()));
+      context.publish(new RaftEvent.DiskRecovered(state.group(), state.id(), writingFor()));
     }
   }
 }

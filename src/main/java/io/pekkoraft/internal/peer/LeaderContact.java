@@ -48,7 +48,7 @@ public final class LeaderContact {
   }
 
   /** The clock by which this peer decides whether other peers are silent. */
-  MailboxClock clock() {
+  public MailboxClock clock() {
     return clock;
   }
 
@@ -134,7 +134,7 @@ public final class LeaderContact {
    * The election timeout, adapted to the delays that this peer has seen, and at least as long as a
    * lease promise.
    */
-  ElectionTimeout electionTimeout() {
+  public ElectionTimeout electionTimeout() {
     return settings
         .electionTimeout()
         .extendedFor(recentDelays.longest(clock.now()))

@@ -26,8 +26,9 @@ public final class OtherGroupDetector {
   /** How long a message counts as recent, in election timeouts. */
   private static final int MAX_AGE_TIMEOUTS = 20;
 
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
   private final SortedMap<PeerId, OtherGroupPeer> otherGroupPeers = new TreeMap<>();
 
   /** The last discovery request that indicates a {@link #problem}. */
@@ -51,9 +52,10 @@ public final class OtherGroupDetector {
 
   private record Discovery(DiscoverGroup request, long heardAt) {}
 
-  OtherGroupDetector(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  OtherGroupDetector(PeerContext context, PeerState state, Outbox outbox) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
   }
 
   /**
@@ -62,7 +64,7 @@ public final class OtherGroupDetector {
    */
   public void heard(Envelope envelope) {
     var from = envelope.message().from();
-    var now = peer.nanoTime();
+    var now = context.nanoTime();
     updateOtherLeader(envelope, now);
     otherGroupPeers.values().removeIf(sender -> now - sender.heardAt() > REPORT_INTERVAL_NANOS);
     var before = otherGroupPeers.get(from);
@@ -76,11 +78,11 @@ public final class OtherGroupDetector {
     otherGroupPeers.put(
         from, mustReport ? new OtherGroupPeer(envelope.group(), now, now) : before.heardAgain(now));
     if (mustReport) {
-      peer.publish(
+      context.publish(
           new RaftEvent.OtherGroupDetected(
               state.group(), state.id(), from, envelope.group(), state.groupId()));
       if (!(envelope.message() instanceof OtherGroup)) {
-        peer.outbox().sendNow(from, new OtherGroup(state.id()));
+        outbox.sendNow(from, new OtherGroup(state.id()));
       }
     }
   }
@@ -123,7 +125,7 @@ public final class OtherGroupDetector {
     var initialConfiguration = state.identity().initialConfiguration();
     return state.identity().formerGroup().equals(GroupId.NONE)
         && !initialConfiguration.equals(Configuration.NONE)
-        && !initialConfiguration.peers().equals(peer.founders().peers());
+        && !initialConfiguration.peers().equals(context.founders().peers());
   }
 
   /** The peers of other groups that have sent a message recently, each with its group. */
@@ -145,8 +147,8 @@ public final class OtherGroupDetector {
     // removed founder.
     if (wasFoundedByOthers()
         && !request.founders().equals(Configuration.NONE)
-        && request.founders().voters().equals(peer.founders().voters())) {
-      discovery = Optional.of(new Discovery(request, peer.nanoTime()));
+        && request.founders().voters().equals(context.founders().voters())) {
+      discovery = Optional.of(new Discovery(request, context.nanoTime()));
     }
   }
 
@@ -194,7 +196,7 @@ public final class OtherGroupDetector {
   }
 
   private boolean isRecent(long heardAt) {
-    return peer.nanoTime() - heardAt
-        < MAX_AGE_TIMEOUTS * peer.settings().electionTimeout().max().toNanos();
+    return context.nanoTime() - heardAt
+        < MAX_AGE_TIMEOUTS * context.settings().electionTimeout().max().toNanos();
   }
 }

@@ -1,41 +1,27 @@
 package io.pekkoraft.internal.peer;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.ElectionTimeout;
-import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftMetrics;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.CapturedState;
-import io.pekkoraft.internal.apply.CommandCodec;
-import io.pekkoraft.internal.election.MailboxClock;
-import io.pekkoraft.internal.protocol.PeerFailureDetector;
-import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.protocol.PeerNetwork;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreWriter;
-import java.time.Duration;
 import java.util.Optional;
-import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
-/** The parts of a peer that all its roles share. */
+/**
+ * Creates and holds the parts of a peer that all its roles share. Only the roles know the whole
+ * peer; a part gets the other parts that it needs.
+ */
 public final class Peer {
-  private static final SelfMessage FLUSH = new SelfMessage.Flush();
-
-  private final ActorContext<RaftMessage> context;
-  private final TimerScheduler<RaftMessage> timers;
-  private final PeerSetup setup;
-  private final PeerEventLog peerEventLog;
-  private final MemoryBudget.Account memory;
+  private final PeerContext context;
+  private final PeerNetwork network;
   private final StoreWriter store;
   private final PeerState state;
   private final Outbox outbox;
@@ -50,8 +36,6 @@ public final class Peer {
   private final PeerSnapshots snapshots;
   private final ConsistencyCheck consistencyCheck;
   private final TransferReply transferReply = new TransferReply();
-  private long lastNumber;
-  private boolean flushRequested;
 
   /** When this peer last received {@code PrepareToStop}, in nanoseconds. */
   private Optional<Long> preparingToStopSince = Optional.empty();
@@ -61,7 +45,7 @@ public final class Peer {
    *     snapshot
    */
   public Peer(
-      ActorContext<RaftMessage> context,
+      ActorContext<RaftMessage> actor,
       TimerScheduler<RaftMessage> timers,
       PeerSetup setup,
       MemoryBudget.Account memory,
@@ -69,39 +53,45 @@ public final class Peer {
       SnapshotWorkers workers,
       Recovered recovered,
       Optional<State> restored) {
-    this.context = context;
-    this.timers = timers;
-    this.setup = setup;
-    this.peerEventLog = new PeerEventLog(context, setup, this::term);
-    this.memory = memory;
+    var peerEventLog = new PeerEventLog(actor, setup, this::term);
+    this.context = new PeerContext(actor, timers, setup, memory, peerEventLog);
+    this.network = setup.environment().network();
     this.store =
         new StoreWriter(
             storeRef,
-            settings().store().maxWriteBytes(),
+            context.settings().store().maxWriteBytes(),
             recovered.base().index().plus(recovered.entries().size()),
             setup.environment().nanoTime());
-    this.state = new PeerState(setup, recovered, store, memory, peerEventLog, this::requestFlush);
-    setup.environment().network().setGroupId(state.groupId());
-    this.outbox = new Outbox(state.groupId(), setup.environment().network(), store);
-    this.diskStallDetector = new DiskStallDetector(this);
-    this.leaderContact = new LeaderContact(state, settings(), this::nanoTime, usualTimerDelay());
-    this.leasePromise = new LeasePromise(state, this::nanoTime);
+    this.state =
+        new PeerState(setup, recovered, store, memory, peerEventLog, context::requestFlush);
+    network.setGroupId(state.groupId());
+    this.outbox = new Outbox(state.groupId(), network, store);
+    this.diskStallDetector = new DiskStallDetector(context, state, store);
+    this.leaderContact =
+        new LeaderContact(state, context.settings(), context::nanoTime, context.usualTimerDelay());
+    this.leasePromise = new LeasePromise(state, context::nanoTime);
     this.electionTimer =
         new ElectionTimer(
-            context.getSelf(),
+            actor.getSelf(),
             timers,
-            clock(),
-            random(),
-            this::electionTimeout,
+            leaderContact.clock(),
+            context.random(),
+            leaderContact::electionTimeout,
             () ->
-                leadershipSettings().priorities().rank(state.id(), state.configuration().voters()));
-    this.otherGroupDetector = new OtherGroupDetector(this);
-    this.lastNumber = random().nextLong() >>> 2; // Small enough never to overflow.
+                context
+                    .settings()
+                    .leadership()
+                    .priorities()
+                    .rank(state.id(), state.configuration().voters()));
+    this.otherGroupDetector = new OtherGroupDetector(context, state, outbox);
     this.applier = new Applier<>(setup.machine(), setup.codec());
-    this.applyRetry = new ApplyRetry(this);
-    this.applyLoop = new ApplyLoop(this, format());
-    this.snapshots = new PeerSnapshots(this, workers, recovered.snapshot());
-    this.consistencyCheck = new ConsistencyCheck(this);
+    this.applyRetry = new ApplyRetry(context, state, applier);
+    this.snapshots =
+        new PeerSnapshots(
+            context, state, store, applier, applyRetry, workers, recovered.snapshot());
+    this.consistencyCheck = new ConsistencyCheck(context, state, applier, workers);
+    this.applyLoop =
+        new ApplyLoop(context, state, applier, applyRetry, snapshots, consistencyCheck);
     restored.ifPresent(
         loaded -> {
           var snapshot = recovered.snapshot().orElseThrow();
@@ -111,28 +101,12 @@ public final class Peer {
         });
   }
 
-  @SuppressWarnings("unchecked") // The format is the state machine's own.
-  private SnapshotFormat<Object> format() {
-    return (SnapshotFormat<Object>) setup.format();
-  }
-
   private Term term() {
     return state.term();
   }
 
-  // Settings.
-
-  public RaftSettings settings() {
-    return setup.settings();
-  }
-
-  public RaftSettings.Leadership leadershipSettings() {
-    return settings().leadership();
-  }
-
-  /** The founders with which this peer was started. Its group may have had other founders. */
-  Configuration founders() {
-    return setup.founders();
+  public PeerContext context() {
+    return context;
   }
 
   // State.
@@ -153,10 +127,6 @@ public final class Peer {
     return applyLoop;
   }
 
-  public CommandCodec codec() {
-    return setup.codec();
-  }
-
   public ConsistencyCheck consistencyCheck() {
     return consistencyCheck;
   }
@@ -169,10 +139,6 @@ public final class Peer {
 
   public LeaderContact leaderContact() {
     return leaderContact;
-  }
-
-  public ElectionTimeout electionTimeout() {
-    return leaderContact.electionTimeout();
   }
 
   public ElectionTimer electionTimer() {
@@ -201,36 +167,16 @@ public final class Peer {
    * become a candidate.
    */
   public void prepareToStop() {
-    preparingToStopSince = Optional.of(nanoTime());
+    preparingToStopSince = Optional.of(context.nanoTime());
   }
 
   public boolean isPreparingToStop() {
     return preparingToStopSince
-        .map(since -> nanoTime() - since < leadershipSettings().transferTimeout().toNanos())
+        .map(
+            since ->
+                context.nanoTime() - since
+                    < context.settings().leadership().transferTimeout().toNanos())
         .orElse(false);
-  }
-
-  // Clocks and random numbers.
-
-  public long nanoTime() {
-    return setup.environment().nanoTime().getAsLong();
-  }
-
-  public MailboxClock clock() {
-    return leaderContact.clock();
-  }
-
-  /** How late a timer may be on an idle machine. */
-  Duration usualTimerDelay() {
-    return settings().heartbeatInterval().dividedBy(4);
-  }
-
-  public TimerScheduler<RaftMessage> timers() {
-    return timers;
-  }
-
-  public RandomGenerator random() {
-    return setup.environment().random();
   }
 
   // Other peers.
@@ -239,50 +185,11 @@ public final class Peer {
     return outbox;
   }
 
-  public PeerFailureDetector failureDetector() {
-    return setup.environment().failureDetector();
-  }
-
-  /** See {@link io.pekkoraft.internal.protocol.PeerNetwork#isMoving}. */
-  public boolean isMoving(PeerId other) {
-    return setup.environment().network().isMoving(other);
-  }
-
   public OtherGroupDetector otherGroupDetector() {
     return otherGroupDetector;
   }
 
-  /**
-   * Returns a number that identifies a request or a session. Counting starts at a random number, so
-   * that other peers and earlier starts of this peer use different numbers.
-   */
-  public long nextNumber() {
-    return ++lastNumber;
-  }
-
-  // Reports.
-
-  public void publish(RaftEvent event) {
-    peerEventLog.publish(event);
-  }
-
-  public PeerEventLog peerEventLog() {
-    return peerEventLog;
-  }
-
-  public RaftMetrics metrics() {
-    return setup.environment().metrics();
-  }
-
-  // Memory and disk.
-
-  public MemoryBudget sharedMemory() {
-    return setup.environment().memory();
-  }
-
-  MemoryBudget.Account memory() {
-    return memory;
-  }
+  // The disk.
 
   public StoreWriter store() {
     return store;
@@ -292,16 +199,8 @@ public final class Peer {
     return diskStallDetector;
   }
 
-  /** Requests a {@code Flush} through the mailbox, so that several messages can share one write. */
-  public void requestFlush() {
-    if (!flushRequested) {
-      flushRequested = true;
-      context.getSelf().tell(FLUSH);
-    }
-  }
-
   public void flush() {
-    flushRequested = false;
+    context.flushReceived();
     store.flush();
     diskStallDetector.watchWrite();
     snapshots.freeMemoryIfNeeded();
@@ -314,16 +213,10 @@ public final class Peer {
     state.updateMemoryAccount();
   }
 
-  // The actor.
-
-  public ActorContext<RaftMessage> context() {
-    return context;
-  }
-
   public void releaseResources() {
-    memory.close();
-    failureDetector().unwatchAll();
-    setup.environment().network().unregister();
+    context.memory().close();
+    context.failureDetector().unwatchAll();
+    network.unregister();
     snapshots.workers().cancellationFlag().cancel();
   }
 }

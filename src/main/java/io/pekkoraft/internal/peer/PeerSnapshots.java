@@ -8,6 +8,7 @@ import io.pekkoraft.LogPosition;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.SnapshotPolicy.AppliedEntries;
+import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.CapturedState;
 import io.pekkoraft.internal.membership.ConfigurationFormat;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
@@ -18,6 +19,7 @@ import io.pekkoraft.internal.snapshot.SnapshotId;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.storage.SnapshotReader;
 import io.pekkoraft.internal.storage.SnapshotWriter;
+import io.pekkoraft.internal.storage.StoreWriter;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -33,8 +35,11 @@ import org.apache.pekko.pattern.StatusReply;
  * new one.
  */
 public final class PeerSnapshots {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final StoreWriter store;
+  private final Applier<?> applier;
+  private final ApplyRetry applyRetry;
   private final SnapshotWorkers workers;
   private Optional<SnapshotMeta> inEffect;
 
@@ -69,9 +74,19 @@ public final class PeerSnapshots {
    */
   private long supersedingEvent;
 
-  PeerSnapshots(Peer peer, SnapshotWorkers workers, Optional<SnapshotMeta> recovered) {
-    this.peer = peer;
-    this.state = peer.state();
+  PeerSnapshots(
+      PeerContext context,
+      PeerState state,
+      StoreWriter store,
+      Applier<?> applier,
+      ApplyRetry applyRetry,
+      SnapshotWorkers workers,
+      Optional<SnapshotMeta> recovered) {
+    this.context = context;
+    this.state = state;
+    this.store = store;
+    this.applier = applier;
+    this.applyRetry = applyRetry;
     this.workers = workers;
     this.inEffect = recovered;
   }
@@ -92,14 +107,14 @@ public final class PeerSnapshots {
     return inEffect.map(meta -> meta.position().index()).orElse(LogIndex.ZERO);
   }
 
-  // TakeResult a snapshot.
+  // Taking a snapshot.
 
   void applied(LogEntry entry) {
     bytesSinceSnapshot += entry.packedSize();
   }
 
   void takeIfDue() {
-    var applied = peer.applier().lastApplied();
+    var applied = applier.lastApplied();
     var mayTry =
         !taking
             && (applied.isAtLeast(retryAtIndex) || hasRetryDelayPassed())
@@ -107,15 +122,15 @@ public final class PeerSnapshots {
     var sinceSnapshot =
         new AppliedEntries(applied.value() - lastIncludedIndex().value(), bytesSinceSnapshot);
     var lastLength = inEffect.map(SnapshotMeta::length).orElse(0L);
-    var policy = peer.settings().snapshots().policy();
+    var policy = context.settings().snapshots().policy();
     if (mayTry && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
       take();
     }
   }
 
   private boolean hasRetryDelayPassed() {
-    var retryAfter = peer.settings().snapshots().retryAfter().toNanos();
-    return failedAtNanos.map(at -> peer.nanoTime() - at >= retryAfter).orElse(true);
+    var retryAfter = context.settings().snapshots().retryAfter().toNanos();
+    return failedAtNanos.map(at -> context.nanoTime() - at >= retryAfter).orElse(true);
   }
 
   private void take() {
@@ -124,12 +139,11 @@ public final class PeerSnapshots {
     bytesSinceSnapshot = 0;
     CapturedState capturedState;
     try {
-      capturedState = peer.applyLoop().captureState();
+      capturedState = applier.captureState(context.format()::freeze);
     } catch (RuntimeException e) {
       // The peer continues without a snapshot. All peers have the same state, so the exception
       // could otherwise stop all of them, and do so again after each restart.
-      onTakeResult(
-          new NotTaken(state.log().at(peer.applier().lastApplied()), e.toString()), List.of());
+      onTakeResult(new NotTaken(state.log().at(applier.lastApplied()), e.toString()), List.of());
       return;
     }
     var index = capturedState.position().index();
@@ -148,7 +162,7 @@ public final class PeerSnapshots {
    */
   public boolean replaceUnreadable() {
     var mayTake =
-        !taking && hasRetryDelayPassed() && !state.log().isWithinSkip(peer.applier().lastApplied());
+        !taking && hasRetryDelayPassed() && !state.log().isWithinSkip(applier.lastApplied());
     if (mayTake) {
       take();
     }
@@ -164,10 +178,9 @@ public final class PeerSnapshots {
                   new ChangeRefused(
                       ChangeRefused.Reason.IN_PROGRESS,
                       state.id() + " is already taking a snapshot. Try again shortly.")));
-    } else if (inEffect.isPresent()
-        && lastIncludedIndex().isAtLeast(peer.applier().lastApplied())) {
+    } else if (inEffect.isPresent() && lastIncludedIndex().isAtLeast(applier.lastApplied())) {
       request.replyTo().tell(StatusReply.success(inEffect.get().position()));
-    } else if (state.log().isWithinSkip(peer.applier().lastApplied())) {
+    } else if (state.log().isWithinSkip(applier.lastApplied())) {
       request
           .replyTo()
           .tell(
@@ -199,17 +212,17 @@ public final class PeerSnapshots {
         discardIncludedEntries(taken.meta(), logNeededAfter);
         state.compact(taken.meta());
         putInEffect(taken.meta());
-        peer.publish(
+        context.publish(
             new RaftEvent.SnapshotTaken(
                 state.group(), state.id(), taken.meta().position(), taken.meta().length()));
       }
       requester.ifPresent(replyTo -> replyTo.tell(StatusReply.success(taken.meta().position())));
     } else if (outcome instanceof NotTaken failed) {
-      failedAtNanos = Optional.of(peer.nanoTime());
+      failedAtNanos = Optional.of(context.nanoTime());
       failure = Optional.of(new Diagnostic.SnapshotFailed(failed.reason()));
       bytesSinceSnapshot += bytesBeforeSnapshot;
       retryAtIndex =
-          peer.applier().lastApplied().plus(peer.settings().snapshots().policy().minEntries());
+          applier.lastApplied().plus(context.settings().snapshots().policy().minEntries());
       publishFailure(failed.position(), failed.reason());
       requester.ifPresent(
           replyTo ->
@@ -223,7 +236,7 @@ public final class PeerSnapshots {
                               + failed.reason()))));
     }
     requester = Optional.empty();
-    peer.memory().finishedFreeing();
+    context.memory().finishedFreeing();
   }
 
   /**
@@ -241,7 +254,7 @@ public final class PeerSnapshots {
 
   private void discardIncludedEntries(SnapshotMeta meta, Collection<LogIndex> logNeededAfter) {
     var through = meta.position().index();
-    var policy = peer.settings().snapshots().policy();
+    var policy = context.settings().snapshots().policy();
     state.discardThrough(
         mustFreeMemory() ? through : policy.lastDiscardable(through, logNeededAfter));
   }
@@ -270,13 +283,13 @@ public final class PeerSnapshots {
       discardLog(List.of());
       takeIfDue();
       if (!taking) {
-        peer.memory().finishedFreeing();
+        context.memory().finishedFreeing();
       }
     }
   }
 
   private boolean mustFreeMemory() {
-    return isLogFull() || peer.memory().isAskedToFreeMemory();
+    return isLogFull() || context.memory().isAskedToFreeMemory();
   }
 
   /**
@@ -287,22 +300,22 @@ public final class PeerSnapshots {
    * command.
    */
   public boolean mustRejectEntries() {
-    var cannotApply = peer.applyRetry().failedEntry().isPresent();
-    return cannotApply && peer.sharedMemory().isNearlyFull()
+    var cannotApply = applyRetry.failedEntry().isPresent();
+    return cannotApply && context.sharedMemory().isNearlyFull()
         || (cannotApply || taking || failedAtNanos.isPresent())
-            && (state.log().bytes() / 2 > peer.settings().snapshots().maxLogBytes()
-                || peer.sharedMemory().isFarExceeded());
+            && (state.log().bytes() / 2 > context.settings().snapshots().maxLogBytes()
+                || context.sharedMemory().isFarExceeded());
   }
 
   public boolean isLogFull() {
-    return state.log().bytes() > peer.settings().snapshots().maxLogBytes();
+    return state.log().bytes() > context.settings().snapshots().maxLogBytes();
   }
 
   // The snapshot in effect.
 
   private void putInEffect(SnapshotMeta meta) {
     inEffect = Optional.of(meta);
-    supersedingEvent = peer.store().lastStagedEvent();
+    supersedingEvent = store.lastStagedEvent();
   }
 
   /**
@@ -311,8 +324,7 @@ public final class PeerSnapshots {
    * @param meta the snapshot, which ends after this peer's commit index
    */
   public void install(SnapshotMeta meta, State loaded) {
-    peer.applier()
-        .restore(new CapturedState(meta.position(), loaded.machineState(), loaded.sessions()));
+    applier.restore(new CapturedState(meta.position(), loaded.machineState(), loaded.sessions()));
     state.install(meta);
     putInEffect(meta);
     bytesSinceSnapshot = 0;
@@ -321,12 +333,12 @@ public final class PeerSnapshots {
   }
 
   void publishInstalled(SnapshotMeta meta) {
-    peer.publish(
+    context.publish(
         new RaftEvent.SnapshotInstalled(state.group(), state.id(), meta.position(), meta.length()));
   }
 
   public void publishFailure(LogPosition position, String reason) {
-    peer.publish(new RaftEvent.SnapshotFailed(state.group(), state.id(), position, reason));
+    context.publish(new RaftEvent.SnapshotFailed(state.group(), state.id(), position, reason));
   }
 
   /**
@@ -335,7 +347,7 @@ public final class PeerSnapshots {
    * @param sending the snapshots that are being sent to followers
    */
   public void deleteSuperseded(Supplier<Collection<SnapshotMeta>> sending) {
-    if (supersedingEvent > 0 && peer.store().isDurable(supersedingEvent)) {
+    if (supersedingEvent > 0 && store.isDurable(supersedingEvent)) {
       supersedingEvent = 0;
       keepOnly(sending.get());
     }

@@ -32,6 +32,11 @@ public sealed interface PeerMessage extends RaftMessage {
   sealed interface FromMember extends PeerMessage {}
 
   /**
+   * A message that makes its receiver a follower of the sender, unless its term is outdated (§5.2).
+   */
+  sealed interface FromLeader extends PeerMessage {}
+
+  /**
    * A reply that may count towards a quorum. It counts only if {@code incarnation} is the one under
    * which the group knows the sender: a peer that has lost its disk has also lost its votes and
    * acknowledgements.
@@ -164,7 +169,7 @@ public sealed interface PeerMessage extends RaftMessage {
       LogIndex commitIndex,
       long round,
       long leaseNanos)
-      implements PeerMessage {
+      implements FromLeader {
     public AppendEntries {
       if (!entries.isEmpty()) {
         var first = entries.term(0);
@@ -206,7 +211,7 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param leaseNanos the duration of the leader's lease in nanoseconds; 0 if leases are off
    */
   record Quiesce(PeerId from, Term term, LogPosition last, long round, long leaseNanos)
-      implements PeerMessage {}
+      implements FromLeader {}
 
   /**
    * The reply to {@link Quiesce}: the sender has the leader's complete log and agrees to become
@@ -228,7 +233,7 @@ public sealed interface PeerMessage extends RaftMessage {
    * Sends a chunk of a snapshot to a follower that needs entries which the leader has discarded
    * (§7).
    */
-  record InstallSnapshot(PeerId from, Term term, SnapshotChunk chunk) implements PeerMessage {}
+  record InstallSnapshot(PeerId from, Term term, SnapshotChunk chunk) implements FromLeader {}
 
   /** The reply to an {@link InstallSnapshot}, with the progress of the transfer. */
   record InstallSnapshotReply(PeerId from, Term term, SnapshotAck ack, Incarnation incarnation)

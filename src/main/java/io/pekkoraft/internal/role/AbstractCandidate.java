@@ -2,10 +2,13 @@ package io.pekkoraft.internal.role;
 
 import io.pekkoraft.ClientMessage.PrepareToStop;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.election.VoteTally;
 import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.protocol.PeerMessage.FromLeader;
 import java.util.Optional;
 import java.util.SortedSet;
+import org.apache.pekko.actor.typed.Behavior;
 
 /** A role that asks for votes or pre-votes (§5.2). */
 abstract class AbstractCandidate extends Role {
@@ -34,9 +37,9 @@ abstract class AbstractCandidate extends Role {
     return Optional.empty();
   }
 
-  @Override
-  final Follower follow(PeerId winner) {
-    return become.toFollowerOf(Optional.of(winner));
+  /** Recognizes the sender as the leader of this term, and handles its message as a follower. */
+  protected final Behavior<RaftMessage> follow(FromLeader message) throws Exception {
+    return become.toFollowerOf(Optional.of(message.from())).handle(message);
   }
 
   /** The peer is about to be stopped, so it must not become leader. */

@@ -1,9 +1,13 @@
 package io.pekkoraft.internal.role;
 
+import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
+import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
+import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Asks for votes in a new term, until it wins, another candidate wins, or the election timer
@@ -22,6 +26,15 @@ final class Candidate extends AbstractCandidate {
     super(peer, become);
     this.transfer = transfer;
     this.ownVoteEvent = peer.store().lastStagedEvent();
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return withCommonRules(
+        newReceiveBuilder()
+            .onMessage(VoteReply.class, this::onVoteReply)
+            .onMessage(FromLeader.class, this::follow)
+            .onMessage(ElectionTimeout.class, this::onElectionTimer));
   }
 
   @Override
@@ -54,7 +67,7 @@ final class Candidate extends AbstractCandidate {
     return this;
   }
 
-  Role onVoteReply(VoteReply reply) {
+  private Role onVoteReply(VoteReply reply) {
     return reply.granted() ? count(reply.from()) : this;
   }
 

@@ -4,6 +4,7 @@ import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.election.StaggeredElection;
@@ -16,10 +17,12 @@ import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.protocol.SnapshotProgress;
 import java.util.Optional;
 import java.util.TreeSet;
+import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Accepts entries from the current leader; becomes a pre-candidate when the election timer expires
@@ -35,15 +38,33 @@ final class Follower extends Role {
   Follower(Peer peer, RoleTransitions become, Optional<PeerId> leader) {
     super(peer, become);
     this.leader = leader;
-    this.reads = new FollowerReads(peer);
-    this.installer = new SnapshotInstaller(peer);
-    this.quiescence = new FollowerQuiescence(peer);
+    this.reads = new FollowerReads(context, state, peer.outbox(), peer.applier());
+    this.installer = new SnapshotInstaller(context, state, peer.outbox(), peer.snapshots());
+    this.quiescence =
+        new FollowerQuiescence(
+            context, state, peer.outbox(), peer.leaderContact(), peer.electionTimer());
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return withCommonRules(
+        newReceiveBuilder()
+            // Follow the leader.
+            .onMessage(AppendEntries.class, this::onAppendEntries)
+            .onMessage(InstallSnapshot.class, this::onInstallSnapshot)
+            .onMessage(SnapshotProgress.ReceiveResult.class, this::onSnapshotReceiveResult)
+            .onMessage(ReadIndexReply.class, this::onReadIndexReply)
+            .onMessage(Quiesce.class, this::onQuiesce)
+            // Campaign when the leader is silent, is down, or asks for it.
+            .onMessage(ElectionTimeout.class, this::onElectionTimer)
+            .onMessage(PeerDown.class, this::onPeerDown)
+            .onMessage(TimeoutNow.class, this::onTimeoutNow));
   }
 
   @Override
   void leave() {
     quiescence.end();
-    peer.failureDetector().unwatchAll();
+    context.failureDetector().unwatchAll();
     abandonRequests();
   }
 
@@ -63,17 +84,12 @@ final class Follower extends Role {
   }
 
   @Override
-  Follower follow(PeerId current) {
-    return this;
-  }
-
-  @Override
   Optional<LogPosition> incomingSnapshot() {
     return installer.receiving();
   }
 
   /** Appends the leader's entries if this peer's log contains the position before them (§5.3). */
-  Role onAppendEntries(AppendEntries request) {
+  private Role onAppendEntries(AppendEntries request) {
     peer.leasePromise().give(request.leaseNanos());
     if (!quiescence.predatesQuiesceRequest(request.round())) {
       quiescence.end();
@@ -166,7 +182,7 @@ final class Follower extends Role {
 
   // The leader's snapshot (§7).
 
-  Role onInstallSnapshot(InstallSnapshot request) {
+  private Role onInstallSnapshot(InstallSnapshot request) {
     quiescence.end();
     leaderSeen(request.from());
     peer.applyLoop().recordLeaderCommit(request.chunk().meta().position().index());
@@ -174,7 +190,7 @@ final class Follower extends Role {
     return this;
   }
 
-  Role onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
+  private Role onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
     if (installer.onReceiveResult(result, leader)) {
       onEntriesApplied();
     }
@@ -183,7 +199,7 @@ final class Follower extends Role {
 
   // Quiescence.
 
-  Role onQuiesce(Quiesce request) {
+  private Role onQuiesce(Quiesce request) {
     peer.leasePromise().give(request.leaseNanos());
     if (!quiescence.predatesQuiesceRequest(request.round())) {
       leaderSeen(request.from());
@@ -207,8 +223,7 @@ final class Follower extends Role {
    * leader may only be slow or disconnected, only a quiescent follower reacts; other followers rely
    * on their election timer.
    */
-  @Override
-  Role onPeerDown(PeerDown report) {
+  private Role onPeerDown(PeerDown report) {
     if (!quiescence.isAboutLeader(report, leader)) {
       return this;
     }
@@ -219,11 +234,11 @@ final class Follower extends Role {
       var nextRole = become.toFollowerWithoutLeader();
       peer.electionTimer()
           .restartAfterLeaderEnded(
-              peer.settings().electionTimeout(), placeAmongCandidates(report.peer()));
+              context.settings().electionTimeout(), placeAmongCandidates(report.peer()));
       return nextRole;
     }
     if (hasEnded) {
-      peer.timers().startSingleTimer(report, report, peer.leasePromise().remaining());
+      context.timers().startSingleTimer(report, report, peer.leasePromise().remaining());
     }
     if (quiescence.isQuiescent()) {
       wakeLeader();
@@ -294,7 +309,7 @@ final class Follower extends Role {
     return super.onFlush();
   }
 
-  Role onReadIndexReply(ReadIndexReply reply) {
+  private Role onReadIndexReply(ReadIndexReply reply) {
     reads.onReadIndexReply(reply, leader);
     reads.answerApplied(this::answer);
     return this;
@@ -317,7 +332,7 @@ final class Follower extends Role {
   // Leadership.
 
   /** The leader asks this peer to become a candidate at once (thesis §3.10). */
-  Role onTimeoutNow(TimeoutNow request) {
+  private Role onTimeoutNow(TimeoutNow request) {
     // A peer that cannot apply a committed entry must not take over. The leader may transfer
     // leadership because it cannot apply the entry either.
     return peer.mayCampaign() && peer.applyRetry().failedEntry().isEmpty()
@@ -352,7 +367,7 @@ final class Follower extends Role {
    * may become a candidate does not need this, because its pre-vote requests wake the leader.
    */
   private void wakeOtherVoters() {
-    if (peer.settings().quiescence().isOn() && isMember(state.id())) {
+    if (context.settings().quiescence().isOn() && isMember(state.id())) {
       var wake = new Wake(state.id(), state.term());
       state.otherVoters().forEach(voter -> peer.outbox().sendNow(voter, wake));
     }

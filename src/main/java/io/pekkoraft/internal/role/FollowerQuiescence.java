@@ -1,7 +1,10 @@
 package io.pekkoraft.internal.role;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.ElectionTimer;
+import io.pekkoraft.internal.peer.LeaderContact;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
@@ -20,8 +23,11 @@ final class FollowerQuiescence {
   /** The minimum timeout of a quiescent follower, in heartbeat intervals of a quiescent group. */
   private static final int MIN_TIMEOUT_INTERVALS = 4;
 
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final LeaderContact leaderContact;
+  private final ElectionTimer electionTimer;
 
   /**
    * The uid of the leader's node. A different uid means that the node was restarted, so that its
@@ -34,9 +40,17 @@ final class FollowerQuiescence {
   /** The round of the leader's last request for quiescence. */
   private long requestRound;
 
-  FollowerQuiescence(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  FollowerQuiescence(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      LeaderContact leaderContact,
+      ElectionTimer electionTimer) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.leaderContact = leaderContact;
+    this.electionTimer = electionTimer;
   }
 
   boolean isQuiescent() {
@@ -52,7 +66,7 @@ final class FollowerQuiescence {
 
   /** Whether the leader's node answers and has not been restarted. */
   boolean hasSameUid(PeerId leader) {
-    return leaderUid.isPresent() && peer.failureDetector().uid(leader).equals(leaderUid);
+    return leaderUid.isPresent() && context.failureDetector().uid(leader).equals(leaderUid);
   }
 
   /**
@@ -61,15 +75,15 @@ final class FollowerQuiescence {
    */
   void heard(PeerId leader) {
     if (leaderUid.isEmpty()) {
-      leaderUid = peer.failureDetector().uid(leader);
+      leaderUid = context.failureDetector().uid(leader);
       leaderUid.ifPresent(uid -> watch(leader));
     }
   }
 
   private void watch(PeerId leader) {
-    var self = peer.context().getSelf();
-    peer.failureDetector().unwatchAll();
-    peer.failureDetector().watch(leader, leaderUid.getAsLong(), self.narrow());
+    var self = context.actor().getSelf();
+    context.failureDetector().unwatchAll();
+    context.failureDetector().watch(leader, leaderUid.getAsLong(), self.narrow());
   }
 
   /**
@@ -91,23 +105,22 @@ final class FollowerQuiescence {
     var hasCommittedWholeLog =
         state.log().last().equals(request.last())
             && state.log().committed().equals(request.last().index());
-    if (!peer.settings().quiescence().isOn()
+    if (!context.settings().quiescence().isOn()
         || !hasCommittedWholeLog
         || needsLeader
         || state.hasIncarnationMismatch()
         || !hasSameUid(request.from())) {
       end();
-      peer.outbox().sendNow(request.from(), new Wake(state.id(), state.term()));
+      outbox.sendNow(request.from(), new Wake(state.id(), state.term()));
       return;
     }
     quiescent = true;
-    peer.leaderContact().leaderQuiescent();
+    leaderContact.leaderQuiescent();
     requestRound = request.round();
-    peer.electionTimer().restartQuiescent(timeout());
-    peer.outbox()
-        .sendWhenDurable(
-            request.from(),
-            new QuiesceAck(state.id(), state.term(), request.round(), state.incarnation()));
+    electionTimer.restartQuiescent(timeout());
+    outbox.sendWhenDurable(
+        request.from(),
+        new QuiesceAck(state.id(), state.term(), request.round(), state.incarnation()));
     watch(request.from()); // Watch again, in case the leader's node is down already.
   }
 
@@ -116,8 +129,8 @@ final class FollowerQuiescence {
    * not all end at the same time.
    */
   private Duration timeout() {
-    var interval = peer.settings().quiescence().heartbeatInterval().toNanos();
-    return Duration.ofNanos(MIN_TIMEOUT_INTERVALS * interval + peer.random().nextLong(interval));
+    var interval = context.settings().quiescence().heartbeatInterval().toNanos();
+    return Duration.ofNanos(MIN_TIMEOUT_INTERVALS * interval + context.random().nextLong(interval));
   }
 
   /** Whether {@code report} is about the leader that this follower watches. */
@@ -130,7 +143,7 @@ final class FollowerQuiescence {
   void end() {
     if (quiescent) {
       quiescent = false;
-      peer.electionTimer().restart();
+      electionTimer.restart();
     }
   }
 }

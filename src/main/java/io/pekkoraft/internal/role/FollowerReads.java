@@ -5,7 +5,9 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.apply.Applier;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexRequest;
@@ -19,8 +21,10 @@ import org.apache.pekko.pattern.StatusReply;
  * all reads that are waiting, and answers them from its own state when it has applied that index.
  */
 final class FollowerReads {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final Applier<?> applier;
   private final ReadIndex<ReadRequest<?>> reads = new ReadIndex<>(1);
 
   /** When the current request to the leader was first sent, in nanoseconds. */
@@ -39,13 +43,15 @@ final class FollowerReads {
    */
   private record ConfirmedIndex(Optional<Long> requestedAt, LogIndex index) {}
 
-  FollowerReads(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  FollowerReads(PeerContext context, PeerState state, Outbox outbox, Applier<?> applier) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.applier = applier;
   }
 
   boolean isFull() {
-    return reads.size() >= peer.settings().reads().maxPending();
+    return reads.size() >= context.settings().reads().maxPending();
   }
 
   /** Whether reads wait for a read index or for its entries. */
@@ -55,7 +61,7 @@ final class FollowerReads {
 
   /** Whether the current state satisfies {@code consistency}. */
   boolean isFreshEnough(ReadConsistency consistency) {
-    var applied = peer.applier().lastApplied();
+    var applied = applier.lastApplied();
     if (consistency instanceof ReadConsistency.AtLeast atLeast) {
       return applied.isAtLeast(atLeast.index());
     }
@@ -63,36 +69,35 @@ final class FollowerReads {
         && applied.isAtLeast(confirmed.index())
         && confirmed
             .requestedAt()
-            .map(requested -> peer.nanoTime() - requested <= stale.maxStaleness().toNanos())
+            .map(requested -> context.nanoTime() - requested <= stale.maxStaleness().toNanos())
             .orElse(false);
   }
 
   void add(ReadRequest<?> read) {
     reads.add(read);
-    peer.requestFlush();
+    context.requestFlush();
   }
 
   /** Asks the leader for a read index if reads wait for one. */
   void requestIndex(Optional<PeerId> leader) {
     if (leader.isPresent() && reads.needsRound()) {
-      reads.begin(peer.nextNumber());
-      firstSentAt = peer.nanoTime();
+      reads.begin(context.nextNumber());
+      firstSentAt = context.nanoTime();
       send(leader.get());
     }
   }
 
   /** Repeats the request after a heartbeat interval, because it may have been lost. */
   void repeatRequest(PeerId leader) {
-    var timeout = peer.settings().heartbeatInterval().toNanos();
-    if (reads.isRoundInProgress() && peer.nanoTime() - lastSentAt > timeout) {
+    var timeout = context.settings().heartbeatInterval().toNanos();
+    if (reads.isRoundInProgress() && context.nanoTime() - lastSentAt > timeout) {
       send(leader);
     }
   }
 
   private void send(PeerId leader) {
-    lastSentAt = peer.nanoTime();
-    peer.outbox()
-        .sendNow(leader, new ReadIndexRequest(state.id(), state.term(), reads.lastRound()));
+    lastSentAt = context.nanoTime();
+    outbox.sendNow(leader, new ReadIndexRequest(state.id(), state.term(), reads.lastRound()));
   }
 
   void onReadIndexReply(ReadIndexReply reply, Optional<PeerId> leader) {
@@ -108,7 +113,7 @@ final class FollowerReads {
 
   /** Passes the reads whose read index is applied to {@code answer}. */
   void answerApplied(Consumer<ReadRequest<?>> answer) {
-    reads.applied(peer.applier().lastApplied(), answer);
+    reads.applied(applier.lastApplied(), answer);
   }
 
   /**

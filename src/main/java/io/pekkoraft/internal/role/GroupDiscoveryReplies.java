@@ -2,7 +2,8 @@ package io.pekkoraft.internal.role;
 
 import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.OtherGroupDetector;
+import io.pekkoraft.internal.peer.Outbox;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.protocol.PeerMessage.GroupDiscovered;
@@ -15,12 +16,14 @@ import java.util.Optional;
  * {@link GroupFormation}.
  */
 final class GroupDiscoveryReplies {
-  private final Peer peer;
   private final PeerState state;
+  private final Outbox outbox;
+  private final OtherGroupDetector otherGroupDetector;
 
-  GroupDiscoveryReplies(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
+  GroupDiscoveryReplies(PeerState state, Outbox outbox, OtherGroupDetector otherGroupDetector) {
+    this.state = state;
+    this.outbox = outbox;
+    this.otherGroupDetector = otherGroupDetector;
   }
 
   void answer(Role role, DiscoverGroup request) {
@@ -39,8 +42,8 @@ final class GroupDiscoveryReplies {
       // The sender is a removed founder with a new journal. It must not found another group.
       replyMismatch(request, LogIndex.ZERO);
     } else if (!role.isMember(from)) {
-      peer.otherGroupDetector().onDiscoveryRequest(request);
-      peer.outbox().sendNow(from, new OtherGroup(state.id()));
+      otherGroupDetector.onDiscoveryRequest(request);
+      outbox.sendNow(from, new OtherGroup(state.id()));
     }
   }
 
@@ -58,13 +61,12 @@ final class GroupDiscoveryReplies {
   private void replyMismatch(DiscoverGroup request, LogIndex version) {
     var mismatch =
         new IncarnationMismatch(state.id(), state.term(), version, request.incarnation());
-    peer.outbox().sendNow(request.from(), mismatch);
+    outbox.sendNow(request.from(), mismatch);
   }
 
   private void replyDiscovered(DiscoverGroup request, Configuration initialConfiguration) {
-    peer.outbox()
-        .sendNow(
-            request.from(),
-            new GroupDiscovered(state.id(), request.incarnation(), initialConfiguration));
+    outbox.sendNow(
+        request.from(),
+        new GroupDiscovered(state.id(), request.incarnation(), initialConfiguration));
   }
 }

@@ -1,23 +1,19 @@
 package io.pekkoraft.internal.role;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ClientMessage.ChangeMembership;
-import io.pekkoraft.ClientMessage.Explain;
 import io.pekkoraft.ClientMessage.GetMembers;
-import io.pekkoraft.ClientMessage.GetStatus;
-import io.pekkoraft.ClientMessage.Inspect;
 import io.pekkoraft.ClientMessage.PrepareToStop;
 import io.pekkoraft.ClientMessage.Propose;
 import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.ClientMessage.SessionRequest;
 import io.pekkoraft.ClientMessage.SkipEntry;
-import io.pekkoraft.ClientMessage.TakeSnapshot;
 import io.pekkoraft.ClientMessage.TransferLeadership;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftEvent.LeadershipTransferStarted.Cause;
+import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.Term;
@@ -36,11 +32,13 @@ import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
+import io.pekkoraft.internal.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.protocol.PeerMessage.StateDigestReply;
+import io.pekkoraft.internal.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.protocol.SnapshotProgress;
 import io.pekkoraft.internal.replication.CommitRule;
@@ -51,6 +49,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.StatusReply;
 import org.slf4j.event.Level;
 
@@ -77,15 +78,56 @@ final class Leader extends Role {
   Leader(Peer peer, RoleTransitions become) {
     super(peer, become);
     this.term = state.term();
-    this.replicator = new Replicator(peer);
-    this.commands = new LeaderCommands(peer, replicator);
-    this.sessions = new LeaderSessions(peer, replicator, commands);
-    this.reads = new LeaderReads(peer, replicator);
-    this.transfer = new LeadershipTransfer(peer, replicator);
+    this.replicator =
+        new Replicator(context, state, peer.outbox(), peer.snapshots(), peer.leaderContact());
+    this.commands =
+        new LeaderCommands(
+            context, state, peer.store(), peer.applyRetry(), peer.snapshots(), replicator);
+    this.sessions = new LeaderSessions(context, state, peer.applier(), replicator, commands);
+    this.reads = new LeaderReads(context, state, peer.outbox(), peer.applier(), replicator);
+    this.transfer =
+        new LeadershipTransfer(
+            context,
+            state,
+            peer.outbox(),
+            peer.applier(),
+            peer.applyRetry(),
+            peer.leaderContact(),
+            peer.transferReply(),
+            replicator);
     this.preferredLeaderPolicy = new PreferredLeaderPolicy();
-    this.quiescence = new LeaderQuiescence(peer, replicator);
-    this.membership = new LeaderMembership(peer, replicator, transfer, quiescence);
+    this.quiescence = new LeaderQuiescence(context, peer.leaderContact(), replicator);
+    this.membership =
+        new LeaderMembership(
+            context, state, peer.leaderContact(), replicator, transfer, quiescence);
     this.digests = new StateDigestComparison(state.id());
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return withCommonRules(
+        newReceiveBuilder()
+            // Append the commands of clients.
+            .onMessage(Propose.class, awake(this::onPropose))
+            .onMessage(SessionRequest.class, awake(this::onSessionRequest))
+            // Replicate them, and commit what a quorum has stored.
+            .onMessage(AppendAccepted.class, this::onAppendAccepted)
+            .onMessage(AppendRejected.class, this::onAppendRejected)
+            .onMessage(InstallSnapshotReply.class, this::onInstallSnapshotReply)
+            .onMessage(SnapshotProgress.ReadResult.class, this::onSnapshotReadResult)
+            // Keep in touch with the followers.
+            .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
+            .onMessage(ReadIndexRequest.class, this::onReadIndexRequest)
+            .onMessage(QuiesceAck.class, this::onQuiesceAck)
+            .onMessage(StateDigestReply.class, this::onStateDigestReply)
+            .onMessage(PeerDown.class, this::onPeerDown)
+            .onMessage(FromLeader.class, this::onOtherLeader)
+            // Administer the group.
+            .onMessage(ChangeMembership.class, awake(this::onChangeMembership))
+            .onMessage(TransferLeadership.class, awake(this::onTransferLeadership))
+            .onMessage(PrepareToStop.class, awake(this::onPrepareToStop))
+            .onMessage(SkipEntry.class, awake(this::onSkipEntry))
+            .onMessage(GetMembers.class, this::onGetMembers));
   }
 
   @Override
@@ -140,7 +182,8 @@ final class Leader extends Role {
   }
 
   /** See {@code OtherGroupDetector.isExpectedByOtherGroup}. */
-  Role stepDownIfExpectedByOtherGroup() {
+  @Override
+  Role onOtherGroup() {
     return peer.otherGroupDetector().isExpectedByOtherGroup()
         ? become.toFollowerByStepDown()
         : this;
@@ -165,43 +208,33 @@ final class Leader extends Role {
     replicator.countAsSilent(from);
   }
 
-  @Override
-  Follower follow(PeerId other) {
-    throw twoLeaders(other);
+  private Role onOtherLeader(FromLeader message) {
+    throw twoLeaders(message.from());
   }
 
   // Client requests.
 
-  /** Wakes a quiescent group for each request that the leader can't answer alone. */
-  @Override
-  void beforeRequest(ClientMessage request) {
-    if (!mayAnswerAlone(request)) {
+  /** Wakes a quiescent group before a request that the leader can't answer alone. */
+  private <M> Function<M, Behavior<RaftMessage>> awake(Function<M, Role> handler) {
+    return request -> {
       quiescence.wake();
-    }
+      return handler.apply(request);
+    };
   }
 
-  private static boolean mayAnswerAlone(ClientMessage request) {
-    return request instanceof ReadRequest // onRead wakes the group if necessary.
-        || request instanceof GetMembers
-        || request instanceof TakeSnapshot
-        || request instanceof GetStatus
-        || request instanceof Inspect
-        || request instanceof Explain;
-  }
-
-  Role onPropose(Propose<?> request) {
+  private Role onPropose(Propose<?> request) {
     heartbeatIfDue();
     commands.propose(request, transfer.successor());
     return this;
   }
 
-  Role onSessionRequest(SessionRequest<?> request) {
+  private Role onSessionRequest(SessionRequest<?> request) {
     heartbeatIfDue();
     sessions.append(request, transfer.successor());
     return this;
   }
 
-  Role onTransferLeadership(TransferLeadership request) {
+  private Role onTransferLeadership(TransferLeadership request) {
     transfer.request(request);
     return this;
   }
@@ -213,17 +246,17 @@ final class Leader extends Role {
     return this;
   }
 
-  Role onChangeMembership(ChangeMembership request) {
+  private Role onChangeMembership(ChangeMembership request) {
     membership.request(request);
     return this;
   }
 
-  Role onSkipEntry(SkipEntry request) {
+  private Role onSkipEntry(SkipEntry request) {
     commands.skip(request);
     return this;
   }
 
-  Role onGetMembers(GetMembers request) {
+  private Role onGetMembers(GetMembers request) {
     request.replyTo().tell(StatusReply.success(state.membership().latest()));
     return this;
   }
@@ -248,7 +281,7 @@ final class Leader extends Role {
     }
   }
 
-  Role onReadIndexRequest(ReadIndexRequest request) {
+  private Role onReadIndexRequest(ReadIndexRequest request) {
     quiescence.wake();
     if (!reads.isFull()) {
       reads.add(request);
@@ -300,7 +333,7 @@ final class Leader extends Role {
    * answered for an election timeout (check-quorum, thesis §6.2): another leader may exist by then,
    * and the clients should find it.
    */
-  Role onHeartbeatTick() {
+  private Role onHeartbeatTick() {
     commands.refusalReporter().publishDue();
     if (quiescence.isQuiescent()) {
       quiescence.checkAgreement();
@@ -309,10 +342,10 @@ final class Leader extends Role {
     quiescence.scheduleHeartbeat();
     adaptElectionTimeout();
     var silence = replicator.quorumSilentFor(quiescence.awakeSince());
-    if (silence.compareTo(peer.electionTimeout().max()) > 0) {
+    if (silence.compareTo(peer.leaderContact().electionTimeout().max()) > 0) {
       transfer.quorumLost();
       return become.toFollowerByQuorumLoss(
-          replicator.silentVoters(peer.electionTimeout().min()), silence);
+          replicator.silentVoters(peer.leaderContact().electionTimeout().min()), silence);
     }
     replicator.discardUnneeded();
     transfer.giveUpIfTimedOut();
@@ -331,18 +364,24 @@ final class Leader extends Role {
   }
 
   private void transferToPreferredPeerIfDue() {
-    peer.leadershipSettings()
+    context
+        .settings()
+        .leadership()
         .returnLeadershipAfter()
         .flatMap(
             firstWait ->
                 preferredLeaderPolicy.onHeartbeat(
-                    preferredPeer().filter(replicator::keepsUp), firstWait, peer.clock().now()))
+                    preferredPeer().filter(replicator::keepsUp),
+                    firstWait,
+                    peer.leaderContact().clock().now()))
         .ifPresent(to -> transfer.start(Optional.of(to), Cause.PREFERRED_LEADER));
   }
 
   /** The peer that should lead in place of this one. */
   private Optional<PeerId> preferredPeer() {
-    return peer.leadershipSettings()
+    return context
+        .settings()
+        .leadership()
         .priorities()
         .preferredTo(state.id(), state.configuration().voters());
   }
@@ -372,9 +411,9 @@ final class Leader extends Role {
     onStateDigestReply(digest);
   }
 
-  Role onStateDigestReply(StateDigestReply reply) {
+  private Role onStateDigestReply(StateDigestReply reply) {
     for (var divergence : digests.add(reply.from(), reply.index(), reply.digest())) {
-      peer.publish(
+      context.publish(
           new RaftEvent.StateDiverged(
               state.group(),
               state.id(),
@@ -402,7 +441,7 @@ final class Leader extends Role {
   }
 
   private boolean willReturnLeadership() {
-    return peer.leadershipSettings().returnLeadershipAfter().isPresent()
+    return context.settings().leadership().returnLeadershipAfter().isPresent()
         && preferredPeer().isPresent();
   }
 
@@ -411,7 +450,7 @@ final class Leader extends Role {
     return quiescence.isQuiescent();
   }
 
-  Role onQuiesceAck(QuiesceAck reply) {
+  private Role onQuiesceAck(QuiesceAck reply) {
     if (replicator.replicatesTo(reply.from())
         && !replicator.isOutdatedRound(reply.from(), reply.round())) {
       quiescence.onQuiesceAck(reply);
@@ -423,8 +462,7 @@ final class Leader extends Role {
    * Wakes the group when a follower is down. The follower may restart with an empty disk, and may
    * then know no other peer until the leader sends it a message.
    */
-  @Override
-  Role onPeerDown(PeerDown report) {
+  private Role onPeerDown(PeerDown report) {
     if (quiescence.isQuiescent()) {
       quiescence.wake();
     }
@@ -449,9 +487,10 @@ final class Leader extends Role {
     return this;
   }
 
-  Role onAppendAccepted(AppendAccepted reply) {
+  private Role onAppendAccepted(AppendAccepted reply) {
     if (reply.matchIndex().isAfter(state.log().lastIndex())) {
-      peer.peerEventLog()
+      context
+          .peerEventLog()
           .log(
               Level.WARN,
               "ignored {}'s acknowledgement of index {}, because this leader's log ends at index"
@@ -471,7 +510,7 @@ final class Leader extends Role {
     return commit();
   }
 
-  Role onAppendRejected(AppendRejected reply) {
+  private Role onAppendRejected(AppendRejected reply) {
     if (replicator.isOutdatedRound(reply.from(), reply.round())) {
       return this; // The reply may come from an earlier incarnation of the follower.
     }
@@ -480,13 +519,13 @@ final class Leader extends Role {
     return this;
   }
 
-  Role onInstallSnapshotReply(InstallSnapshotReply reply) {
+  private Role onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.snapshotAnswered(reply);
     return this;
   }
 
   /** Handles the result of reading a chunk of a snapshot for a follower. */
-  Role onSnapshotReadResult(SnapshotProgress.ReadResult result) {
+  private Role onSnapshotReadResult(SnapshotProgress.ReadResult result) {
     replicator.snapshots().onReadResult(result);
     return this;
   }

@@ -59,7 +59,8 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         status(),
         transitions.leaderlessFor(),
         peer.diskStallDetector().writingFor(),
-        new PeerFacts.Memory(peer.sharedMemory().used(), peer.sharedMemory().max()),
+        new PeerFacts.Memory(
+            peer.context().sharedMemory().used(), peer.context().sharedMemory().max()),
         peer.isPreparingToStop(),
         role.votes(),
         role.incomingSnapshot(),

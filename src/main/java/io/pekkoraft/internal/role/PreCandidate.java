@@ -1,9 +1,13 @@
 package io.pekkoraft.internal.role;
 
+import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVoteReply;
+import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
+import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Asks whether it could win an election before it starts one (thesis §9.6). A disconnected peer
@@ -12,6 +16,15 @@ import io.pekkoraft.internal.protocol.PeerMessage.PreVoteReply;
 final class PreCandidate extends AbstractCandidate {
   PreCandidate(Peer peer, RoleTransitions become) {
     super(peer, become);
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return withCommonRules(
+        newReceiveBuilder()
+            .onMessage(PreVoteReply.class, this::onPreVoteReply)
+            .onMessage(FromLeader.class, this::follow)
+            .onMessage(ElectionTimeout.class, this::onElectionTimer));
   }
 
   @Override
@@ -25,8 +38,11 @@ final class PreCandidate extends AbstractCandidate {
     return count(state.id());
   }
 
-  Role count(PreVoteReply reply) {
-    return reply.granted() ? count(reply.from()) : this;
+  /**
+   * The voter may be in an older term, so the term of the request decides whether the reply counts.
+   */
+  private Role onPreVoteReply(PreVoteReply reply) {
+    return reply.granted() && reply.requestTerm().equals(state.term()) ? count(reply.from()) : this;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.role;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ClientMessage.Explain;
 import io.pekkoraft.ClientMessage.GetStatus;
 import io.pekkoraft.ClientMessage.Inspect;
@@ -24,21 +23,33 @@ import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.diagnosis.Diagnosis;
 import io.pekkoraft.internal.diagnosis.PeerFacts;
 import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.protocol.PeerMessage;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.protocol.PeerMessage.PreVote;
-import io.pekkoraft.internal.protocol.PeerMessage.PreVoteReply;
-import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
+import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.protocol.PeerMessage.StateDigestReply;
-import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
+import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.protocol.ReadBatch;
 import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.protocol.SelfMessage.CheckDisk;
+import io.pekkoraft.internal.protocol.SelfMessage.ContinueApplying;
+import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.protocol.SelfMessage.Flush;
+import io.pekkoraft.internal.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
+import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.protocol.SelfMessage.RetryApply;
+import io.pekkoraft.internal.protocol.SelfMessage.RetryDiscovery;
+import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.protocol.SnapshotProgress;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
@@ -52,13 +63,22 @@ import java.util.TreeMap;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.PreRestart;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
 import org.apache.pekko.pattern.StatusReply;
 
-/** The rules for all servers (Figure 2). {@link MessageTable} calls the handlers. */
+/**
+ * The behavior of a peer in one role. This class has the rules for all servers (Figure 2); each
+ * role adds its own in {@code createReceive}. A message of another peer reaches a role only through
+ * {@link TermCheck}.
+ */
 public abstract class Role extends AbstractBehavior<RaftMessage> {
   protected final Peer peer;
+  protected final PeerContext context;
   protected final PeerState state;
   protected final RoleTransitions become;
   private final TermCheck termCheck;
@@ -66,17 +86,75 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   private boolean stopped;
 
   Role(Peer peer, RoleTransitions become) {
-    super(peer.context());
+    super(peer.context().actor());
     this.peer = peer;
+    this.context = peer.context();
     this.state = peer.state();
     this.become = become;
     this.termCheck = new TermCheck(peer, become);
     this.voteHandler = new VoteHandler(state, peer.outbox());
   }
 
-  @Override
-  public final Receive<RaftMessage> createReceive() {
-    return new MessageTable(this, peer, termCheck).all();
+  /**
+   * Completes the handlers of a role with those for all servers. The first handler that matches is
+   * used.
+   */
+  protected final Receive<RaftMessage> withCommonRules(ReceiveBuilder<RaftMessage> own) {
+    return own.onMessage(Envelope.class, envelope -> termCheck.receive(this, envelope))
+        .onMessage(Flush.class, flush -> onFlush())
+        .onMessage(Stored.class, this::onStored)
+        // Clients.
+        .onMessage(ReadBatch.class, batch -> onReads(batch.reads().take()))
+        .onMessage(ReadRequest.class, read -> onReads(List.of(read)))
+        .onMessage(TakeSnapshot.class, this::onTakeSnapshot)
+        .onMessage(Request.class, this::refuse)
+        .onMessage(PrepareToStop.class, this::onPrepareToStop)
+        .onMessage(GetStatus.class, this::onGetStatus)
+        .onMessage(Inspect.class, this::onInspect)
+        .onMessage(Explain.class, this::onExplain)
+        // Other peers.
+        .onMessage(PreVote.class, this::onPreVote)
+        .onMessage(RequestVote.class, this::onRequestVote)
+        .onMessage(Wake.class, this::onWake)
+        .onMessage(IncarnationMismatch.class, this::onIncarnationMismatch)
+        .onMessage(DiscoverGroup.class, this::onDiscoverGroup)
+        // Timers and child actors.
+        .onMessage(ContinueApplying.class, next -> onContinueApplying())
+        .onMessage(RetryApply.class, retry -> onRetryApply())
+        .onMessage(CheckDisk.class, check -> onCheckDisk())
+        .onMessage(SnapshotProgress.Digested.class, this::onDigested)
+        .onMessage(SnapshotProgress.TakeResult.class, this::onSnapshotTakeResult)
+        .onMessage(Recovered.class, this::onRecovered)
+        .onMessage(SnapshotProgress.Loaded.class, this::onRecovered)
+        .onMessage(StoreFailed.class, failure -> onFailed("store", failure.cause()))
+        .onMessage(RaftMessage.class, Role::isForAnotherRole, late -> this)
+        .onSignal(
+            ChildFailed.class, failure -> onFailed(failure.getRef().path().name(), failure.cause()))
+        .onSignal(PostStop.class, stop -> onStop())
+        .onSignal(PreRestart.class, restart -> onStop())
+        .build();
+  }
+
+  /**
+   * Whether a role without a handler for the message may ignore it, because it was meant for an
+   * earlier role.
+   */
+  private static boolean isForAnotherRole(RaftMessage message) {
+    return message instanceof PeerMessage.FromMember
+        || message instanceof PeerMessage.Formation
+        || message instanceof ReadIndexReply
+        || message instanceof TimeoutNow
+        || message instanceof ElectionTimeout
+        || message instanceof HeartbeatTick
+        || message instanceof RetryDiscovery
+        || message instanceof PeerDown
+        || message instanceof SnapshotProgress.ReceiveResult
+        || message instanceof SnapshotProgress.ReadResult;
+  }
+
+  /** Handles a message that has passed {@link TermCheck}, and returns the next role. */
+  final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
+    return receive(getContext(), message);
   }
 
   /**
@@ -127,8 +205,14 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   /** Called when this peer learns that the group knows it under another incarnation. */
   abstract Role onOwnIncarnationMismatch();
 
+  /** Called after a message of another group has arrived. */
+  Role onOtherGroup() {
+    return this;
+  }
+
   Role onDiscoverGroup(DiscoverGroup request) {
-    new GroupDiscoveryReplies(peer).answer(this, request);
+    new GroupDiscoveryReplies(state, peer.outbox(), peer.otherGroupDetector())
+        .answer(this, request);
     return this;
   }
 
@@ -142,33 +226,16 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /**
-   * Handles a pre-vote reply. The voter may be in an older term, so the reply counts if the term of
-   * the request that it answers is this peer's current term.
+   * Whether to ignore a vote request and its term. This peer does so while it may have an active
+   * leader (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or
+   * reconnected peer therefore does not disrupt the group with a newer term, and a leader can rely
+   * on a quorum that has answered it recently (thesis §6.4.1).
    */
-  Role onPreVoteReply(PreVoteReply reply) {
-    if (reply.term().isNewerThan(state.term())) {
-      return become.toFollower(reply.term());
-    }
-    return this instanceof PreCandidate preCandidate && reply.requestTerm().equals(state.term())
-        ? preCandidate.count(reply)
-        : this;
-  }
-
-  /**
-   * Handles a vote request. While this peer may have an active leader, it ignores the request
-   * (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or reconnected
-   * peer therefore does not disrupt the group with a newer term, and a leader can rely on a quorum
-   * that has answered it recently (thesis §6.4.1).
-   */
-  Role onRequestVote(RequestVote request) {
-    onLeaderlessPeer(request.from());
+  boolean isDisruptive(RequestVote request) {
     // A vote in the current term can't depose the leader of that term. But if this peer knows no
     // leader, a leader of an earlier term may still rely on this peer's lease promise.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
-    var isDisruptive = mayDepose && mayHaveActiveLeader() && !request.transfer();
-    return isDisruptive
-        ? this
-        : termCheck.handle(this, request, Role::voteOn, Role::answerOutdatedTerm);
+    return mayDepose && mayHaveActiveLeader() && !request.transfer();
   }
 
   /** Returns whether the sender has the incarnation that the group knows, if it knows one. */
@@ -185,25 +252,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return state.configuration().contains(other);
   }
 
-  Role answerOutdatedTerm(AppendEntries request) {
-    peer.leaderContact().heardDeposedLeader(request.term(), request.from());
-    peer.outbox().sendNow(request.from(), rejection(request));
-    return this;
-  }
-
-  Role answerOutdatedTerm(RequestVote request) {
-    peer.outbox()
-        .sendNow(
-            request.from(), new VoteReply(state.id(), state.term(), false, state.incarnation()));
-    return this;
-  }
-
-  /** Wakes a leader of an older term, which learns from the newer term that it was deposed. */
-  Role answerOutdatedTerm(Quiesce request) {
-    peer.outbox().sendNow(request.from(), new Wake(state.id(), state.term()));
-    return this;
-  }
-
   /**
    * Creates a rejection of {@code request}. The rejection names the last position at which this
    * peer's log could match the leader's.
@@ -218,9 +266,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         request.round(),
         state.incarnation());
   }
-
-  /** Follows the leader of the current term. */
-  abstract Follower follow(PeerId leader);
 
   /**
    * Creates the error for a second leader in the current term, which violates Election Safety
@@ -257,7 +302,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return peer.leasePromise().isValid();
   }
 
-  private Role voteOn(RequestVote request) {
+  private Role onRequestVote(RequestVote request) {
     if (!voteHandler.answer(request)) {
       return this;
     }
@@ -280,19 +325,16 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   /** Called when {@code from} seems to have no contact with a leader. A quiescent peer wakes up. */
   void onLeaderlessPeer(PeerId from) {}
 
-  /** Handles the report that a watched peer is down. */
-  Role onPeerDown(PeerDown report) {
-    return this;
-  }
-
   boolean isQuiescent() {
     return false;
   }
 
   // Client requests.
 
-  /** Called with each request before its handler. */
-  void beforeRequest(ClientMessage request) {}
+  private Role onReads(List<ReadRequest<?>> reads) {
+    reads.forEach(this::onRead);
+    return this;
+  }
 
   /** Handles a read, which never changes the role. */
   void onRead(ReadRequest<?> request) {
@@ -326,7 +368,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role onExplain(Explain request) {
-    request.replyTo().tell(Diagnosis.about(peerInspector().facts(), peer.settings()));
+    request.replyTo().tell(Diagnosis.about(peerInspector().facts(), context.settings()));
     return this;
   }
 
@@ -356,7 +398,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Messages of the peer to itself.
 
-  Role onElectionTimerMessage() {
+  final Role onElectionTimer(ElectionTimeout message) {
     if (!peer.electionTimer().handleTimerMessage()) {
       return this;
     }
@@ -375,7 +417,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role onStored(Stored stored) {
-    peer.metrics().written(peer.diskStallDetector().writingFor().toNanos());
+    context.metrics().written(peer.diskStallDetector().writingFor().toNanos());
     peer.diskStallDetector().writeConfirmed();
     peer.stored(stored.eventNumber());
     peer.diskStallDetector().watchWrite();
@@ -490,7 +532,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
       requireExistingIndex(read.consistency());
       var result = applier.answer(read.query());
       replyTo.tell(StatusReply.success(read.answer(result, applier.lastApplied())));
-      peer.metrics().read(read.consistency());
+      context.metrics().read(read.consistency());
     } catch (RaftException failure) {
       replyTo.tell(StatusReply.error(failure));
     }
@@ -521,7 +563,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** Refuses a read, because the limit of pending reads is reached. */
   protected final void refuseAsOverloaded(ReadRequest<?> read) {
-    var max = peer.settings().reads().maxPending();
+    var max = context.settings().reads().maxPending();
     read.replyTo()
         .tell(
             StatusReply.error(

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.election.StaggeredElection;
 import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerState;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -16,6 +17,7 @@ import java.util.SortedSet;
 /** Creates the roles, and checks that the transitions between them are legal. */
 final class RoleTransitions {
   private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
   private Role current;
 
@@ -32,6 +34,7 @@ final class RoleTransitions {
 
   RoleTransitions(Peer peer) {
     this.peer = peer;
+    this.context = peer.context();
     this.state = peer.state();
   }
 
@@ -105,8 +108,8 @@ final class RoleTransitions {
     state.voteFor(state.id());
     peer.leaderContact().voted();
     peer.electionTimer().restart();
-    peer.metrics().electionStarted();
-    electionStartedAtNanos = peer.nanoTime();
+    context.metrics().electionStarted();
+    electionStartedAtNanos = context.nanoTime();
     return enter(new Candidate(peer, this, transfer), EnumSet.of(allowedFrom)).begin();
   }
 
@@ -117,8 +120,8 @@ final class RoleTransitions {
    * @param silence for how long no quorum has answered
    */
   Role toFollowerByQuorumLoss(SortedSet<PeerId> silentVoters, Duration silence) {
-    quorumLostAt = Optional.of(peer.nanoTime() - silence.toNanos());
-    peer.publish(
+    quorumLostAt = Optional.of(context.nanoTime() - silence.toNanos());
+    context.publish(
         new RaftEvent.QuorumLost(state.group(), state.id(), state.term(), silentVoters, silence));
     return toFollowerByStepDown();
   }
@@ -131,8 +134,8 @@ final class RoleTransitions {
   /** Becomes leader after a quorum has voted for this peer (§5.2). */
   Role toLeader() {
     peer.electionTimer().cancel();
-    var electionNanos = peer.nanoTime() - electionStartedAtNanos;
-    peer.metrics().electionWon(electionNanos);
+    var electionNanos = context.nanoTime() - electionStartedAtNanos;
+    context.metrics().electionWon(electionNanos);
     // The duration of the election shows how fast the other voters answer.
     peer.leaderContact().recordDelay(electionNanos);
     return enter(new Leader(peer, this), EnumSet.of(RaftStatus.Role.CANDIDATE)).begin();
@@ -147,7 +150,7 @@ final class RoleTransitions {
       current.leave();
     }
     current = next;
-    peer.peerEventLog().roleChanged(next.name());
+    context.peerEventLog().roleChanged(next.name());
     publishRole();
     return next;
   }
@@ -159,26 +162,26 @@ final class RoleTransitions {
         new RaftEvent.RoleChanged(state.group(), state.id(), current.name(), state.term(), leader);
     if (!lastPublished.equals(Optional.of(event))) {
       lastPublished = Optional.of(event);
-      peer.publish(event);
+      context.publish(event);
     }
     leader.ifPresentOrElse(this::leaderFound, this::leaderLost);
   }
 
   /** How long this peer has known no leader; empty if it knows one. */
   Optional<Duration> leaderlessFor() {
-    return leaderlessSinceNanos.map(since -> Duration.ofNanos(peer.nanoTime() - since));
+    return leaderlessSinceNanos.map(since -> Duration.ofNanos(context.nanoTime() - since));
   }
 
   private void leaderLost() {
-    leaderlessSinceNanos = leaderlessSinceNanos.or(() -> Optional.of(peer.nanoTime()));
+    leaderlessSinceNanos = leaderlessSinceNanos.or(() -> Optional.of(context.nanoTime()));
   }
 
   private void leaderFound(PeerId leader) {
     peer.transferReply().leaderFound(leader);
     quorumLostAt.ifPresent(
         since -> {
-          var timeWithoutQuorum = Duration.ofNanos(peer.nanoTime() - since);
-          peer.publish(
+          var timeWithoutQuorum = Duration.ofNanos(context.nanoTime() - since);
+          context.publish(
               new RaftEvent.QuorumRegained(
                   state.group(), state.id(), state.term(), leader, timeWithoutQuorum));
         });

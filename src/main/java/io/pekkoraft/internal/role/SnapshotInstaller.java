@@ -3,7 +3,9 @@ package io.pekkoraft.internal.role;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
-import io.pekkoraft.internal.peer.Peer;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerContext;
+import io.pekkoraft.internal.peer.PeerSnapshots;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
@@ -22,17 +24,21 @@ import java.util.Optional;
 
 /** Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7). */
 final class SnapshotInstaller {
-  private final Peer peer;
+  private final PeerContext context;
   private final PeerState state;
+  private final Outbox outbox;
+  private final PeerSnapshots snapshots;
   private final SnapshotReceiver receiver;
 
   /** The progress that was last published, in tenths of the snapshot. */
   private int publishedTenths;
 
-  SnapshotInstaller(Peer peer) {
-    this.peer = peer;
-    this.state = peer.state();
-    this.receiver = new SnapshotReceiver(peer::nextNumber);
+  SnapshotInstaller(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.snapshots = snapshots;
+    this.receiver = new SnapshotReceiver(context::nextNumber);
   }
 
   /**
@@ -49,7 +55,7 @@ final class SnapshotInstaller {
   void onInstallSnapshot(InstallSnapshot request) {
     var chunk = request.chunk();
     if (state.log().committed().isAtLeast(chunk.meta().position().index())) {
-      peer.outbox().sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
+      outbox.sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
     var step = receiver.onChunk(chunk);
@@ -58,12 +64,12 @@ final class SnapshotInstaller {
     } else if (step instanceof Step.Write write) {
       tellWriter(new SnapshotWriter.Append(write.attempt(), write.offset(), write.content()));
     } else if (step instanceof Step.Reply reply) {
-      peer.outbox().sendNow(request.from(), reply(reply.ack()));
+      outbox.sendNow(request.from(), reply(reply.ack()));
     }
   }
 
   private void tellWriter(SnapshotWriter.Command command) {
-    peer.snapshots().workers().writer().tell(command);
+    snapshots.workers().writer().tell(command);
   }
 
   private InstallSnapshotReply reply(SnapshotAck ack) {
@@ -92,9 +98,9 @@ final class SnapshotInstaller {
   private void onNotReceived(NotReceived failed) {
     receiver
         .failed(failed.attempt())
-        .ifPresent(meta -> peer.snapshots().publishFailure(meta.position(), failed.reason()));
+        .ifPresent(meta -> snapshots.publishFailure(meta.position(), failed.reason()));
     // Deletes the received file, which is unusable even if it is complete.
-    peer.snapshots().keepOnly(List.of());
+    snapshots.keepOnly(List.of());
   }
 
   private void acknowledge(
@@ -102,7 +108,7 @@ final class SnapshotInstaller {
     if (ack.isEmpty()) {
       return; // The attempt was cancelled.
     }
-    leader.ifPresent(to -> peer.outbox().sendNow(to, reply(ack.get())));
+    leader.ifPresent(to -> outbox.sendNow(to, reply(ack.get())));
     publishProgress();
     if (receiver.isComplete()) {
       tellWriter(new SnapshotWriter.Finish(result.attempt()));
@@ -117,7 +123,7 @@ final class SnapshotInstaller {
           .receiving()
           .ifPresent(
               meta ->
-                  peer.publish(
+                  context.publish(
                       new RaftEvent.ReceivingSnapshot(
                           state.group(), state.id(), meta.position(), meta.length(), 10 * tenths)));
     }
@@ -131,9 +137,9 @@ final class SnapshotInstaller {
     // The follower may have received the same entries through the log meanwhile.
     var isNew = received.meta().position().index().isAfter(state.log().committed());
     if (isNew) {
-      peer.snapshots().install(received.meta(), received.state());
+      snapshots.install(received.meta(), received.state());
     }
-    leader.ifPresent(to -> peer.outbox().sendWhenDurable(to, reply(ack.get())));
+    leader.ifPresent(to -> outbox.sendWhenDurable(to, reply(ack.get())));
     return isNew;
   }
 }

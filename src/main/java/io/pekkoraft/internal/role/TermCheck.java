@@ -1,12 +1,22 @@
 package io.pekkoraft.internal.role;
 
+import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerMessage;
+import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.protocol.PeerMessage.FromMember;
 import io.pekkoraft.internal.protocol.PeerMessage.IncarnationMismatch;
+import io.pekkoraft.internal.protocol.PeerMessage.PreVote;
+import io.pekkoraft.internal.protocol.PeerMessage.PreVoteReply;
+import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.Reply;
-import java.util.function.BiFunction;
+import io.pekkoraft.internal.protocol.PeerMessage.RequestVote;
+import io.pekkoraft.internal.protocol.PeerMessage.VoteReply;
+import io.pekkoraft.internal.protocol.PeerMessage.Wake;
+import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.event.Level;
 
 /** Decides which messages of other peers a peer handles, by their term and sender (§5.1, §6). */
@@ -21,39 +31,72 @@ final class TermCheck {
     this.become = become;
   }
 
+  /** Passes a message to {@code role}, unless it comes from another group or must be ignored. */
+  Behavior<RaftMessage> receive(Role role, Envelope envelope) throws Exception {
+    var message = envelope.message();
+    if (!envelope.group().equals(state.groupId()) && !(message instanceof DiscoverGroup)) {
+      peer.otherGroupDetector().heard(envelope);
+      return role.onOtherGroup();
+    }
+    if (!accepts(role, message)) {
+      return role;
+    }
+    if (message instanceof RequestVote request) {
+      role.onLeaderlessPeer(request.from());
+      if (role.isDisruptive(request)) {
+        return role;
+      }
+    }
+    return isIndependentOfTerm(message) ? role.handle(message) : handleByTerm(role, message);
+  }
+
   /**
    * Whether to handle a message at all. Peers do not send messages to themselves, so a message with
    * this peer's own id comes from another peer with the same id.
    */
-  boolean accepts(Role role, PeerMessage message) {
+  private boolean accepts(Role role, PeerMessage message) {
     return !message.from().equals(state.id())
         && !(message instanceof FromMember && rejectSender(role, message));
   }
 
-  /** Handles a message by its term, and ignores the message if its term is outdated. */
-  <M extends PeerMessage> Role handle(
-      Role role, M message, BiFunction<Role, M, Role> onCurrentTerm) {
-    return handle(role, message, onCurrentTerm, (receiver, ignored) -> receiver);
+  private static boolean isIndependentOfTerm(PeerMessage message) {
+    return message instanceof PreVote
+        || message instanceof IncarnationMismatch
+        || message instanceof PeerMessage.Formation;
   }
 
   /**
-   * Handles a message by its term (§5.1). A message of a newer term makes the peer a follower,
-   * which then handles the message.
-   *
-   * @param onCurrentTerm handles a message of the current or a newer term
-   * @param onOutdatedTerm handles a message of an older term
+   * A newer term makes the peer a follower, which then handles the message. A request of an older
+   * term is rejected (§5.1).
    */
-  <M extends PeerMessage> Role handle(
-      Role role,
-      M message,
-      BiFunction<Role, M, Role> onCurrentTerm,
-      BiFunction<Role, M, Role> onOutdatedTerm) {
+  private Behavior<RaftMessage> handleByTerm(Role role, PeerMessage message) throws Exception {
     if (message.term().isNewerThan(state.term())) {
-      return onCurrentTerm.apply(become.toFollower(message.term()), message);
+      return become.toFollower(message.term()).handle(message);
     }
-    return state.term().isNewerThan(message.term())
-        ? onOutdatedTerm.apply(role, message)
-        : onCurrentTerm.apply(role, message);
+    if (message.term().equals(state.term()) || countsFromOlderTerm(message)) {
+      return role.handle(message);
+    }
+    rejectOutdated(role, message);
+    return role;
+  }
+
+  /** A peer that has missed an election can still grant a pre-vote, and wake its group. */
+  private static boolean countsFromOlderTerm(PeerMessage message) {
+    return message instanceof PreVoteReply || message instanceof Wake;
+  }
+
+  /** Tells a leader or candidate of an older term the current term. */
+  private void rejectOutdated(Role role, PeerMessage message) {
+    var from = message.from();
+    if (message instanceof AppendEntries request) {
+      peer.leaderContact().heardDeposedLeader(request.term(), from);
+      peer.outbox().sendNow(from, role.rejection(request));
+    } else if (message instanceof RequestVote) {
+      peer.outbox()
+          .sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));
+    } else if (message instanceof Quiesce) {
+      peer.outbox().sendNow(from, new Wake(state.id(), state.term()));
+    }
   }
 
   /**
@@ -62,11 +105,12 @@ final class TermCheck {
    *
    * @return whether the message was rejected
    */
-  boolean rejectSender(Role role, PeerMessage message) {
+  private boolean rejectSender(Role role, PeerMessage message) {
     if (role.isMember(message.from())) {
       return message instanceof Reply reply && rejectOtherIncarnation(role, reply);
     }
-    peer.peerEventLog()
+    peer.context()
+        .peerEventLog()
         .log(
             Level.DEBUG,
             "ignored a message from peer {}, which is not a member of the group: {}",
