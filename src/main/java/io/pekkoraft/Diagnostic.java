@@ -334,9 +334,10 @@ public sealed interface Diagnostic {
           + (equalAt.equals(LogIndex.ZERO) ? "" : "after index " + equalAt + " and ")
           + "not later than index "
           + differentAt
-          + ". Usually the peers run different versions of the state machine, or the state machine"
-          + " is not deterministic. Run the same deterministic version on all nodes, then remove"
-          + " the peer with the wrong state from the group and add it again with an empty disk";
+          + ". Usually the peers run different versions of the state machine, the state machine is"
+          + " not deterministic, or a snapshot was read back as a different state. Run the same"
+          + " deterministic version on all nodes, then remove the peer with the wrong state from"
+          + " the group and add it again with an empty disk";
     }
   }
 

@@ -1,5 +1,7 @@
 package io.pekkoraft;
 
+import io.pekkoraft.internal.digest.DifferentStateException;
+import io.pekkoraft.internal.digest.ReadBackComparison;
 import io.pekkoraft.internal.digest.StateDigest;
 import io.pekkoraft.internal.util.PrintableText;
 import java.io.DataInputStream;
@@ -35,9 +37,11 @@ public interface SnapshotFormat<State> {
    * state has side effects, such as creating a file. An implementation can then read the stream
    * piece by piece and compare a checksum.
    *
-   * @throws IOException if the bytes are not a valid state
+   * @param written the state that was passed to {@link #write}
+   * @throws IOException if the bytes are not a valid state, or not the same state as {@code
+   *     written}
    */
-  default void verify(InputStream in) throws IOException {
+  default void verify(State written, InputStream in) throws IOException {
     read(in);
   }
 
@@ -83,7 +87,8 @@ public interface SnapshotFormat<State> {
 
   /**
    * A format that writes the state as one object, with the serializer that Pekko's configuration
-   * names for it.
+   * names for it. If that serializer uses Jackson, {@link #verify} also refuses a snapshot that
+   * reads back as a different state.
    */
   static <State> SnapshotFormat<State> serialized(Serialization serialization) {
     return new SnapshotFormat<>() {
@@ -93,8 +98,18 @@ public interface SnapshotFormat<State> {
         var data = new DataOutputStream(out);
         data.writeInt(serializer.identifier());
         data.writeUTF(Serializers.manifestFor(serializer, state));
-        data.write(serializer.toBinary(state));
+        data.write(serialization.serialize(state).get());
         data.flush();
+      }
+
+      @Override
+      public void verify(State written, InputStream in) throws IOException {
+        var read = read(in);
+        var difference =
+            ReadBackComparison.difference(serialization.findSerializerFor(written), written, read);
+        if (difference.isPresent()) {
+          throw new DifferentStateException(difference.get(), read);
+        }
       }
 
       @Override

@@ -10,6 +10,7 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.apply.CommandCodec;
+import io.pekkoraft.internal.digest.DifferentStateException;
 import io.pekkoraft.internal.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
@@ -175,9 +176,21 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
        * uses.
        */
       @Override
-      public void verify(InputStream in) throws IOException {
+      public void verify(ObservedState<S> written, InputStream in) throws IOException {
         new DataInputStream(in).readLong();
-        format.verify(in);
+        try {
+          format.verify(written.state(), in);
+        } catch (DifferentStateException e) {
+          oracles
+              .states()
+              .readDifferently(
+                  peer,
+                  written.commandHistory().lastIndex(),
+                  written.state(),
+                  e.read(),
+                  " " + e.getMessage());
+          throw e;
+        }
       }
     };
   }

@@ -142,17 +142,22 @@ final class StateOracle {
   <S> void snapshotRead(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
     var before = snapshotStates.get(last);
     if (before != null && !areEqual(before, state, format)) {
-      var shown = textsAroundDifference(before, state);
-      onViolation.accept(
-          new StateDivergence(
-              "The snapshot at index %s was written from the state %s, but %s read it as %s: %s"
-                  .formatted(
-                      last,
-                      shown[0],
-                      peer,
-                      shown[1],
-                      "reading a snapshot must return the state that was written.")));
+      readDifferently(peer, last, before, state, "");
     }
+  }
+
+  /** Reports a snapshot that was read as another state than the written one. */
+  void readDifferently(PeerId peer, LogIndex last, Object written, Object read, String details) {
+    var shown = textsAroundDifference(written, read);
+    onViolation.accept(
+        new StateDivergence(
+            "The snapshot at index %s was written from the state %s, but %s read it as %s: %s"
+                .formatted(
+                    last,
+                    shown[0],
+                    peer,
+                    shown[1],
+                    "reading a snapshot must return the state that was written." + details)));
   }
 
   /**

@@ -96,7 +96,7 @@ final class FileStateMachine extends StateMachine<FileStateMachine.Contents> {
 
       /** Compares checksums directly, because {@code read} would create a copy of the file. */
       @Override
-      public void verify(InputStream in) throws IOException {
+      public void verify(Contents written, InputStream in) throws IOException {
         var data = new DataInputStream(in);
         data.readLong();
         if (data.readBoolean() && checksum(in) != checksum(prepared)) {

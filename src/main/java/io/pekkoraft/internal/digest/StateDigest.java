@@ -4,9 +4,11 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
 
 /**
@@ -41,7 +43,7 @@ public final class StateDigest {
       } else if (SIMPLE_TYPES.contains(state.getClass())) {
         DEFAULT_MAPPER.writeValue(generator, state);
       } else if (serialization.findSerializerFor(state) instanceof JacksonSerializer jackson) {
-        jackson.objectMapper().writeValue((JsonGenerator) generator, state);
+        writeWithActorRefs(serialization, jackson.objectMapper(), generator, state);
       } else {
         return OptionalLong.empty();
       }
@@ -49,6 +51,26 @@ public final class StateDigest {
       return OptionalLong.empty();
     }
     return OptionalLong.of(generator.digest());
+  }
+
+  /** Pekko's Jackson module finds the actor system of an ActorRef in a thread-local variable. */
+  private static void writeWithActorRefs(
+      Serialization serialization, ObjectMapper mapper, JsonGenerator generator, Object state)
+      throws IOException {
+    try {
+      Serialization$.MODULE$.withTransportInformation(
+          serialization.system(),
+          () -> {
+            try {
+              mapper.writeValue(generator, state);
+              return null;
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 
   /** Writes a state as bytes that are equal for equal states. */

@@ -34,6 +34,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
     var written = new ByteArrayOutputStream();
     try {
       format.write(emptyState, written);
+      logIfUnreadable(system, format, emptyState, written.toByteArray());
     } catch (IOException | RuntimeException e) {
       throw new IllegalArgumentException(
           "A snapshot of the state can't be written ("
@@ -46,7 +47,6 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
     } finally {
       format.release(emptyState);
     }
-    logIfUnreadable(system, format, emptyState, written.toByteArray());
     return format;
   }
 
@@ -57,7 +57,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
   private static <S> void logIfUnreadable(
       ActorSystem<?> system, SnapshotFormat<S> format, S emptyState, byte[] written) {
     try {
-      format.verify(new ByteArrayInputStream(written));
+      format.verify(emptyState, new ByteArrayInputStream(written));
     } catch (IOException | RuntimeException e) {
       system
           .log()
@@ -111,10 +111,10 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
   }
 
   @Override
-  public void verify(InputStream in) throws IOException {
+  public void verify(State written, InputStream in) throws IOException {
     call(
         () -> {
-          format.verify(in);
+          format.verify(written, in);
           return null;
         });
   }

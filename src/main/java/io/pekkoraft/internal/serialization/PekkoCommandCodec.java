@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.apache.pekko.Done;
 import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.Serializers;
 
 /**
@@ -40,12 +41,20 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Bytes encode(Object value) {
-    return ApplicationCode.call(() -> write(value, false));
+    return encode(value, false);
   }
 
   @Override
   public Bytes encodeReadable(Object value) {
-    return ApplicationCode.call(() -> write(value, true));
+    return encode(value, true);
+  }
+
+  /** Serializers need the transport information to write and read an ActorRef. */
+  private Bytes encode(Object value, boolean mustReadBack) {
+    return ApplicationCode.call(
+        () ->
+            Serialization$.MODULE$.withTransportInformation(
+                serialization.system(), () -> write(value, mustReadBack)));
   }
 
   private Bytes write(Object value, boolean mustReadBack) {

@@ -46,9 +46,10 @@ final class SnapshotContent {
   }
 
   /** Checks that the content can be decoded, without keeping the result. */
-  static void verify(SnapshotFormat<Object> format, InputStream in) throws IOException {
+  static void verify(SnapshotFormat<Object> format, Object written, InputStream in)
+      throws IOException {
     SessionTable.decode(readSessions(in));
-    format.verify(in);
+    format.verify(written, in);
   }
 
   private static Bytes readSessions(InputStream in) throws IOException {

@@ -180,7 +180,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       SnapshotContent.write(
           take.state(), format, cancellationFlag.wrap(new SnapshotOutputStream(writing)));
       var meta = writing.commit();
-      verify(meta.id());
+      verify(meta.id(), take.state().machineState());
       peer.tell(new Taken(recordAsNew(meta)));
     } catch (IOException | RuntimeException e) {
       peer.tell(new NotTaken(position, SnapshotException.reason(e)));
@@ -212,9 +212,10 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    * Reads a new snapshot back. This happens before the peer is notified, because the peer then
    * discards the entries that the snapshot includes.
    */
-  private void verify(SnapshotId id) {
+  private void verify(SnapshotId id, Object written) {
     try (var reading = store().read(id)) {
-      SnapshotContent.verify(format, cancellationFlag.wrap(new SnapshotInputStream(reading)));
+      SnapshotContent.verify(
+          format, written, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     } catch (IOException | RuntimeException e) {
       // Deletes the unreadable snapshot, unless the peer still needs a snapshot with the same id.
       deleteUnneeded();
