@@ -1,6 +1,7 @@
 package io.pekkoraft.cli;
 
 import io.pekkoraft.cli.JournalCommand.ProgressBar;
+import io.pekkoraft.internal.files.ChecksummedFile;
 import io.pekkoraft.internal.journal.ReadOnlyJournal;
 import io.pekkoraft.internal.journal.ReadOnlyJournal.Event;
 import io.pekkoraft.internal.serialization.StoreEventReader;
@@ -73,10 +74,13 @@ final class DataVerifier {
     var dataVerifier = new DataVerifier(snapshots, progress);
     try (var journal = ReadOnlyJournal.open(directory)) {
       dataVerifier.read(journal);
+      dataVerifier.readSmallFiles(directory.resolve("sharding"));
       return onReport.applyAsInt(dataVerifier.report());
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "The snapshots in ["
+          "The files in ["
+              + directory
+              + "] or ["
               + snapshots
               + "] can't be read: "
               + e
@@ -100,6 +104,16 @@ final class DataVerifier {
         var collector = new EventCollector();
         journal.read(id, collector);
         collector.damages.forEach(damage -> damages.add("[" + id + "] " + damage));
+      }
+    }
+  }
+
+  private void readSmallFiles(Path directory) throws IOException {
+    for (var file : ChecksummedFile.allIn(directory)) {
+      try {
+        file.read();
+      } catch (ChecksummedFile.Damaged e) {
+        damages.add(e.getMessage());
       }
     }
   }

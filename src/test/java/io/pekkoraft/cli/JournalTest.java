@@ -8,6 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.cli.Shell.Outcome;
 import io.pekkoraft.demo.IdempotentKeyValue;
 import io.pekkoraft.demo.KeyValue.Put;
+import io.pekkoraft.internal.files.ChecksummedFile;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -318,5 +319,15 @@ class JournalTest {
     var refused = Shell.run("journal", "repair", data.toString(), "--yes").exits(ExitCode.DAMAGED);
     assertThat(refused.out()).contains("may have been acknowledged", "ctl remove");
     assertThat(fileFingerprints()).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName("a damaged placement file is reported")
+  void damagedPlacement() throws IOException {
+    var file = Files.createDirectory(data.resolve("sharding")).resolve("placement");
+    new ChecksummedFile(file).write("{}");
+    verify().exits(ExitCode.OK);
+    change(file, bytes -> flipped(bytes, 0));
+    assertThat(verify().exits(ExitCode.DAMAGED).out()).contains(file + "] is damaged");
   }
 }

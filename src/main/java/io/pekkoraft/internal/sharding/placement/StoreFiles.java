@@ -3,33 +3,25 @@ package io.pekkoraft.internal.sharding.placement;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.files.ChecksummedFile;
 import io.pekkoraft.internal.files.DataDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.regex.Pattern;
 
 /**
  * The files that a node keeps beside its journal: the id of its store, and the placement table as
- * the node last knew it. They are written atomically, and synced before they are used.
+ * the node last knew it. Each is a {@link ChecksummedFile}.
  */
 final class StoreFiles {
   private static final String STORE_ID_FILE = "store-id";
   private static final String PLACEMENT_FILE = "placement";
   private static final String CHECK_DISK = ". Check the disk and the permissions.";
-  private static final Pattern VALID_ID = Pattern.compile("[0-9a-f-]{8,64}");
 
   /** Ignores unknown fields, because a newer version of the library may have added some. */
   private static final ObjectMapper JSON =
@@ -79,11 +71,7 @@ final class StoreFiles {
     if (read(file).isEmpty()) {
       writeAtomically(file, UUID.randomUUID().toString());
     }
-    var id = read(file).orElseThrow();
-    if (!VALID_ID.matcher(id).matches()) {
-      throw damaged(file, "it has no valid id");
-    }
-    return id;
+    return read(file).orElseThrow();
   }
 
   /**
@@ -130,40 +118,19 @@ final class StoreFiles {
 
   private static Optional<String> read(Path file) {
     try {
-      return Files.exists(file)
-          ? Optional.of(Files.readString(file, StandardCharsets.UTF_8).strip())
-          : Optional.empty();
-    } catch (CharacterCodingException e) {
-      throw damaged(file, "it is not UTF-8 text");
+      return new ChecksummedFile(file).read();
+    } catch (ChecksummedFile.Damaged e) {
+      throw damaged(file, "its checksum is wrong or missing");
     } catch (IOException e) {
       throw new UncheckedIOException("Can't read " + file + ": " + e + CHECK_DISK, e);
     }
   }
 
-  private void writeAtomically(Path file, String line) {
-    var temporary = file.resolveSibling(file.getFileName() + ".new");
+  private static void writeAtomically(Path file, String text) {
     try {
-      writeAndSync(temporary, line);
-      Files.move(
-          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-      DataDirectory.sync(directory);
+      new ChecksummedFile(file).write(text);
     } catch (IOException e) {
       throw new UncheckedIOException("Can't write " + file + ": " + e + CHECK_DISK, e);
-    }
-  }
-
-  private static void writeAndSync(Path file, String line) throws IOException {
-    try (var channel =
-        FileChannel.open(
-            file,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      var bytes = ByteBuffer.wrap((line + "\n").getBytes(StandardCharsets.UTF_8));
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
     }
   }
 }

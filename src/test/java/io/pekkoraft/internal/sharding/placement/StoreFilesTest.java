@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.files.ChecksummedFile;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
@@ -11,6 +12,7 @@ import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import io.pekkoraft.internal.sharding.placement.StoreFiles.Saved;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -55,10 +57,10 @@ class StoreFilesTest {
     var table =
         PlacementTable.create(TABLE_ID).withNewStore(new Store("d1", "n1", "", 100, StoreState.UP));
     files().save(new Saved(table, new TreeSet<>()));
-    var file = directory.resolve("sharding/placement");
-    var newer = Files.readString(file).replace("{\"id\"", "{\"added\":1,\"id\"");
+    var file = new ChecksummedFile(directory.resolve("sharding/placement"));
+    var newer = file.read().orElseThrow().replace("{\"id\"", "{\"added\":1,\"id\"");
     assertThat(newer).contains("added");
-    Files.writeString(file, newer);
+    file.write(newer);
     assertThat(files().saved().map(Saved::table)).contains(table);
   }
 
@@ -74,5 +76,21 @@ class StoreFilesTest {
     assertThatThrownBy(() -> files().id()).hasMessageContaining("is damaged");
     Files.write(directory.resolve("sharding/store-id"), new byte[] {(byte) 0xff});
     assertThatThrownBy(() -> files().id()).hasMessageContaining("is damaged");
+  }
+
+  @Test
+  @DisplayName("a flipped bit or a truncation at any byte of the placement is detected")
+  void anyDamage() throws Exception {
+    files().save(new Saved(PlacementTable.create(TABLE_ID), new TreeSet<>()));
+    var file = directory.resolve("sharding/placement");
+    var intact = Files.readAllBytes(file);
+    for (var at = 0; at < intact.length; at++) {
+      var flipped = intact.clone();
+      flipped[at] ^= 1;
+      for (var damaged : List.of(flipped, Arrays.copyOf(intact, at))) {
+        Files.write(file, damaged);
+        assertThatThrownBy(() -> files().saved()).hasMessageContaining("is damaged");
+      }
+    }
   }
 }
