@@ -41,7 +41,6 @@
     <junit.version>5.13.4</junit.version>
     <assertj.version>3.27.4</assertj.version>
     <archunit.version>1.4.1</archunit.version>
-    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <selenium.version>4.39.0</selenium.version>
     <snakeyaml.version>2.4</snakeyaml.version>
     <h2.version>2.3.232</h2.version>
@@ -220,12 +219,6 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-management_${scala.binary.version}</artifactId>
       <version>${pekko-management.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
-      <version>${hdrhistogram.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -39,6 +39,7 @@
     <jetcd.version>0.8.4</jetcd.version>
 
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jfreechart.version>1.5.6</jfreechart.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.16</slf4j.version>
     <jmh.version>1.37</jmh.version>

@@ -58,12 +58,25 @@ public final class ClosedLoop {
   public static Measurement run(
       RaftPeer peer, Workload workload, Duration warmUp, Duration measured, Collection<Long> pids)
       throws InterruptedException, TimeoutException {
+    return run(peer, workload, warmUp, () -> TimeUnit.NANOSECONDS.sleep(measured.toNanos()), pids);
+  }
+
+  /** The measured part of a run. */
+  @FunctionalInterface
+  public interface Period {
+    void awaitEnd() throws InterruptedException;
+  }
+
+  /** Runs the load, and measures it from the end of the warm-up to the end of the period. */
+  public static Measurement run(
+      RaftPeer peer, Workload workload, Duration warmUp, Period measured, Collection<Long> pids)
+      throws InterruptedException, TimeoutException {
     var loop = new ClosedLoop(peer, workload);
     loop.start();
     TimeUnit.NANOSECONDS.sleep(warmUp.toNanos());
     var before = ResourceUsage.of(pids);
     loop.measuring = true;
-    TimeUnit.NANOSECONDS.sleep(measured.toNanos());
+    measured.awaitEnd();
     loop.measuring = false;
     var used = ResourceUsage.of(pids).minus(before);
     loop.stop();

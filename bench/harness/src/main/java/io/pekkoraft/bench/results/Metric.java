@@ -52,6 +52,6 @@ public enum Metric {
 
   /** The name of the plot's file. */
   String fileName() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-') + ".svg";
+    return name().toLowerCase(Locale.ROOT).replace('_', '-') + ".png";
   }
 }

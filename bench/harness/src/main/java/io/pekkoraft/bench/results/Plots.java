@@ -2,13 +2,27 @@ package io.pekkoraft.bench.results;
 
 import io.pekkoraft.bench.load.Workload;
 import io.pekkoraft.bench.load.Workload.Operation;
-import io.pekkoraft.bench.results.LinePlot.Point;
-import io.pekkoraft.bench.results.LinePlot.Series;
+import java.awt.BasicStroke;
+import java.awt.Color;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.text.NumberFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.ToIntFunction;
+import org.jfree.chart.ChartFactory;
+import org.jfree.chart.ChartUtils;
+import org.jfree.chart.JFreeChart;
+import org.jfree.chart.StandardChartTheme;
+import org.jfree.chart.axis.LogAxis;
+import org.jfree.chart.axis.NumberAxis;
+import org.jfree.chart.plot.PlotOrientation;
+import org.jfree.chart.plot.XYPlot;
+import org.jfree.chart.renderer.category.StandardBarPainter;
+import org.jfree.chart.renderer.xy.XYLineAndShapeRenderer;
+import org.jfree.data.category.DefaultCategoryDataset;
+import org.jfree.data.xy.XYSeries;
+import org.jfree.data.xy.XYSeriesCollection;
 
 /**
  * The plots of a summary: one for each measured metric, except the number of failures. If a metric
@@ -16,6 +30,11 @@ import java.util.function.ToIntFunction;
  * line for each system, and otherwise a bar.
  */
 public final class Plots {
+  /** The palette of Okabe and Ito, which color-blind readers can tell apart. */
+  private static final int[] COLORS = {
+    0x0072B2, 0xD55E00, 0x009E73, 0xCC79A7, 0xE69F00, 0x56B4E9, 0x000000
+  };
+
   private final Summary summary;
 
   public Plots(Summary summary) {
@@ -36,42 +55,81 @@ public final class Plots {
     }
   }
 
-  private static void write(Path directory, Metric metric, String svg) throws IOException {
-    Files.writeString(directory.resolve(metric.fileName()), svg);
+  private static void write(Path directory, Metric metric, JFreeChart chart) throws IOException {
+    ChartUtils.saveChartAsPNG(directory.resolve(metric.fileName()).toFile(), chart, 900, 520);
   }
 
-  private String lines(Metric metric, List<Workload> writes) {
-    var sizes = writes.stream().map(Workload::payloadBytes).distinct().count();
-    ToIntFunction<Workload> x = sizes > 1 ? Workload::payloadBytes : Workload::inFlight;
-    var series =
-        summary.systems().stream()
-            .map(system -> new Series(system, points(system, metric, writes, x)))
-            .filter(each -> !each.points().isEmpty())
-            .toList();
-    return new LinePlot(
-            metric.title(), sizes > 1 ? "size of a command, bytes" : "commands in flight", series)
-        .svg();
+  private JFreeChart lines(Metric metric, List<Workload> writes) {
+    var bySize = writes.stream().map(Workload::payloadBytes).distinct().count() > 1;
+    ToIntFunction<Workload> x = bySize ? Workload::payloadBytes : Workload::inFlight;
+    var lines = new XYSeriesCollection();
+    summary.systems().stream()
+        .map(system -> line(system, metric, writes, x))
+        .filter(line -> !line.isEmpty())
+        .forEach(lines::addSeries);
+    var renderer = new XYLineAndShapeRenderer();
+    var plot =
+        new XYPlot(
+            lines,
+            logarithmic(bySize ? "size of a command, bytes" : "commands in flight"),
+            logarithmic(null),
+            renderer);
+    // Only powers of two have labels, so the scale begins and ends with one.
+    var values = plot.getRangeAxis();
+    values.setRange(
+        Math.scalb(1.0, Math.getExponent(values.getLowerBound())),
+        Math.scalb(2.0, Math.getExponent(values.getUpperBound())));
+    var chart = styled(new JFreeChart(metric.title(), plot));
+    for (var i = 0; i < lines.getSeriesCount(); i++) {
+      renderer.setSeriesPaint(i, new Color(COLORS[i % COLORS.length]));
+      renderer.setSeriesStroke(i, new BasicStroke(2));
+    }
+    return chart;
   }
 
-  private List<Point> points(
-      String system, Metric metric, List<Workload> writes, ToIntFunction<Workload> x) {
-    return writes.stream()
-        .flatMap(
-            workload ->
-                summary.spread(system, workload, metric).stream()
-                    .filter(spread -> spread.median() > 0) // The scale is logarithmic.
-                    .map(spread -> new Point(x.applyAsInt(workload), spread.median())))
-        .toList();
+  XYSeries line(String system, Metric metric, List<Workload> writes, ToIntFunction<Workload> x) {
+    var line = new XYSeries(system);
+    for (var workload : writes) {
+      summary
+          .spread(system, workload, metric)
+          .filter(spread -> spread.median() > 0) // The scale is logarithmic.
+          .ifPresent(spread -> line.add(x.applyAsInt(workload), spread.median()));
+    }
+    return line;
   }
 
-  private String bars(Metric metric, Workload workload) {
-    var bars =
-        summary.systems().stream()
-            .flatMap(
-                system ->
-                    summary.spread(system, workload, metric).stream()
-                        .map(spread -> new BarPlot.Bar(system, spread.median())))
-            .toList();
-    return new BarPlot(metric.title() + ": " + workload.title(), bars, metric::format).svg();
+  private static LogAxis logarithmic(String label) {
+    var axis = new LogAxis(label);
+    axis.setBase(2);
+    axis.setStandardTickUnits(NumberAxis.createIntegerTickUnits());
+    axis.setNumberFormatOverride(NumberFormat.getInstance(Locale.ROOT));
+    return axis;
+  }
+
+  private JFreeChart bars(Metric metric, Workload workload) {
+    var bars = new DefaultCategoryDataset();
+    for (var system : summary.systems()) {
+      summary
+          .spread(system, workload, metric)
+          .ifPresent(spread -> bars.addValue(spread.median(), "median", system));
+    }
+    var chart =
+        styled(
+            ChartFactory.createBarChart(
+                metric.title() + ": " + workload.title(), null, null, bars));
+    chart.removeLegend();
+    chart.getCategoryPlot().setOrientation(PlotOrientation.HORIZONTAL);
+    chart.getCategoryPlot().getRenderer().setSeriesPaint(0, new Color(COLORS[0]));
+    return chart;
+  }
+
+  private static JFreeChart styled(JFreeChart chart) {
+    var theme = new StandardChartTheme("plain");
+    theme.setPlotBackgroundPaint(Color.WHITE);
+    theme.setDomainGridlinePaint(Color.LIGHT_GRAY);
+    theme.setRangeGridlinePaint(Color.LIGHT_GRAY);
+    theme.setBarPainter(new StandardBarPainter());
+    theme.apply(chart);
+    return chart;
   }
 }

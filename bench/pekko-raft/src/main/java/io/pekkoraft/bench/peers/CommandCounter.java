@@ -7,7 +7,7 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 
 /** Counts the commands. */
-final class CommandCounter extends StateMachine<Long> {
+public class CommandCounter extends StateMachine<Long> {
   record GetCount() implements Query<Long>, CborSerializable {}
 
   @Override

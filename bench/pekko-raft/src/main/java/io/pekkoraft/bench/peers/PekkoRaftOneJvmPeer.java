@@ -9,6 +9,13 @@ public final class PekkoRaftOneJvmPeer implements RaftPeer {
   private BenchSystem system;
   private RaftGroup group;
 
+  public PekkoRaftOneJvmPeer() {}
+
+  /** Only sends requests, to a group of {@link CommandCounter}s that runs already. */
+  public PekkoRaftOneJvmPeer(RaftGroup group) {
+    this.group = group;
+  }
+
   @Override
   public void start(PeerOptions options) {
     system = BenchSystem.startAlone(options);

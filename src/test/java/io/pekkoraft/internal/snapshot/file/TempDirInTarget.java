@@ -1,4 +1,4 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.internal.snapshot.file;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.bench.programs;
 
 import com.sun.management.OperatingSystemMXBean;
 import com.typesafe.config.ConfigFactory;
@@ -7,6 +7,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.bench.peers.CommandCounter;
 import io.pekkoraft.javadsl.Raft;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -35,11 +36,6 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * Measures many idle groups of three peers in one JVM with one journal. Prints the time until all
  * groups have a leader, and the heap and processor time that the idle groups use. Then it stops one
  * peer of every group at once, and prints the time until all groups have a leader again.
- *
- * <pre>
- *   mvn -q test-compile exec:java -Dexec.classpathScope=test \
- *     -Dexec.mainClass=io.pekkoraft.bench.IdleGroupsBenchmark -Dexec.args="1000 2s 20"
- * </pre>
  *
  * <p>Arguments: the number of groups, {@code pekko-raft.quiescence.after} ({@code off} disables
  * quiescence), and the duration of the measurement in seconds.

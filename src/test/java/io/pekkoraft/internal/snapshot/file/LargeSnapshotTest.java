@@ -1,4 +1,4 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.internal.snapshot.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
@@ -30,7 +30,7 @@ class LargeSnapshotTest {
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                LargeSnapshotBenchmark.class.getName(),
+                LargeSnapshotProcess.class.getName(),
                 directory.toString(),
                 "128")
             .redirectErrorStream(true)

@@ -1,4 +1,4 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.internal.snapshot.file;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
@@ -23,13 +23,13 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures snapshots of a state that may be larger than the heap. While a client writes, the leader
- * takes a snapshot and sends it to a follower that was stopped, and the follower installs the
- * snapshot. The program prints the duration of each step.
+ * The process of {@link LargeSnapshotTest}, whose state is larger than its heap. While a client
+ * writes, the leader takes a snapshot and sends it to a follower that was stopped, and the follower
+ * installs the snapshot. The program prints the duration of each step.
  *
  * <p>Arguments: a directory, and the size of the state in MiB.
  */
-public final class LargeSnapshotBenchmark {
+public final class LargeSnapshotProcess {
   private static final PeerId P3 = PeerId.of("p3");
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -49,7 +49,7 @@ public final class LargeSnapshotBenchmark {
   private final RaftGroup group;
   private final AtomicInteger elections = new AtomicInteger();
 
-  private LargeSnapshotBenchmark(RaftGroup group) {
+  private LargeSnapshotProcess(RaftGroup group) {
     this.group = group;
   }
 
@@ -68,16 +68,16 @@ public final class LargeSnapshotBenchmark {
                         "pekko-raft.snapshots.keep-entries",
                         0))
                 .withFallback(ConfigFactory.parseString(SETTINGS))
-                .withFallback(ConfigFactory.load("bench.conf")));
+                .withFallback(ConfigFactory.defaultReference()));
     try {
-      var benchmark =
-          new LargeSnapshotBenchmark(
+      var process =
+          new LargeSnapshotProcess(
               RaftGroup.spawn(
                   system,
                   "large",
                   PeerId.setOf("p1", "p2", "p3"),
                   () -> new FileStateMachine(prepared)));
-      benchmark.run(system);
+      process.run(system);
       System.out.println(
           "done with a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB");
     } finally {
@@ -87,9 +87,9 @@ public final class LargeSnapshotBenchmark {
   }
 
   private void run(ActorSystem<?> system) throws Exception {
-    await(group.propose(new Payload(new byte[1])));
+    await(group.propose(new FileStateMachine.Write(new byte[1])));
     await(group.admin().stopPeer(P3));
-    await(group.propose(FileStateMachine.FILL));
+    await(group.propose(new FileStateMachine.Fill()));
     var leader = leader().id();
     countElections(system);
     var writing = new AtomicBoolean(true);
@@ -135,7 +135,7 @@ public final class LargeSnapshotBenchmark {
     var count = 0;
     while (writing.get()) {
       var began = System.nanoTime();
-      await(group.propose(Payload.OF_256_BYTES));
+      await(group.propose(new FileStateMachine.Write(new byte[256])));
       slowestNanos = Math.max(slowestNanos, System.nanoTime() - began);
       count++;
     }

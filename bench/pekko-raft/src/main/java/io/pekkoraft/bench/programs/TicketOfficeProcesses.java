@@ -1,10 +1,7 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.bench.programs;
 
-import io.pekkoraft.FreePorts;
-import io.pekkoraft.cli.Main;
-import io.pekkoraft.demo.TicketDatabase;
-import java.io.File;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,6 +34,9 @@ final class TicketOfficeProcesses implements AutoCloseable {
       Map.of("replicated", "", "plain", "/plain");
   private static final Pattern LEADER_LINE =
       Pattern.compile("(?<time>[0-9:.]+)  (?<peer>\\S+) leads (?<group>Show-\\d+), term \\d+");
+  private static final Path JAR = Path.of("../target/pekko-raft.jar").toAbsolutePath().normalize();
+  private static final int CLUSTER_PORTS = 31_000;
+  private static final int HTTP_PORTS = 31_100;
   private static final int SHOWS = 20;
   private static final int SEATS = 100;
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
@@ -46,36 +46,51 @@ final class TicketOfficeProcesses implements AutoCloseable {
   private final HttpClient client = HttpClient.newBuilder().connectTimeout(REQUEST_TIMEOUT).build();
   private final Map<String, Integer> httpPorts = new LinkedHashMap<>();
   private final Map<String, Process> nodes = new LinkedHashMap<>();
-  private final TicketDatabase database;
+  private final List<Process> processes = new ArrayList<>();
 
-  private TicketOfficeProcesses(Path data, List<String> jvmOptions) throws Exception {
-    database = TicketDatabase.serve(data.resolve("database"), 0);
-    var ports = IntStream.range(0, 3).mapToObj(i -> FreePorts.next()).toList();
+  private TicketOfficeProcesses() {}
+
+  private void startAll(Path data, List<String> jvmOptions) throws IOException {
+    if (!Files.exists(JAR)) {
+      throw new IOException(JAR + " is missing. Build it with mvn install -DskipTests.");
+    }
+    var database = startDatabase(data.resolve("database"));
     var cluster =
         IntStream.rangeClosed(1, 3)
-            .mapToObj(i -> "n" + i + "=127.0.0.1:" + ports.get(i - 1))
+            .mapToObj(i -> "n" + i + "=127.0.0.1:" + (CLUSTER_PORTS + i))
             .collect(Collectors.joining(","));
     for (var i = 1; i <= 3; i++) {
       var id = "n" + i;
-      httpPorts.put(id, FreePorts.next());
-      var command = new ArrayList<>(List.of("java", "-Xmx512m", "-XX:+UseSerialGC"));
-      command.addAll(jvmOptions);
-      // Omits the test classes and resources, so that the node runs with its normal configuration.
-      var classes =
-          List.of(System.getProperty("java.class.path").split(File.pathSeparator)).stream()
-              .filter(each -> !each.endsWith("test-classes"))
-              .collect(Collectors.joining(File.pathSeparator));
-      command.addAll(List.of("-cp", classes, Main.class.getName(), "node", "--sharding"));
-      command.addAll(List.of("--plain", database.url(), "--id", id, "--cluster", cluster));
-      command.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(id)));
-      command.addAll(List.of("--data", data.resolve(id).toString()));
-      nodes.put(
-          id,
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(data.resolve(id + ".log").toFile())
-              .start());
+      httpPorts.put(id, HTTP_PORTS + i);
+      var arguments = new ArrayList<>(List.of("node", "--sharding", "--plain", database));
+      arguments.addAll(List.of("--id", id, "--cluster", cluster));
+      arguments.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(id)));
+      arguments.addAll(List.of("--data", data.resolve(id).toString()));
+      nodes.put(id, start(jvmOptions, arguments, Redirect.to(data.resolve(id + ".log").toFile())));
     }
+  }
+
+  /** Returns the URL of the database. */
+  private String startDatabase(Path data) throws IOException {
+    return start(List.of(), List.of("database", "--port=0", "--data=" + data), Redirect.PIPE)
+        .inputReader()
+        .lines()
+        .filter(line -> line.contains("--plain "))
+        .map(line -> line.split("--plain ")[1])
+        .findFirst()
+        .orElseThrow(() -> new IOException("The database in " + data + " has not started."));
+  }
+
+  private Process start(List<String> jvmOptions, List<String> arguments, Redirect output)
+      throws IOException {
+    var command = new ArrayList<>(List.of("java", "-Xmx512m", "-XX:+UseSerialGC"));
+    command.addAll(jvmOptions);
+    command.addAll(List.of("-jar", JAR.toString()));
+    command.addAll(arguments);
+    var process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start();
+    processes.add(process);
+    return process;
   }
 
   /**
@@ -86,7 +101,8 @@ final class TicketOfficeProcesses implements AutoCloseable {
    */
   static Map<String, Double> measureOutages(Path data, String nodeToKill, List<String> jvmOptions)
       throws Exception {
-    try (var office = new TicketOfficeProcesses(data, jvmOptions)) {
+    try (var office = new TicketOfficeProcesses()) {
+      office.startAll(data, jvmOptions);
       var allPorts = Set.copyOf(office.httpPorts.values());
       office.sellInEachShow(allPorts); // Waits until the peers are placed.
       TimeUnit.SECONDS.sleep(3); // Lets the nodes finish their start.
@@ -181,8 +197,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.values().forEach(Process::destroyForcibly);
-    nodes.values().forEach(node -> node.onExit().join());
-    database.close();
+    processes.forEach(Process::destroyForcibly);
+    processes.forEach(process -> process.onExit().join());
   }
 }

@@ -1,15 +1,14 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.bench.programs;
 
 import com.sun.management.OperatingSystemMXBean;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.NodeTraffic;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.bench.peers.CommandCounter;
 import io.pekkoraft.internal.protocol.PeerMessage;
 import io.pekkoraft.internal.runtime.MessageListeners;
-import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -22,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.ToLongFunction;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
@@ -34,16 +32,12 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * are actor systems in one JVM. Each node has a journal, and the nodes are connected over the
  * loopback interface.
  *
- * <pre>
- *   mvn -q test-compile exec:java -Dexec.classpathScope=test \
- *     -Dexec.mainClass=io.pekkoraft.bench.AwakeGroupsBenchmark -Dexec.args="1000 10ms 20"
- * </pre>
- *
- * <p>Arguments: the number of groups, {@code pekko-raft.node.heartbeat-wait}, the duration in
- * seconds, and {@code pekko-raft.heartbeat-interval} in milliseconds.
+ * <p>Arguments: the number of groups, the duration in seconds, and {@code
+ * pekko-raft.heartbeat-interval} in milliseconds.
  */
 public final class AwakeGroupsBenchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final int FIRST_PORT = 31_201;
 
   private final Map<PeerId, ActorSystem<?>> systems = new LinkedHashMap<>();
   private final Map<PeerId, Address> addresses = new LinkedHashMap<>();
@@ -65,13 +59,12 @@ public final class AwakeGroupsBenchmark {
 
   public static void main(String[] args) throws Exception {
     var groups = args.length > 0 ? Integer.parseInt(args[0]) : 1000;
-    var heartbeatWait = args.length > 1 ? args[1] : "10ms";
-    var duration = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
-    var intervalMillis = args.length > 3 ? Integer.parseInt(args[3].replace("ms", "")) : 50;
+    var duration = Duration.ofSeconds(args.length > 1 ? Long.parseLong(args[1]) : 20);
+    var intervalMillis = args.length > 2 ? Integer.parseInt(args[2].replace("ms", "")) : 50;
     var benchmark = new AwakeGroupsBenchmark();
     try {
       for (var id : PeerId.setOf("p1", "p2", "p3")) {
-        benchmark.startNode(id, heartbeatWait, intervalMillis);
+        benchmark.startNode(id, intervalMillis);
       }
       benchmark.run(groups, duration);
     } finally {
@@ -82,20 +75,19 @@ public final class AwakeGroupsBenchmark {
     }
   }
 
-  private void startNode(PeerId id, String heartbeatWait, int intervalMillis) throws Exception {
+  private void startNode(PeerId id, int intervalMillis) throws Exception {
+    var port = FIRST_PORT + systems.size();
     var directory = Files.createTempDirectory(Path.of("target"), "awake");
     var system =
         ActorSystem.create(
             Behaviors.empty(),
             "awake",
             ConfigFactory.parseString(
-                    NodeTraffic.SETTINGS
-                        + "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }\n"
+                    "pekko.remote.artery.canonical.hostname = 127.0.0.1\n"
+                        + ("pekko.remote.artery.canonical.port = " + port + "\n")
                         + "pekko-raft {\n"
                         + ("  journal.dir = \"" + directory + "\"\n")
-                        + ("  node { heartbeat-wait = "
-                            + heartbeatWait
-                            + ", unreachable-after = 3s }\n")
+                        + "  node.unreachable-after = 3s\n"
                         + ("  heartbeat-interval = " + intervalMillis + "ms\n")
                         + ("  election-timeout.min = " + 10 * intervalMillis + "ms\n")
                         + ("  election-timeout.max = " + 20 * intervalMillis + "ms\n")
@@ -104,7 +96,7 @@ public final class AwakeGroupsBenchmark {
                 .withFallback(ConfigFactory.load("bench.conf"))
                 .resolve());
     systems.put(id, system);
-    addresses.put(id, RaftNode.get(system).address());
+    addresses.put(id, system.address());
     MessageListeners.get(system).add(new MessageCounter());
     var listener =
         system.systemActorOf(
@@ -146,31 +138,13 @@ public final class AwakeGroupsBenchmark {
     private final long processorNanos =
         ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     private final long peerMessages = messages.sum();
-    private final long uncoalesced = sum(node -> NodeTraffic.messages(node, "PeerDelivery"));
-    private final long coalesced = sum(node -> NodeTraffic.messages(node, "CoalescedMessages"));
-
-    private final long bytes =
-        sum(
-            node ->
-                NodeTraffic.bytes(node, "PeerDelivery")
-                    + NodeTraffic.bytes(node, "CoalescedMessages"));
-
     private final long electionCount = elections.sum();
-
-    private long sum(ToLongFunction<ActorSystem<?>> counter) {
-      return systems.values().stream().mapToLong(counter).sum();
-    }
 
     void printChangesUntil(Sample later) {
       var seconds = (later.nanoTime - nanoTime) / 1e9;
       print(
           "messages between peers          %10.0f /s",
           (later.peerMessages - peerMessages) / seconds);
-      print(
-          "messages without coalescing     %10.0f /s", (later.uncoalesced - uncoalesced) / seconds);
-      print("coalesced messages              %10.0f /s", (later.coalesced - coalesced) / seconds);
-      print(
-          "traffic between nodes           %10.0f KiB/s", (later.bytes - bytes) / 1024.0 / seconds);
       print(
           "processor time of three nodes   %10.1f %% of a core",
           (later.processorNanos - processorNanos) / 1e7 / seconds);

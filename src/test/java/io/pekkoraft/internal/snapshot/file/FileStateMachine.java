@@ -1,5 +1,7 @@
-package io.pekkoraft.bench;
+package io.pekkoraft.internal.snapshot.file;
 
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
@@ -10,7 +12,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
@@ -18,11 +19,14 @@ import org.apache.pekko.serialization.Serialization;
 
 /**
  * A state machine whose state may be larger than the heap. The state is the number of commands and,
- * after the command {@link #FILL}, the content of a file that {@link #prepare} has created.
+ * after the command {@link Fill}, the content of a file that {@link #prepare} has created.
  */
 final class FileStateMachine extends StateMachine<FileStateMachine.Contents> {
-  /** The command that adds the prepared file to the state. */
-  static final Payload FILL = new Payload(new byte[] {1, 2, 3});
+  /** Adds the prepared file to the state. */
+  record Fill() implements Command<Long>, CborSerializable {}
+
+  /** Is only counted. */
+  record Write(byte[] bytes) implements Command<Long>, CborSerializable {}
 
   private static final int BUFFER_BYTES = 64 * 1024;
 
@@ -55,7 +59,7 @@ final class FileStateMachine extends StateMachine<FileStateMachine.Contents> {
   @Override
   public CommandHandler<Contents> commandHandler() {
     return (context, state, command) -> {
-      var isFill = Arrays.equals(((Payload) command).bytes(), FILL.bytes());
+      var isFill = command instanceof Fill;
       var next = new Contents(state.count() + 1, isFill ? Optional.of(prepared) : state.file());
       return Effect().persist(next).thenReply(next.count());
     };
