@@ -36,8 +36,8 @@ public final class Applier<State> {
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
 
-  /** Whether the command handler has returned a new state for the entry that is being applied. */
-  private boolean hasPersisted;
+  /** Whether the command handler may have changed the state for the entry that is being applied. */
+  private boolean mayHaveChanged;
 
   public Applier(StateMachine<State> machine, CommandCodec codec) {
     this.machine = machine;
@@ -126,11 +126,11 @@ public final class Applier<State> {
    * The committed entry that this peer cannot apply, with the reason. Other peers may have applied
    * the entry, so skipping it could make the states diverge.
    *
-   * @param hasPersisted whether the command handler had returned a new state before the failure.
-   *     The applier has gone back to the previous state object, which undoes the command only if
-   *     the state is immutable
+   * @param mayHaveChanged whether the command handler had returned a new state before the failure,
+   *     or was interrupted by an I/O error. The applier has gone back to the previous state object,
+   *     which undoes the command only if the state is immutable
    */
-  public record FailedEntry(LogIndex index, String reason, boolean hasPersisted) {}
+  public record FailedEntry(LogIndex index, String reason, boolean mayHaveChanged) {}
 
   /** The entry at which the last call of {@link #applyCommitted} failed; empty if it succeeded. */
   public Optional<FailedEntry> failedEntry() {
@@ -159,13 +159,13 @@ public final class Applier<State> {
         return false;
       }
       var stateBefore = state;
-      hasPersisted = false;
+      mayHaveChanged = false;
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
       } catch (CannotApplyException e) {
         state = stateBefore;
-        failedEntry = Optional.of(new FailedEntry(index, e.getMessage(), hasPersisted));
+        failedEntry = Optional.of(new FailedEntry(index, e.getMessage(), mayHaveChanged));
         return false;
       }
       lastApplied = index;
@@ -208,11 +208,12 @@ public final class Applier<State> {
                       "The command handler must not return null."));
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {
+        mayHaveChanged = e.isIoError();
         throw new CannotApplyException("The command handler failed: " + e.getMessage(), e);
       }
       return new Outcome(null, handlerFailed("command", e));
     }
-    hasPersisted = effect.newState().isPresent();
+    mayHaveChanged = effect.newState().isPresent();
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null);
   }

@@ -127,7 +127,7 @@ public final class ApplyLoop {
               consistencyCheck.applied(index, entry);
               listener.applied(index, entry, outcome);
             });
-    applier.failedEntry().filter(FailedEntry::hasPersisted).ifPresent(this::requireUndone);
+    applier.failedEntry().filter(FailedEntry::mayHaveChanged).ifPresent(this::requireUndone);
     if (hasMore && !continueRequested) {
       continueRequested = true;
       context.actor().getSelf().tell(CONTINUE);

@@ -48,15 +48,21 @@ public final class ApplicationCode {
 
     ApplicationFailure(Throwable thrown) {
       super(truncated(describe(thrown)), thrown);
-      this.deterministic = isDeterministic(thrown);
+      this.deterministic = isDeterministic(thrown) && !IoErrors.caused(thrown);
     }
 
     /**
      * Whether other peers are expected to fail in the same way. False for failures that depend on
-     * this process, such as a stack overflow, too little memory, a missing class or an interrupt.
+     * this process, such as a stack overflow, too little memory, a missing class, an interrupt or
+     * an I/O error.
      */
     public boolean isDeterministic() {
       return deterministic;
+    }
+
+    /** Whether a disk, a database or a network has failed. */
+    public boolean isIoError() {
+      return IoErrors.caused(getCause());
     }
 
     private static boolean isDeterministic(Throwable thrown) {

@@ -15,6 +15,8 @@ import io.pekkoraft.internal.apply.TextCodec.Text;
 import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.log.RaftLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -44,6 +46,7 @@ class ApplierTest {
       return (context, state, command) ->
           switch (((Text) command).text()) {
             case "throw" -> throw new UnsupportedOperationException("on purpose");
+            case "io" -> throw new UncheckedIOException(new IOException("bad sector"));
             case "assert" -> throw new AssertionError("on purpose");
             case "null" -> null;
             case "overflow" -> {
@@ -218,5 +221,15 @@ class ApplierTest {
     assertThatThrownBy(() -> applier.answer(new Text("throw"))).isInstanceOf(CommandFailed.class);
     assertThatThrownBy(() -> applier.answer(new Text("null"))).isInstanceOf(CommandFailed.class);
     assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 ");
+  }
+
+  @Test
+  @DisplayName("an I/O error is not a command's result, and may have left a change half done")
+  void ioError() {
+    applyAll(log(3, command("a"), command("io"), command("b")));
+
+    assertThat(applied).containsExactly("1:a1@1 ");
+    assertThat(applier.failedEntry().orElseThrow().reason()).contains("bad sector");
+    assertThat(applier.failedEntry().orElseThrow().mayHaveChanged()).isTrue();
   }
 }

@@ -3,8 +3,16 @@ package io.pekkoraft.internal.util;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.fasterxml.jackson.databind.JsonMappingException;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import java.io.IOError;
+import java.io.IOException;
+import java.io.NotSerializableException;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -88,5 +96,31 @@ class ApplicationCodeTest {
           }
         };
     assertThat(failureFor(unprintable)).hasMessageContaining("ApplicationCodeTest");
+  }
+
+  @Test
+  @DisplayName("an I/O error is not deterministic, even if an exception wraps it")
+  void ioErrorsAreNotDeterministic() {
+    var io = new IOException("Input/output error");
+    assertThat(
+            List.of(
+                io,
+                new UncheckedIOException(io),
+                new IllegalStateException(new IOError(null)),
+                new JsonMappingException(null, "while reading", io),
+                new SQLException("disk I/O error"),
+                new ExecutionException(new TimeoutException())))
+        .noneMatch(thrown -> failureFor(thrown).isDeterministic());
+  }
+
+  @Test
+  @DisplayName(
+      "an IOException with which a parser or serializer rejects its input is deterministic")
+  void malformedInputIsDeterministic() {
+    assertThat(
+            List.of(
+                new UncheckedIOException(new JsonMappingException(null, "no such field")),
+                new NotSerializableException("x")))
+        .allMatch(thrown -> failureFor(thrown).isDeterministic());
   }
 }
