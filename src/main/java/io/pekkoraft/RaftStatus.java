@@ -29,6 +29,8 @@ import org.apache.pekko.annotation.InternalApi;
  * @param groupProblem why the peer could not form or join a group with the other peers it was
  *     started with, and what to do about it. The text continues a sentence that begins with the
  *     peer's name. Empty if there is no problem
+ * @param diskStalled whether a write has been waiting for longer than {@code
+ *     pekko-raft.leadership.disk-timeout}
  */
 public record RaftStatus(
     PeerId id,
@@ -47,7 +49,8 @@ public record RaftStatus(
     boolean quiescent,
     LogIndex catchUpTarget,
     GroupId groupId,
-    Optional<String> groupProblem) {
+    Optional<String> groupProblem,
+    boolean diskStalled) {
   @InternalApi
   public RaftStatus {}
 
@@ -112,7 +115,8 @@ public record RaftStatus(
         false,
         LogIndex.ZERO,
         GroupId.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   public boolean isVoter() {
@@ -195,5 +199,9 @@ public record RaftStatus(
 
   public RaftStatus withGroupProblem(Optional<String> groupProblem) {
     return with(this, "groupProblem", groupProblem);
+  }
+
+  public RaftStatus withDiskStalled(boolean diskStalled) {
+    return with(this, "diskStalled", diskStalled);
   }
 }

@@ -39,7 +39,8 @@ class RaftStatusTest {
                 .withQuiescent(false)
                 .withCatchUpTarget(LogIndex.of(6))
                 .withGroupId(GroupId.of(7))
-                .withGroupProblem(Optional.of("has a problem")))
+                .withGroupProblem(Optional.of("has a problem"))
+                .withDiskStalled(true))
         .isEqualTo(
             new RaftStatus(
                 P1,
@@ -58,7 +59,8 @@ class RaftStatusTest {
                 false,
                 LogIndex.of(6),
                 GroupId.of(7),
-                Optional.of("has a problem")))
+                Optional.of("has a problem"),
+                true))
         .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
   }
 }

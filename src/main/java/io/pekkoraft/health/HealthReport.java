@@ -95,6 +95,9 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
       return externalProblem(
           report, "does not belong to the group: it was removed or has not been added yet.");
     }
+    if (status.diskStalled()) {
+      return externalProblem(report, "has a stalled disk. Check it for other load and for errors.");
+    }
     if (status.leader().isEmpty()) {
       return report.hasQuorum()
           ? localProblem(report, "knows no leader.")

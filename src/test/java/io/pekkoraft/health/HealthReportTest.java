@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -169,5 +170,20 @@ class HealthReportTest {
     var report = HealthReport.ofReadiness(Collections.nCopies(1000, unresponsivePeer()), List.of());
     assertThat(report.peers()).isEqualTo(1000);
     assertThat(report.problems()).hasSize(HealthReport.MAX_PROBLEMS);
+  }
+
+  private static LocalPeerStatus.PeerReport followerWith(UnaryOperator<RaftStatus> change) {
+    var report = followerOf("p2");
+    return new LocalPeerStatus.PeerReport(
+        report.group(), report.peer(), report.status().map(change), report.failure(), true);
+  }
+
+  @Test
+  @DisplayName("a node is not ready while the disk of a peer is stalled")
+  void stalledDisk() {
+    assertThat(readinessProblems(followerWith(status -> status.withDiskStalled(true))))
+        .singleElement()
+        .asString()
+        .startsWith("kv/p1 has a stalled disk.");
   }
 }

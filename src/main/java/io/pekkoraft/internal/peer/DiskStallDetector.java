@@ -21,6 +21,9 @@ public final class DiskStallDetector {
   private boolean isTimerRunning;
   private boolean isStalled;
 
+  /** Whether the current write has been given more time because the timer was late. */
+  private boolean isExtended;
+
   DiskStallDetector(PeerContext context, PeerState state, StoreWriter store) {
     this.context = context;
     this.state = state;
@@ -55,7 +58,8 @@ public final class DiskStallDetector {
 
   /**
    * Handles the timer's message. If the timer is late, the disk's confirmation may still be in the
-   * peer's mailbox, so the peer checks again later.
+   * peer's mailbox, so the peer checks again later. It does so once for each write, because the
+   * next timer may be late as well.
    *
    * @return whether the disk has just been found to be stalled
    */
@@ -65,7 +69,11 @@ public final class DiskStallDetector {
     if (!store.isWriting() || isStalled) {
       return false;
     }
-    var remainingNanos = Math.max(timeoutNanos - writingFor().toNanos(), timerDelayNanos);
+    var remainingNanos = timeoutNanos - writingFor().toNanos();
+    if (remainingNanos <= 0 && !isExtended) {
+      isExtended = true;
+      remainingNanos = timerDelayNanos;
+    }
     if (remainingNanos > 0) {
       scheduleCheck(remainingNanos);
       return false;
@@ -76,6 +84,7 @@ public final class DiskStallDetector {
   }
 
   public void writeConfirmed() {
+    isExtended = false;
     if (isStalled) {
       isStalled = false;
       context.publish(new RaftEvent.DiskRecovered(state.group(), state.id(), writingFor()));

@@ -37,7 +37,8 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         role.isQuiescent(),
         peer.applyLoop().catchUpTarget(),
         state.groupId(),
-        peer.otherGroupDetector().problem());
+        peer.otherGroupDetector().problem(),
+        peer.diskStallDetector().isStalled());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

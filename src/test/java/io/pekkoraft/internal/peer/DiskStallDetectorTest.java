@@ -114,4 +114,21 @@ class DiskStallDetectorTest {
     checksDiskAfter(leader, Duration.ofMillis(999));
     assertThat(leader.events(DiskStalled.class)).isEmpty();
   }
+
+  @Test
+  @DisplayName("a late timer postpones the report only once, even if every timer is late")
+  void lateTimers() {
+    var leader = given().replicatingLeader();
+    leader.diskStalls();
+    leader.receivesProposal("x");
+
+    checksDiskAfter(leader, Duration.ofMillis(1020));
+    assertThat(leader.status().diskStalled()).isFalse();
+
+    checksDiskAfter(leader, Duration.ofMillis(30));
+    assertThat(leader.status().diskStalled()).isTrue();
+
+    leader.diskRecovers();
+    assertThat(leader.status().diskStalled()).isFalse();
+  }
 }
