@@ -1,0 +1,20 @@
+package io.pekkoraft.internal.events;
+
+import java.util.List;
+
+/**
+ * Consecutive events of one persistence id.
+ *
+ * @param hasMore whether the requested range has further events
+ * @param highestSequenceNr the highest number that the id has used; it survives deletions
+ * @param deletedTo the events up to this number are deleted. If it reaches the start of a page
+ *     other than the first, a deletion has overtaken the replay, which is then incomplete
+ */
+public record EventPage(
+    List<EventRecord> events, boolean hasMore, long highestSequenceNr, long deletedTo) {
+
+  /** Where the next page begins. Only for a page that has events. */
+  public long nextSequenceNr() {
+    return events.get(events.size() - 1).sequenceNr() + 1;
+  }
+}

@@ -1,0 +1,8 @@
+package io.pekkoraft.internal.events;
+
+/**
+ * The state of an entity after the event with {@code sequenceNr}.
+ *
+ * @param timestamp in milliseconds since 1970. In a request, 0 stands for the time of the write
+ */
+public record SnapshotRecord(long sequenceNr, long timestamp, Payload payload) {}
