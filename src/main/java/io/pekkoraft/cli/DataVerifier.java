@@ -95,6 +95,7 @@ final class DataVerifier {
 
   private void read(ReadOnlyJournal journal) throws IOException {
     damages.addAll(journal.damages());
+    journal.lostEnd().ifPresent(damages::add);
     for (var id : journal.persistenceIds()) {
       var name = PeerName.of(id);
       if (name.isPresent()) {

@@ -18,8 +18,7 @@ import picocli.CommandLine.Option;
     description = {
       "Checks a whole data directory for damage, and changes nothing.",
       "Each checksum must match, each peer's log must have no gap, and the snapshots in use must"
-          + " exist. Damage to the very last write can't be detected: it looks like an unfinished"
-          + " write."
+          + " exist. After a crash, a loss of the writes of the last 0.2 s can't be detected."
     })
 final class VerifyCommand extends JournalCommand.DirectoryCommand {
   @Option(names = "--json", description = "Prints JSON.")

@@ -1,6 +1,7 @@
 package io.pekkoraft.health;
 
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.journal.JournalExtension;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.util.ExtensionKey;
@@ -57,8 +58,9 @@ public class Health implements Extension {
   }
 
   /**
-   * Whether the node should receive requests: its peers are running, have caught up with their
-   * groups and know their leaders, and each {@linkplain #require condition} is met.
+   * Whether the node should receive requests: its embedded journal is open, its peers are running,
+   * have caught up with their groups and know their leaders, and each {@linkplain #require
+   * condition} is met.
    */
   public CompletionStage<HealthReport> ready() {
     return reportsOfCheckedPeers()
@@ -100,6 +102,11 @@ public class Health implements Extension {
   }
 
   private List<ReadinessProblem> nodeProblems(List<LocalPeerStatus.PeerReport> reports) {
+    var journalProblem = JournalExtension.problem(system);
+    if (journalProblem.isPresent()) {
+      return List.of(
+          ReadinessProblem.local("The journal is unavailable: " + journalProblem.get() + "."));
+    }
     return reports.isEmpty() && conditions.isEmpty()
         ? List.of(ReadinessProblem.local("No peer is running on this node."))
         : conditions.values().stream().flatMap(condition -> condition.get().stream()).toList();

@@ -83,6 +83,9 @@ public abstract sealed class JournalException extends RuntimeException {
   public static final class Missing extends JournalException {
     private static final long serialVersionUID = 1L;
 
+    private final long fromSequenceNr;
+    private final long toSequenceNr;
+
     @InternalApi
     public Missing(String persistenceId, long fromSequenceNr, long toSequenceNr) {
       super(
@@ -93,6 +96,34 @@ public abstract sealed class JournalException extends RuntimeException {
               + " to "
               + toSequenceNr
               + " are lost. Run `pekko-raft journal verify` for advice on how to recover",
+          null);
+      this.fromSequenceNr = fromSequenceNr;
+      this.toSequenceNr = toSequenceNr;
+    }
+
+    /** The sequence number of the first missing event. */
+    public long fromSequenceNr() {
+      return fromSequenceNr;
+    }
+
+    /** The sequence number of the last event of this gap. */
+    public long toSequenceNr() {
+      return toSequenceNr;
+    }
+  }
+
+  /** A replay can't continue, because its next event was deleted after the replay had started. */
+  public static final class Deleted extends JournalException {
+    private static final long serialVersionUID = 1L;
+
+    @InternalApi
+    public Deleted(String persistenceId, long sequenceNr) {
+      super(
+          "event "
+              + sequenceNr
+              + " of persistence id ["
+              + persistenceId
+              + "] was deleted during its replay; start the replay again",
           null);
     }
   }

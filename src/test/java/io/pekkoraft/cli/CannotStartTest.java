@@ -85,11 +85,10 @@ class CannotStartTest {
   }
 
   @Test
-  @DisplayName("if the data directory has lost its segments, the error names the directory")
-  void reportsDamagedDirectory() throws IOException {
-    // The marker shows that the directory once held a journal.
+  @DisplayName("if the data directory has an earlier format, the error names the directory")
+  void reportsEarlierFormat() throws IOException {
     Files.createFile(data.resolve("journal.marker"));
-    assertThat(startupError()).contains(data.toString(), "has no valid segment");
+    assertThat(startupError()).contains(data.toString(), "has the format version 1");
   }
 
   @Test

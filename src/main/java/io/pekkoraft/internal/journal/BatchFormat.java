@@ -14,13 +14,10 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * The checksum also covers the random number that identifies the journal, so that the data of
- * another journal is not mistaken for a batch. A batch without records ends its segment.
+ * another journal is not mistaken for a batch.
  */
 final class BatchFormat {
   static final int HEADER_BYTES = Long.BYTES + 2 * Integer.BYTES;
-
-  /** The size of the batch without records that ends a segment. */
-  static final int END_BYTES = HEADER_BYTES;
 
   private static final int SIZE_OFFSET = Long.BYTES;
   private static final int CHECKSUM_OFFSET = Long.BYTES + Integer.BYTES;

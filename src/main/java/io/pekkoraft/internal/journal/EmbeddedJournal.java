@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.journal;
 
+import io.pekkoraft.journal.JournalException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * and {@link StoredEvent}, and delegates reads and writes to the {@link EventStore}.
  */
 final class EmbeddedJournal extends AsyncWriteJournal {
+  /** Actors with such persistence ids check {@link JournalExtension#lastLoss} themselves. */
+  private static final String REPLICATED_ID_PREFIX = "raft|";
+
   private final JournalExtension extension = JournalExtension.get(context().system());
   private final PayloadSerializer payloadSerializer = new PayloadSerializer(context().system());
 
@@ -61,7 +65,19 @@ final class EmbeddedJournal extends AsyncWriteJournal {
 
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    return extension.use(store -> store.highestSequenceNr(persistenceId));
+    // Every recovery begins with this call, even one that replays no events.
+    return extension.use(
+        store -> {
+          if (store.hasUnacceptedLoss() && !persistenceId.startsWith(REPLICATED_ID_PREFIX)) {
+            throw new JournalException.Damaged(
+                "the journal has lost acknowledged writes, possibly of persistence id ["
+                    + persistenceId
+                    + "]. To continue with the remaining events, stop the node and run"
+                    + " `pekko-raft journal accept-loss --actors` on its data directory",
+                null);
+          }
+          return store.highestSequenceNr(persistenceId);
+        });
   }
 
   private LogRecord toRecord(PersistentRepr event) {

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.journal;
 
 import io.pekkoraft.journal.JournalException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +17,7 @@ import java.util.stream.LongStream;
  * log is opened. It also updates each segment's count of the bytes that are still needed.
  */
 final class EventIndex {
-  private static final long MISSING = EventPositions.MISSING;
+  private static final long NO_POSITION = 0;
 
   private final Segments segments;
   private final Map<String, Events> byId = new HashMap<>();
@@ -29,62 +31,14 @@ final class EventIndex {
     private long deletedThrough;
 
     /** The position of the deletion record for {@link #deletedThrough}. */
-    private long deletionPosition = MISSING;
+    private long deletionPosition = NO_POSITION;
 
-    /** The sequence number of the event at index 0 of {@link #positions} and {@link #sizes}. */
-    private long first = 1;
+    private int deletionSize;
 
-    /** Where the records of the events begin in the log, and their sizes in bytes. */
-    private long[] positions = {};
+    /** The highest sequence number on disk, even if its event is deleted. */
+    private long highest;
 
-    private int[] sizes = {};
-    private int count;
-
-    private long last() {
-      return Math.max(deletedThrough, first + count - 1);
-    }
-
-    /** The positions of the events and of the deletion record; some may be {@link #MISSING}. */
-    private LongStream neededPositions() {
-      return LongStream.concat(Arrays.stream(positions, 0, count), LongStream.of(deletionPosition));
-    }
-
-    private void put(long sequenceNr, long position, int size) {
-      if (count == 0) {
-        first = sequenceNr;
-      } else if (sequenceNr < first) {
-        // Happens while the log is opened: an event that was copied from an old segment can follow
-        // newer events in the log.
-        prependEmptySlots(Math.toIntExact(first - sequenceNr));
-      }
-      int slot = Math.toIntExact(sequenceNr - first);
-      if (slot >= positions.length) {
-        int length = Math.max(slot + 1, 2 * positions.length);
-        positions = Arrays.copyOf(positions, length);
-        sizes = Arrays.copyOf(sizes, length);
-      }
-      positions[slot] = position;
-      sizes[slot] = size;
-      count = Math.max(count, slot + 1);
-    }
-
-    private void prependEmptySlots(int slots) {
-      long[] laterPositions = positions;
-      int[] laterSizes = sizes;
-      positions = new long[slots + count];
-      sizes = new int[slots + count];
-      System.arraycopy(laterPositions, 0, positions, slots, count);
-      System.arraycopy(laterSizes, 0, sizes, slots, count);
-      count += slots;
-      first -= slots;
-    }
-
-    private void removeFirst(int slots) {
-      positions = Arrays.copyOfRange(positions, slots, count);
-      sizes = Arrays.copyOfRange(sizes, slots, count);
-      count -= slots;
-      first += slots;
-    }
+    private final EventPositions positions = new EventPositions();
   }
 
   EventIndex(Segments segments) {
@@ -136,10 +90,13 @@ final class EventIndex {
     if (record.kind() == LogRecord.Kind.DELETION) {
       delete(record, events, position);
     } else if (sequenceNr > events.deletedThrough) {
-      markUnneeded(events, sequenceNr);
-      events.put(sequenceNr, position, record.size());
+      if (sequenceNr <= events.highest) {
+        events.positions.visit(sequenceNr, sequenceNr, 1, this::markUnneeded);
+      }
+      events.positions.put(sequenceNr, position, record.size());
       segments.containing(position).addNeededBytes(record.size());
     }
+    events.highest = Math.max(events.highest, sequenceNr);
   }
 
   private void delete(LogRecord deletion, Events events, long position) {
@@ -147,25 +104,23 @@ final class EventIndex {
     if (through < events.deletedThrough) {
       return;
     }
-    int deleted = (int) Math.max(0, Math.min(events.count, through - events.first + 1));
-    for (int i = 0; i < deleted; i++) {
-      markUnneeded(events, events.first + i);
-    }
-    events.removeFirst(deleted);
+    events.positions.visit(0, through, Long.MAX_VALUE, this::markUnneeded);
+    events.positions.removeThrough(through);
+    visitDeletion(events, this::markUnneeded);
     events.deletedThrough = through;
-    if (events.deletionPosition != MISSING) {
-      // All deletions of one persistence id have the same size.
-      segments.containing(events.deletionPosition).addNeededBytes(-deletion.size());
-    }
     events.deletionPosition = position;
+    events.deletionSize = deletion.size();
     segments.containing(position).addNeededBytes(deletion.size());
   }
 
-  private void markUnneeded(Events events, long sequenceNr) {
-    long slot = sequenceNr - events.first;
-    if (slot >= 0 && slot < events.count && events.positions[(int) slot] != MISSING) {
-      segments.containing(events.positions[(int) slot]).addNeededBytes(-events.sizes[(int) slot]);
+  private static void visitDeletion(Events events, EventPositions.Visitor visitor) {
+    if (events.deletionPosition != NO_POSITION) {
+      visitor.visit(events.deletedThrough, events.deletionPosition, events.deletionSize);
     }
+  }
+
+  private void markUnneeded(long sequenceNr, long position, int size) {
+    segments.containing(position).addNeededBytes(-size);
   }
 
   private Events eventsOf(String persistenceId) {
@@ -173,50 +128,70 @@ final class EventIndex {
   }
 
   /**
-   * The positions of a segment's records that are still needed, in ascending order. Only the thread
-   * that calls {@link #put} may call this method. The search holds no lock, because it visits every
-   * event of the journal.
+   * The needed records of some segments, in the order of the log. Only the thread that calls {@link
+   * #put} may call this method. The search holds no lock, because it visits every event of the
+   * journal.
    */
-  long[] neededPositions(Segment segment) {
-    long end = segments.after(segment).map(Segment::start).orElse(Long.MAX_VALUE);
-    return allEvents().stream()
-        .flatMapToLong(Events::neededPositions)
-        .filter(position -> position != MISSING && position >= segment.start() && position < end)
-        .sorted()
-        .toArray();
+  List<RecordLocation> neededIn(List<Segment> chosen) {
+    // A position lies within one of the segments if an odd number of these bounds precede it.
+    long[] bounds =
+        chosen.stream()
+            .flatMapToLong(each -> LongStream.of(each.start(), each.end()))
+            .sorted()
+            .toArray();
+    List<RecordLocation> needed = new ArrayList<>();
+    for (var entry : allEvents()) {
+      EventPositions.Visitor collector =
+          (sequenceNr, position, size) -> {
+            int precedingBounds = -Arrays.binarySearch(bounds, position) - 1;
+            if (precedingBounds % 2 == 1) {
+              needed.add(locate(entry.getKey(), sequenceNr, position, size));
+            }
+          };
+      entry.getValue().positions.visit(0, Long.MAX_VALUE, Long.MAX_VALUE, collector);
+      visitDeletion(entry.getValue(), collector);
+    }
+    needed.sort(Comparator.comparingLong(RecordLocation::position));
+    return needed;
   }
 
-  /** Whether {@code record} is the one that the journal needs at {@code position}. */
-  synchronized boolean isNeeded(LogRecord record, long position) {
-    Events events = byId.getOrDefault(record.persistenceId(), new Events());
-    long slot = record.sequenceNr() - events.first;
-    return record.kind() == LogRecord.Kind.DELETION
-        ? events.deletionPosition == position
-        : slot >= 0 && slot < events.count && events.positions[(int) slot] == position;
-  }
-
-  private synchronized List<Events> allEvents() {
-    return List.copyOf(byId.values());
+  private synchronized List<Map.Entry<String, Events>> allEvents() {
+    return List.copyOf(byId.entrySet());
   }
 
   /** The highest sequence number on disk, even if its event is deleted; 0 if there is none. */
   synchronized long highestSequenceNr(String persistenceId) {
     Events events = byId.get(persistenceId);
-    return events == null ? 0 : events.last();
+    return events == null ? 0 : events.highest;
+  }
+
+  /** The sequence number of the last deleted event; 0 if there is none. */
+  synchronized long deletedThrough(String persistenceId) {
+    Events events = byId.get(persistenceId);
+    return events == null ? 0 : events.deletedThrough;
   }
 
   /**
-   * The positions of the events {@code from} to {@code to} (inclusive) that are on disk and not
-   * deleted.
+   * The first {@code max} of the events {@code from} to {@code to} (inclusive) that the log has.
    */
-  synchronized EventPositions find(String persistenceId, long from, long to) {
-    Events events = byId.getOrDefault(persistenceId, new Events());
-    long first = Math.max(from, events.deletedThrough + 1);
-    long last = Math.min(to, events.last());
-    int start = (int) Math.min(events.count, Math.max(0, first - events.first));
-    int end = (int) Math.max(start, Math.min(events.count, last - events.first + 1));
-    return new EventPositions(
-        first, last, events.first + start, Arrays.copyOfRange(events.positions, start, end));
+  synchronized List<RecordLocation> find(String persistenceId, long from, long to, long max) {
+    List<RecordLocation> found = new ArrayList<>();
+    Events events = byId.get(persistenceId);
+    if (events != null) {
+      events.positions.visit(
+          from,
+          to,
+          max,
+          (sequenceNr, position, size) ->
+              found.add(locate(persistenceId, sequenceNr, position, size)));
+    }
+    return found;
+  }
+
+  private RecordLocation locate(String persistenceId, long sequenceNr, long position, int size) {
+    Segment segment = segments.containing(position);
+    return new RecordLocation(
+        persistenceId, sequenceNr, segment, (int) (position - segment.start()), size);
   }
 
   synchronized SortedSet<String> persistenceIds() {

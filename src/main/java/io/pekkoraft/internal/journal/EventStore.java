@@ -12,7 +12,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the events of one actor system in one directory. The sequence numbers of a persistence id
@@ -23,6 +27,7 @@ import java.util.function.Consumer;
  * short or run on another executor.
  */
 final class EventStore implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(EventStore.class);
   private static final long MAX_WRITE_BYTES = 1024 * 1024 * 1024;
 
   private final Path directory;
@@ -30,6 +35,10 @@ final class EventStore implements AutoCloseable {
   private final SegmentedLog log;
   private final GroupCommit commits;
   private final Executor readers;
+
+  /** Each running replay holds the read lock. */
+  private final ReadWriteLock replays = new ReentrantReadWriteLock();
+
   private volatile boolean closed;
 
   private EventStore(
@@ -44,21 +53,42 @@ final class EventStore implements AutoCloseable {
   /**
    * Opens the directory, and creates it if it does not exist.
    *
+   * @param failed the closed store that this one replaces after a failure, if any. Running actors
+   *     rely on its writes, so the directory must still have all of them
    * @param metrics counts and measures the writes
    * @param onFailure called once, when the journal fails; all writes fail from then on
    * @throws JournalException.NotOpened if another process or actor system has the directory open,
    *     or its files cannot be read or written
-   * @throws JournalException.Damaged if acknowledged writes are missing
+   * @throws JournalException.Damaged if acknowledged writes are missing, except for a lost end at
+   *     the first opening: see {@link #lastLoss}
    */
   static EventStore open(
       JournalSettings settings,
+      Optional<EventStore> failed,
       JournalExecutors executors,
       JournalMetrics metrics,
       Consumer<JournalException.Failed> onFailure) {
     Path directory = settings.directory();
+    if (failed.isPresent() && !ReadOnlyJournal.exists(directory)) {
+      throw new JournalException.NotOpened(
+          "the files of the journal in ["
+              + directory
+              + "] are gone; mount or restore the directory",
+          null);
+    }
     DirectoryLock lock = lock(directory);
     try {
-      SegmentedLog log = SegmentedLog.open(directory, settings.segmentBytes());
+      LogScan scan = LogScan.requireIntact(directory);
+      failed.ifPresent(store -> store.requireAllWritesIn(scan));
+      SegmentedLog log = SegmentedLog.open(scan, settings.segmentBytes());
+      scan.lostEnd()
+          .ifPresent(
+              loss ->
+                  LOG.error(
+                      "The journal in [{}] has lost acknowledged writes at the end of its log: {}."
+                          + " Check the disk.",
+                      directory,
+                      loss));
       var commits = new GroupCommit(log, executors, metrics, onFailure);
       return new EventStore(directory, lock, log, commits, executors.readers());
     } catch (JournalException.Damaged e) {
@@ -86,26 +116,15 @@ final class EventStore implements AutoCloseable {
     }
   }
 
-  /**
-   * Opens a directory that was open before. Unlike {@link #open}, this method does not create a new
-   * journal if the files are gone, because that would hide the loss of all data.
-   *
-   * @throws JournalException.NotOpened if the files are gone, or for the same reasons as {@link
-   *     #open}
-   */
-  static EventStore reopen(
-      JournalSettings settings,
-      JournalExecutors executors,
-      JournalMetrics metrics,
-      Consumer<JournalException.Failed> onFailure) {
-    if (!ReadOnlyJournal.exists(settings.directory())) {
-      throw new JournalException.NotOpened(
-          "the files of the journal in ["
-              + settings.directory()
-              + "] are gone; mount or restore the directory",
+  private void requireAllWritesIn(LogScan scan) {
+    if (scan.lostEnd().isPresent()
+        || scan.manifest().journalId() != log.manifest().journalId()
+        || scan.manifest().lastLoss() != lastLoss()
+        || scan.segments().newest().end() < log.end()) {
+      throw new JournalException.Damaged(
+          scan.lostEnd().orElse("its files were shortened or replaced while the node was running"),
           null);
     }
-    return open(settings, executors, metrics, onFailure);
   }
 
   private static DirectoryLock lock(Path directory) {
@@ -210,14 +229,14 @@ final class EventStore implements AutoCloseable {
    * Reads the events {@code from} to {@code to} (inclusive), at most {@code max} of them, and
    * passes them to {@code onEvent} one at a time, on a reader thread. Deleted events are skipped.
    *
-   * @return a future that fails if an event is damaged or missing; {@code onEvent} may have
-   *     received earlier events by then
+   * @return a future that fails if an event is damaged or missing, or is deleted before the replay
+   *     reaches it; {@code onEvent} may have received earlier events by then
    */
   CompletableFuture<Void> replay(
       String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent) {
     return CompletableFuture.runAsync(
         () -> {
-          Lock readLock = log.segments().readLock();
+          Lock readLock = replays.readLock();
           readLock.lock();
           try {
             readEvents(persistenceId, from, to, max, onEvent);
@@ -234,21 +253,56 @@ final class EventStore implements AutoCloseable {
       String persistenceId, long from, long to, long max, Consumer<StoredEvent> onEvent)
       throws IOException {
     checkOpen();
-    EventPositions positions = log.index().find(persistenceId, from, to);
-    long left = max;
-    try (var reader = new RecordReader(log.segments())) {
-      for (long next = positions.first(); next <= positions.last() && left > 0; next++) {
+    try (var replay = new Replay(log.index(), persistenceId, from, to, max)) {
+      while (replay.hasNext()) {
         checkOpen();
-        long position = positions.positionOf(next);
-        if (position == EventPositions.MISSING) {
-          throw new JournalException.Missing(persistenceId, next, positions.endOfGap(next));
-        }
-        Optional<StoredEvent> event = reader.readEvent(persistenceId, next, position);
-        if (event.isPresent()) {
-          onEvent.accept(event.get());
-          left--;
-        }
+        replay.next().ifPresent(onEvent);
       }
+    }
+  }
+
+  /** See {@link JournalExtension#lastLoss}. */
+  long lastLoss() {
+    return log.manifest().lastLoss();
+  }
+
+  /** Whether the log has lost its end, and no operator has accepted that for ordinary actors. */
+  boolean hasUnacceptedLoss() {
+    return log.manifest().acceptedLoss() != lastLoss();
+  }
+
+  /** Records that ordinary persistent actors may recover from the remaining events. Blocks. */
+  CompletableFuture<Void> acceptLoss() {
+    try {
+      log.acceptLoss();
+      return CompletableFuture.completedFuture(null);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(new JournalException.Failed(directory.toString(), e));
+    }
+  }
+
+  /**
+   * The periodic work, which must not wait for the next write: records the end of the log, notices
+   * if the files are gone, and frees disk space. Blocks. An error fails the store.
+   */
+  void maintain() {
+    try {
+      log.recordEnd();
+      if (log.isOversized()) {
+        commits.commit(this::startSegment, 0).exceptionally(closedOrFailed -> null).join();
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      commits.fail(e);
+    }
+  }
+
+  /** Runs as a write without records, because only the committing thread may change the log. */
+  private List<LogRecord> startSegment() {
+    try {
+      log.startSegment();
+      return List.of();
+    } catch (IOException | JournalException.Damaged e) {
+      throw new IllegalStateException("disk space could not be freed: " + e, e);
     }
   }
 
@@ -282,13 +336,17 @@ final class EventStore implements AutoCloseable {
   /** Completes waiting writes, waits until all replays have ended, and unlocks the directory. */
   void closeAfterReplays() {
     commits.close();
-    Lock exclusiveLock = log.segments().exclusiveLock();
+    Lock exclusiveLock = replays.writeLock();
     exclusiveLock.lock();
     try {
       closed = true;
       log.close();
     } catch (IOException e) {
-      // Safe to ignore: all acknowledged writes were already synced.
+      LOG.warn(
+          "The journal in [{}] could not record the end of its log. All acknowledged writes are"
+              + " on disk. Check the disk for free space and for errors. Cause: {}",
+          directory,
+          e.toString());
     } finally {
       exclusiveLock.unlock();
       lock.close();

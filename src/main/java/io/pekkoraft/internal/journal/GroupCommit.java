@@ -165,7 +165,7 @@ final class GroupCommit implements AutoCloseable {
     } catch (RejectedExecutionException ended) {
       // The actor system is terminating. It calls close() last, which commits the waiting writes.
     } catch (RuntimeException | Error e) { // For example, no thread can be started.
-      failAll(new ArrayDeque<>(), new JournalException.Failed(log.directory().toString(), e));
+      fail(e);
     }
   }
 
@@ -211,6 +211,11 @@ final class GroupCommit implements AutoCloseable {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Fails the journal because of an error outside of a write. */
+  void fail(Throwable cause) {
+    failAll(new ArrayDeque<>(), new JournalException.Failed(log.directory().toString(), cause));
   }
 
   /** Fails {@code pending} and the writes in the queue, so that none waits forever. */
@@ -355,6 +360,9 @@ final class GroupCommit implements AutoCloseable {
   private void recordFailure(JournalException.Failed newFailure) {
     lock.lock();
     try {
+      if (failure != null) {
+        return;
+      }
       failure = newFailure;
     } finally {
       lock.unlock();

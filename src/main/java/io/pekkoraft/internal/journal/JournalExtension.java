@@ -5,8 +5,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.typesafe.config.Config;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorSystem;
@@ -29,9 +32,16 @@ import scala.concurrent.Promise;
 public final class JournalExtension implements Extension {
   private static final Id ID = new Id();
 
+  /**
+   * The pause between two calls of {@link EventStore#maintain}. After a crash, the loss of writes
+   * that are newer than the last call can't be detected.
+   */
+  private static final long MAINTENANCE_PAUSE_MILLIS = 200;
+
   private final LoggingAdapter log;
   private final ReopeningEventStore store;
   private final RuntimeException openFailure;
+  private final long lastLoss;
 
   private JournalExtension(ExtendedActorSystem system) {
     log = Logging.getLogger(system, JournalExtension.class);
@@ -43,15 +53,14 @@ public final class JournalExtension implements Extension {
             system.dispatchers().lookup("pekko-raft.journal-dispatcher"));
     ReopeningEventStore openedStore = null;
     RuntimeException failureToOpen = null;
+    long loss = 0;
     try {
       JournalSettings settings = JournalSettings.of(config);
       var metrics = metrics(system);
       ReopeningEventStore reopeningStore =
           new ReopeningEventStore(
-              (first, onFailure) ->
-                  first
-                      ? EventStore.open(settings, executors, metrics, onFailure)
-                      : EventStore.reopen(settings, executors, metrics, onFailure),
+              (failed, onFailure) ->
+                  EventStore.open(settings, failed, executors, metrics, onFailure),
               executors.readers(),
               config.getDuration("reopen-backoff"),
               error ->
@@ -63,10 +72,12 @@ public final class JournalExtension implements Extension {
                       settings.directory(),
                       error.getMessage()));
       openedStore = reopeningStore;
+      loss = reopeningStore.ifOpen().orElseThrow().lastLoss();
       metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
       metrics.queuedWrites(() -> reopeningStore.queued().writes());
       metrics.queuedBytes(() -> reopeningStore.queued().bytes());
       system.registerOnTermination(openedStore::close);
+      startMaintenance(system, openedStore);
     } catch (RuntimeException e) {
       if (openedStore != null) {
         // The store is open, but a later step has failed. For example, registerOnTermination throws
@@ -77,6 +88,24 @@ public final class JournalExtension implements Extension {
     }
     this.store = openedStore;
     this.openFailure = failureToOpen;
+    this.lastLoss = loss;
+  }
+
+  /** Uses a thread of its own, so that long replays and busy dispatchers can't delay the work. */
+  private static void startMaintenance(ExtendedActorSystem system, ReopeningEventStore store) {
+    var executor =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> {
+              var thread = new Thread(task, system.name() + "-pekko-raft.journal-maintenance");
+              thread.setDaemon(true);
+              return thread;
+            });
+    system.registerOnTermination(executor::shutdown);
+    executor.scheduleWithFixedDelay(
+        () -> store.ifOpen().ifPresent(EventStore::maintain),
+        MAINTENANCE_PAUSE_MILLIS,
+        MAINTENANCE_PAUSE_MILLIS,
+        TimeUnit.MILLISECONDS);
   }
 
   private static JournalMetrics metrics(ExtendedActorSystem system) {
@@ -112,6 +141,39 @@ public final class JournalExtension implements Extension {
         .store
         .use(store -> completedFuture(store.hasEverStored(persistenceId)))
         .join();
+  }
+
+  /**
+   * Identifies the last time that the journal found acknowledged writes missing from the end of its
+   * log; 0 if that has never happened. Any persistence id may have lost its newest events then, or
+   * all of them. The value is durable, is never reset, and does not change while the actor system
+   * runs. Throws the same exceptions as {@link #open}.
+   */
+  public static long lastLoss(ClassicActorSystemProvider system) {
+    open(system);
+    return ID.get(system).lastLoss;
+  }
+
+  /**
+   * Lets ordinary persistent actors recover from the events that the {@link #lastLoss} has left.
+   * Blocks. Throws the same exceptions as {@link #open}.
+   *
+   * @throws CompletionException if the journal can't be written
+   */
+  public static void acceptLoss(ClassicActorSystemProvider system) {
+    open(system);
+    ID.get(system).store.use(EventStore::acceptLoss).join();
+  }
+
+  /** Why the journal is unavailable; empty if it works, or if the actor system does not use it. */
+  public static Optional<String> problem(ClassicActorSystemProvider system) {
+    if (!system.classicSystem().hasExtension(ID)) {
+      return Optional.empty();
+    }
+    var extension = ID.get(system);
+    return Optional.ofNullable(extension.openFailure)
+        .or(() -> extension.store.problem())
+        .map(Throwable::getMessage);
   }
 
   /** Returns the extension, and logs an error if its store could not be opened. */

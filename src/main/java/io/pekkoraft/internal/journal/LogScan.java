@@ -1,44 +1,39 @@
 package io.pekkoraft.internal.journal;
 
+import io.pekkoraft.internal.files.ChecksummedFile;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Locale;
-import java.util.TreeMap;
+import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
- * Reads all segments of a journal's log, checks them for damage, and builds the {@link EventIndex}.
+ * Reads all segments of a journal's log, compares them with the {@link Manifest}, and builds the
+ * {@link EventIndex}. Changes no file. Invalid bytes mean one of three things:
  *
- * <p>An interrupted write may leave an invalid batch at the end of the log, followed by old data if
- * the file was recycled. Each batch is synced before the next one is written, so no valid batch
- * follows an interrupted one. A valid batch after an invalid one therefore means that the log is
- * damaged.
+ * <ul>
+ *   <li>An <em>interrupted write</em>, or old data of a recycled file: they lie after the recorded
+ *       end of the newest segment, and no valid batch follows. They are ignored.
+ *   <li>A <em>lost end</em>: they lie before that recorded end, and no valid batch follows.
+ *   <li><em>Damage</em>: they lie in a sealed segment, or a valid batch follows. Each batch is
+ *       synced before the next one is written, so a crash can't cause this.
+ * </ul>
  */
 final class LogScan {
-  private static final String SEGMENT_SUFFIX = ".segment";
-
-  /**
-   * The name of an empty file that every journal directory contains. The file distinguishes a
-   * journal that has lost all its segments from a new directory.
-   */
-  private static final String MARKER_FILE = "journal.marker";
-
   private final Path directory;
   private final Consumer<String> onDamage;
   private final Segments segments = new Segments();
   private final EventIndex index = new EventIndex(segments);
+  private Manifest manifest = Manifest.ofNewJournal();
+  private Optional<String> lostEnd = Optional.empty();
+  private ByteBuffer lastBatch = ByteBuffer.allocate(0);
 
   /** Reused for the content of each segment. */
   private ByteBuffer buffer = ByteBuffer.allocate(0);
-
-  private int endOffset;
-  private ByteBuffer lastBatch = ByteBuffer.allocate(0);
 
   private LogScan(Path directory, Consumer<String> onDamage) {
     this.directory = directory;
@@ -53,39 +48,44 @@ final class LogScan {
    */
   static LogScan run(Path directory, Consumer<String> onDamage) throws IOException {
     var scan = new LogScan(directory, onDamage);
-    scan.run();
+    scan.readManifest();
+    for (var extent : scan.manifest.segments()) {
+      scan.scanListed(extent);
+    }
+    scan.scanNewerThanManifest();
     return scan;
   }
 
-  /** The file of a segment. */
-  static Path file(Path directory, long number) {
-    return directory.resolve(String.format(Locale.ROOT, "%016d%s", number, SEGMENT_SUFFIX));
+  /**
+   * Reads a log that is intact, except that it may have {@linkplain #lostEnd lost its end}.
+   *
+   * @throws JournalException.Damaged otherwise
+   */
+  static LogScan requireIntact(Path directory) throws IOException {
+    return run(
+        directory,
+        damage -> {
+          throw new JournalException.Damaged(damage, null);
+        });
   }
 
-  /** The files of all segments, in the order of their numbers. */
-  static List<Path> files(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files
-          .filter(file -> file.getFileName().toString().matches("\\d{16}\\" + SEGMENT_SUFFIX))
-          .sorted()
-          .toList();
-    }
-  }
-
-  /** Whether the directory has a journal, or had one. */
+  /** Whether the directory has a journal, or a part of one. */
   static boolean isJournal(Path directory) throws IOException {
     return Files.isDirectory(directory)
-        && (Files.exists(directory.resolve(MARKER_FILE)) || !files(directory).isEmpty());
+        && (Files.exists(directory.resolve(Manifest.FILE))
+            || !SegmentFiles.list(directory).isEmpty());
   }
 
-  /** Creates the marker file if it is missing. The directory must already have a segment. */
-  static void createMarker(Path directory) throws IOException {
-    if (Files.notExists(directory.resolve(MARKER_FILE))) {
-      Files.createFile(directory.resolve(MARKER_FILE));
-    }
+  Path directory() {
+    return directory;
   }
 
-  /** The segments from the oldest needed one to the newest; empty if the directory has no log. */
+  /** The manifest; that of a new journal if the directory has no valid one. */
+  Manifest manifest() {
+    return manifest;
+  }
+
+  /** The segments; none if the directory has no log. */
   Segments segments() {
     return segments;
   }
@@ -94,9 +94,9 @@ final class LogScan {
     return index;
   }
 
-  /** The offset after the last batch in the newest segment. */
-  int endOffset() {
-    return endOffset;
+  /** A description of the loss, if the log ends before the end that the manifest records. */
+  Optional<String> lostEnd() {
+    return lostEnd;
   }
 
   /** The content of the last batch in the newest segment; empty if it has none. */
@@ -104,108 +104,88 @@ final class LogScan {
     return lastBatch;
   }
 
-  private void run() throws IOException {
-    var byNumber = new TreeMap<Long, Segment>();
-    for (Path file : files(directory)) {
-      try {
-        Segment segment = new Segment(file, header(file));
-        byNumber.put(segment.number(), segment);
-      } catch (JournalException.Damaged damaged) {
-        onDamage.accept(damaged.getMessage());
-      }
-    }
-    if (byNumber.isEmpty()) {
-      if (isJournal(directory)) {
-        onDamage.accept("the directory [" + directory + "] has no valid segment");
-      }
-      return;
-    }
-    Segment newest = byNumber.lastEntry().getValue();
-    // Segments before the oldest needed one are ignored: their files may not have been deleted yet.
-    for (long number = newest.header().oldestNeeded(); number <= newest.number(); number++) {
-      Segment segment = byNumber.get(number);
-      if (segment != null && segment.header().journalId() == newest.header().journalId()) {
-        segments.add(segment);
-        scan(segment, byNumber.get(number + 1));
-      } else if (segment != null) {
-        onDamage.accept("the file [" + segment + "] belongs to another journal");
-      } else if (Files.notExists(file(directory, number))) {
-        onDamage.accept("the file [" + file(directory, number) + "] is missing");
-      }
+  private void readManifest() throws IOException {
+    try {
+      manifest = Manifest.read(directory).orElse(manifest);
+    } catch (ChecksummedFile.Damaged e) {
+      onDamage.accept(e.getMessage());
     }
   }
 
-  private static Segment.Header header(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file)) {
-      return Segment.Header.decode(file, read(channel, ByteBuffer.allocate(Segment.HEADER_BYTES)));
-    }
-  }
-
-  /** Reads from the current position until the buffer is full or the file ends. */
-  private static ByteBuffer read(FileChannel channel, ByteBuffer into) throws IOException {
-    int read = 0;
-    while (read >= 0 && into.hasRemaining()) {
-      read = channel.read(into);
-    }
-    return into.flip();
-  }
-
-  /** The content of a segment, in a buffer that the next call overwrites. */
-  private ByteBuffer content(Segment segment) throws IOException {
-    try (FileChannel channel = FileChannel.open(segment.file())) {
-      int size = Math.toIntExact(channel.size());
-      if (buffer.capacity() < size) {
-        buffer = ByteBuffer.allocateDirect(size);
+  private void scanListed(Manifest.Extent extent) throws IOException {
+    boolean isNewest = extent.equals(manifest.newest());
+    Path file = SegmentFiles.file(directory, extent.number());
+    var segment =
+        new Segment(
+            file, new Segment.Header(manifest.journalId(), extent.number(), extent.start()));
+    long recordedBytes = extent.end() - extent.start();
+    ByteBuffer content = content(file, isNewest ? Integer.MAX_VALUE : recordedBytes);
+    var header = Segment.Header.decode(content);
+    int end = scanBatches(segment, content, isNewest);
+    if (header.isPresent() && !header.get().equals(segment.header())) {
+      onDamage.accept("the file [" + file + "] belongs to another journal or segment");
+    } else if (header.isEmpty() && end > Segment.HEADER_BYTES) {
+      onDamage.accept(damaged(file, 0, Segment.HEADER_BYTES));
+    } else if (header.isEmpty() || end < recordedBytes) {
+      String loss =
+          Files.exists(file)
+              ? damaged(file, header.isEmpty() ? 0 : end, recordedBytes)
+              : "the file [" + file + "] is missing";
+      if (isNewest) {
+        lostEnd = Optional.of(loss);
+      } else {
+        onDamage.accept(loss);
       }
-      return read(channel, buffer.clear().limit(size));
     }
   }
 
   /**
-   * Indexes the batches of a segment. {@code next} is the following segment, or null if there is
-   * none.
+   * A segment is listed before its first batch is written. So a crash can leave a newer segment
+   * than the manifest lists, but only an empty one.
    */
-  private void scan(Segment segment, Segment next) throws IOException {
-    ByteBuffer content = content(segment);
-    int limit =
-        next == null
-            ? content.limit()
-            : (int) (next.start() - segment.start()) - BatchFormat.END_BYTES;
-    int offset = Segment.HEADER_BYTES;
-    int lastBatchOffset = offset;
-    while (offset < limit) {
-      int batchOffset = nextBatch(segment, content, offset);
-      if (batchOffset < 0 && next == null) {
-        break;
-      }
-      if (batchOffset != offset) {
-        int damagedTo = batchOffset < 0 ? limit : Math.min(batchOffset, limit);
-        onDamage.accept(
-            "the file ["
-                + segment
-                + "] is damaged between the byte offsets "
-                + offset
-                + " and "
-                + damagedTo);
-        offset = damagedTo;
+  private void scanNewerThanManifest() throws IOException {
+    Path newestListed = SegmentFiles.file(directory, manifest.newest().number());
+    Path next = SegmentFiles.file(directory, manifest.newest().number() + 1);
+    for (Path file : SegmentFiles.list(directory)) {
+      if (file.compareTo(newestListed) <= 0) {
         continue;
       }
-      lastBatchOffset = offset;
-      offset = BatchFormat.read(segment, content, offset, index::put);
-      // A batch without records ends a segment, so another segment must follow.
-      if (offset == lastBatchOffset + BatchFormat.END_BYTES && next == null) {
-        onDamage.accept("the file [" + file(directory, segment.number() + 1) + "] is missing");
-        break;
+      ByteBuffer content = content(file, Integer.MAX_VALUE);
+      var segment = Segment.Header.decode(content).map(header -> new Segment(file, header));
+      if (segment.isEmpty()
+          || !file.equals(next)
+          || nextBatch(segment.get(), content, Segment.HEADER_BYTES) >= 0) {
+        onDamage.accept(
+            "the file ["
+                + directory.resolve(Manifest.FILE)
+                + "] is missing, or does not list ["
+                + file
+                + "]");
+        segment.ifPresent(unlisted -> scanBatches(unlisted, content, false));
       }
     }
-    endOffset = offset;
-    if (next == null) {
-      int length = Math.min(endOffset, content.limit()) - lastBatchOffset;
-      lastBatch =
-          ByteBuffer.allocate(endOffset - lastBatchOffset)
-              .put(content.slice(lastBatchOffset, length))
-              .clear();
+  }
+
+  /** Indexes the valid batches of a segment, and returns the offset after the last one. */
+  private int scanBatches(Segment segment, ByteBuffer content, boolean keepLastBatch) {
+    segments.add(segment);
+    int end = Segment.HEADER_BYTES;
+    int last = end;
+    for (int at = nextBatch(segment, content, end);
+        at >= 0;
+        at = nextBatch(segment, content, end)) {
+      if (at != end) {
+        onDamage.accept(damaged(segment.file(), end, at));
+      }
+      last = at;
+      end = BatchFormat.read(segment, content, at, index::put);
     }
+    segment.extendTo(end);
+    if (keepLastBatch && last < end) {
+      int length = Math.min(end, content.limit()) - last; // The file may end within the padding.
+      lastBatch = ByteBuffer.allocate(end - last).put(content.slice(last, length)).clear();
+    }
+    return end;
   }
 
   /** The offset of the next valid batch; -1 if there is none. */
@@ -216,5 +196,22 @@ final class LogScan {
       }
     }
     return -1;
+  }
+
+  /** The beginning of a file, in a buffer that the next call overwrites; empty if it is missing. */
+  private ByteBuffer content(Path file, long maxBytes) throws IOException {
+    try (FileChannel channel = FileChannel.open(file)) {
+      int size = Math.toIntExact(channel.size());
+      if (buffer.capacity() < size) {
+        buffer = ByteBuffer.allocate(size);
+      }
+      return RecordReader.fill(buffer.clear().limit((int) Math.min(size, maxBytes)), channel, 0);
+    } catch (NoSuchFileException e) {
+      return ByteBuffer.allocate(0);
+    }
+  }
+
+  private static String damaged(Path file, long from, long to) {
+    return "the file [" + file + "] is damaged between the byte offsets " + from + " and " + to;
   }
 }

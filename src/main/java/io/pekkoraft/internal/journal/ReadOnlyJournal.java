@@ -124,9 +124,23 @@ public final class ReadOnlyJournal implements AutoCloseable {
     }
   }
 
-  /** Descriptions of damaged and missing files; none if the journal is intact. */
+  /** Descriptions of damaged and missing files; does not include a {@link #lostEnd}. */
   public List<String> damages() {
     return List.copyOf(damages);
+  }
+
+  /**
+   * A description of the loss, if acknowledged writes at the end of the log are gone. The next
+   * start of the journal records the loss as a new {@link #lastLoss}; from then on this result is
+   * empty.
+   */
+  public Optional<String> lostEnd() {
+    return scan.lostEnd().map("acknowledged writes at the end of the log are lost: "::concat);
+  }
+
+  /** See {@link JournalExtension#lastLoss}. */
+  public long lastLoss() {
+    return scan.manifest().lastLoss();
   }
 
   /** All persistence ids that have or had events. */
@@ -136,17 +150,15 @@ public final class ReadOnlyJournal implements AutoCloseable {
 
   /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
   public void read(String persistenceId, Listener listener) {
-    EventPositions positions = scan.index().find(persistenceId, 1, Long.MAX_VALUE);
-    try (var reader = new RecordReader(scan.segments())) {
-      long next = positions.first();
-      while (next <= positions.last()) {
-        if (positions.positionOf(next) == EventPositions.MISSING) {
-          long end = positions.endOfGap(next);
-          listener.damage("the events " + next + " to " + end + " are lost");
-          next = end + 1;
-        } else {
-          read(reader, persistenceId, positions, next, listener);
-          next++;
+    try (var replay = new Replay(scan.index(), persistenceId, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {
+      while (replay.hasNext()) {
+        try {
+          replay.next().map(ReadOnlyJournal::toEvent).ifPresent(listener::event);
+        } catch (JournalException.Missing e) {
+          listener.damage(
+              "the events " + e.fromSequenceNr() + " to " + e.toSequenceNr() + " are lost");
+        } catch (JournalException.Damaged e) {
+          listener.damage(e.getMessage());
         }
       }
     } catch (IOException e) {
@@ -154,18 +166,12 @@ public final class ReadOnlyJournal implements AutoCloseable {
     }
   }
 
-  private static void read(
-      RecordReader reader, String id, EventPositions positions, long sequenceNr, Listener listener)
-      throws IOException {
-    try {
-      reader
-          .readEvent(id, sequenceNr, positions.positionOf(sequenceNr))
-          .map(StoredEvent::event)
-          .ifPresent(
-              event -> listener.event(new Event(id, sequenceNr, event.manifest(), event.bytes())));
-    } catch (JournalException.Damaged damaged) {
-      listener.damage(damaged.getMessage());
-    }
+  private static Event toEvent(StoredEvent stored) {
+    return new Event(
+        stored.persistenceId(),
+        stored.sequenceNr(),
+        stored.event().manifest(),
+        stored.event().bytes());
   }
 
   @Override

@@ -38,7 +38,7 @@ final class RecordFormat {
    * Encodes an event.
    *
    * @throws IllegalArgumentException if its persistence id, writer id or a manifest is longer than
-   *     65535 bytes
+   *     65535 bytes, or has half of a surrogate pair
    */
   static LogRecord event(StoredEvent event) {
     byte[] writer = encodeText(event.writer());
@@ -188,6 +188,13 @@ final class RecordFormat {
               + " can be stored: "
               + text.substring(0, 80)
               + "...");
+    }
+    // UTF-8 can't represent half of a surrogate pair, and getBytes replaces it by "?".
+    if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
+      throw new IllegalArgumentException(
+          "the persistence id, manifest or writer id ["
+              + text
+              + "] has half of a surrogate pair. Use only complete Unicode characters");
     }
     return bytes;
   }

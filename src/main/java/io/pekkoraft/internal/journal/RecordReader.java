@@ -4,96 +4,60 @@ import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.util.Optional;
+import java.util.List;
 
 /**
- * Reads records at given byte positions of the journal's log. The reader fills a read-ahead
- * <em>window</em>, because most requested records are adjacent. It opens its own file channels,
- * because an interrupt of its thread would close a shared channel.
+ * Reads records from the journal's log. Records that lie close together are read with one call, so
+ * the reader reads at most 1.5 times the size of the requested records. It opens its own file
+ * channels, because an interrupt of its thread would close a shared channel.
  */
 final class RecordReader implements AutoCloseable {
-  private static final int FIRST_WINDOW_BYTES = 32 * 1024;
-  private static final int MAX_WINDOW_BYTES = 1024 * 1024;
+  /** Also limits the direct buffer that the JDK keeps for each thread that reads. */
+  private static final int MAX_READ_BYTES = 256 * 1024;
 
-  private final Segments segments;
   private Segment segment;
   private FileChannel channel;
 
-  /** The part of the file that begins at the offset {@code windowStart}. */
-  private ByteBuffer window = ByteBuffer.allocate(0);
+  /** The part of the segment's file that begins at the offset {@code windowStart}. */
+  private ByteBuffer window;
 
-  private long windowStart;
-
-  RecordReader(Segments segments) {
-    this.segments = segments;
-  }
+  private int windowStart;
 
   /**
-   * Reads an event.
+   * Reads the record at {@code locations.get(index)}.
    *
-   * @return empty if the event was rejected
-   * @throws JournalException.Damaged if the log does not have the event at {@code position}
+   * @param locations after {@code index}, the records that the caller will read next
+   * @throws JournalException.Damaged if the file does not have that record
    */
-  Optional<StoredEvent> readEvent(String persistenceId, long sequenceNr, long position)
-      throws IOException {
-    try {
-      LogRecord record = read(position);
-      if (record.sequenceNr() != sequenceNr || !record.persistenceId().equals(persistenceId)) {
-        throw new JournalException.Damaged(
-            "position "
-                + position
-                + " of the log has a record for event "
-                + record.sequenceNr()
-                + " of persistence id ["
-                + record.persistenceId()
-                + "]",
-            null);
-      }
-      return record.kind() == LogRecord.Kind.EVENT
-          ? Optional.of(RecordFormat.decodeEvent(record))
-          : Optional.empty();
-    } catch (JournalException.Damaged damaged) {
-      throw new JournalException.Damaged(
-          "event "
-              + sequenceNr
-              + " of persistence id ["
-              + persistenceId
-              + "] is damaged: "
-              + damaged.getMessage(),
-          damaged);
+  LogRecord read(List<RecordLocation> locations, int index) throws IOException {
+    RecordLocation location = locations.get(index);
+    open(location.segment());
+    if (location.offset() < windowStart || location.endOffset() > windowStart + window.limit()) {
+      window = fill(ByteBuffer.allocate(bytesToRead(locations, index)), channel, location.offset());
+      windowStart = location.offset();
     }
-  }
-
-  /**
-   * Reads a record of any kind.
-   *
-   * @throws JournalException.Damaged if the log has no valid record at {@code position}
-   */
-  LogRecord readRecord(long position) throws IOException {
-    LogRecord record;
     try {
-      record = read(position);
-    } catch (JournalException.Damaged damaged) {
+      LogRecord record = RecordFormat.read(window.position(location.offset() - windowStart));
+      if (record.sequenceNr() != location.sequenceNr()
+          || record.size() != location.size()
+          || !record.persistenceId().equals(location.persistenceId())) {
+        throw new JournalException.Damaged("another record is in its place", null);
+      }
+      return record;
+    } catch (JournalException.Damaged e) {
       throw new JournalException.Damaged(
           "the file ["
               + segment
               + "] is damaged at byte offset "
-              + (position - segment.start())
-              + ": "
-              + damaged.getMessage(),
-          damaged);
+              + location.offset()
+              + ", in the record for event "
+              + location.sequenceNr()
+              + " of persistence id ["
+              + location.persistenceId()
+              + "]: "
+              + e.getMessage(),
+          e);
     }
-    var bytes = ByteBuffer.allocate(record.size()).put(record.bytes()).flip();
-    return new LogRecord(record.kind(), record.persistenceId(), record.sequenceNr(), bytes);
-  }
-
-  /** The record at {@code position}. The next read may overwrite its bytes. */
-  private LogRecord read(long position) throws IOException {
-    open(segments.containing(position));
-    long offset = position - segment.start();
-    ByteBuffer prefix = window(offset, RecordFormat.PREFIX_BYTES);
-    int size = prefix.getInt(prefix.position());
-    return RecordFormat.read(window(offset, RecordFormat.PREFIX_BYTES + size));
   }
 
   private void open(Segment next) throws IOException {
@@ -101,44 +65,39 @@ final class RecordReader implements AutoCloseable {
       close();
       channel = FileChannel.open(next.file());
       segment = next;
-      window.limit(0);
+      window = ByteBuffer.allocate(0);
     }
   }
 
-  /** The content of the file from {@code offset} on, with at least {@code size} bytes. */
-  private ByteBuffer window(long offset, int size) throws IOException {
-    if (offset < windowStart || offset + size > windowStart + window.limit()) {
-      fill(offset, size);
+  private static int bytesToRead(List<RecordLocation> locations, int index) {
+    RecordLocation first = locations.get(index);
+    int end = first.endOffset();
+    for (RecordLocation next : locations.subList(index + 1, locations.size())) {
+      int gap = next.offset() - end;
+      boolean isClose = next.segment() == first.segment() && gap >= 0 && gap <= next.size() / 2;
+      if (!isClose || next.endOffset() - first.offset() > MAX_READ_BYTES) {
+        break;
+      }
+      end = next.endOffset();
     }
-    return window.duplicate().position((int) (offset - windowStart));
+    return end - first.offset();
   }
 
-  private void fill(long offset, int size) throws IOException {
-    if (size > channel.size() - offset) {
-      throw new JournalException.Damaged(
-          "the file ["
-              + segment
-              + "] is truncated or damaged: it has "
-              + channel.size()
-              + " bytes, but one of its records would end at byte offset "
-              + (offset + size)
-              + " or later",
-          null);
-    }
-    int grown = Math.min(2 * window.capacity(), MAX_WINDOW_BYTES);
-    int capacity = Math.max(size, Math.max(grown, FIRST_WINDOW_BYTES));
-    window = capacity > window.capacity() ? ByteBuffer.allocateDirect(capacity) : window.clear();
-    windowStart = offset;
+  /** Reads from {@code offset} until the buffer is full or the file ends, and flips the buffer. */
+  static ByteBuffer fill(ByteBuffer buffer, FileChannel channel, long offset) throws IOException {
+    int limit = buffer.limit();
     int read = 0;
-    while (read >= 0 && window.hasRemaining()) {
-      read = channel.read(window, offset + window.position());
+    while (read >= 0 && buffer.position() < limit) {
+      buffer.limit(Math.min(limit, buffer.position() + MAX_READ_BYTES));
+      read = channel.read(buffer, offset + buffer.position());
     }
-    window.flip();
+    return buffer.flip();
   }
 
   @Override
   public void close() throws IOException {
-    if (channel != null) {
+    if (segment != null) {
+      segment = null;
       channel.close();
     }
   }

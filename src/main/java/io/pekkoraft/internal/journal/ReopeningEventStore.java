@@ -22,10 +22,10 @@ final class ReopeningEventStore implements AutoCloseable {
     /**
      * Opens the store.
      *
-     * @param first true for the first opening; false for a reopening after a failure
+     * @param failed the store that has failed; empty for the first opening
      * @param onFailure called by the store when a write fails
      */
-    EventStore open(boolean first, Consumer<JournalException.Failed> onFailure);
+    EventStore open(Optional<EventStore> failed, Consumer<JournalException.Failed> onFailure);
   }
 
   private final Opener opener;
@@ -33,9 +33,10 @@ final class ReopeningEventStore implements AutoCloseable {
   private final Duration backoff;
   private final Consumer<JournalException> onError;
   private volatile CompletableFuture<EventStore> current;
+  private volatile Optional<EventStore> failedStore = Optional.empty();
+  private volatile JournalException lastError;
   // Guarded by the monitor of this object.
   private long lastAttemptNanos;
-  private Optional<EventStore> failedStore = Optional.empty();
   private boolean closed;
 
   /**
@@ -52,7 +53,7 @@ final class ReopeningEventStore implements AutoCloseable {
     this.readers = readers;
     this.backoff = backoff;
     this.onError = onError;
-    this.current = CompletableFuture.completedFuture(open(true));
+    this.current = CompletableFuture.completedFuture(open());
   }
 
   /** Runs an operation when the store is open. */
@@ -95,17 +96,34 @@ final class ReopeningEventStore implements AutoCloseable {
    * open.
    */
   GroupCommit.Queued queued() {
-    var store = current;
-    return store.isDone() && !store.isCompletedExceptionally()
-        ? store.join().queued()
-        : GroupCommit.Queued.NOTHING;
+    return ifOpen().map(EventStore::queued).orElse(GroupCommit.Queued.NOTHING);
   }
 
-  private EventStore open(boolean first) {
+  /** The store; empty from a failure until it is open again. */
+  Optional<EventStore> ifOpen() {
+    var store = current;
+    return store.isDone() && !store.isCompletedExceptionally()
+        ? Optional.of(store.join())
+        : Optional.empty();
+  }
+
+  /**
+   * Why the store is not open; empty if it is. Like an operation, the call starts an attempt to
+   * reopen the store if one is due: a node that is not ready may get no requests.
+   */
+  Optional<JournalException> problem() {
+    if (ifOpen().isPresent()) {
+      return Optional.empty();
+    }
+    reopenIfDue();
+    return Optional.of(lastError);
+  }
+
+  private EventStore open() {
     var openedStore = new CompletableFuture<EventStore>();
     var store =
         opener.open(
-            first,
+            failedStore,
             failure ->
                 openedStore.thenAccept(failingStore -> onWriteFailed(failingStore, failure)));
     openedStore.complete(store);
@@ -114,6 +132,7 @@ final class ReopeningEventStore implements AutoCloseable {
 
   /** Starts reopening the store. Called on the thread whose write has failed. */
   private synchronized void onWriteFailed(EventStore store, JournalException.Failed failure) {
+    lastError = failure;
     onError.accept(failure);
     if (!closed) {
       lastAttemptNanos = System.nanoTime();
@@ -129,8 +148,9 @@ final class ReopeningEventStore implements AutoCloseable {
 
   private EventStore reopen() {
     try {
-      return open(false);
+      return open();
     } catch (JournalException e) {
+      lastError = e;
       onError.accept(e);
       throw e;
     }

@@ -3,9 +3,12 @@ package io.pekkoraft.internal.journal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.Objects;
 
 /** Appends batches to one segment, each with one sync. */
 final class SegmentWriter implements AutoCloseable {
@@ -25,6 +28,9 @@ final class SegmentWriter implements AutoCloseable {
   private final ByteBuffer buffer;
   private final FileChannel channel;
 
+  /** The identity of the open file; null if the file system has none. */
+  private final Object fileKey;
+
   /** The offset at which the next batch begins. */
   private int end;
 
@@ -43,6 +49,7 @@ final class SegmentWriter implements AutoCloseable {
     this.end = end;
     this.segmentBytes = segmentBytes;
     this.buffer = buffer;
+    this.fileKey = fileKey(segment.file());
     this.channel = FileChannel.open(segment.file(), StandardOpenOption.WRITE);
     this.fileBytes = channel.size();
   }
@@ -59,6 +66,20 @@ final class SegmentWriter implements AutoCloseable {
     }
   }
 
+  /**
+   * Checks that the open file still has the segment's name. Writes to a deleted file succeed, but
+   * are lost when the file is closed.
+   */
+  void requireFile() throws IOException {
+    if (Files.notExists(segment.file()) || !Objects.equals(fileKey, fileKey(segment.file()))) {
+      throw new IOException("the file [" + segment + "] was deleted, moved or replaced");
+    }
+  }
+
+  private static Object fileKey(Path file) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+  }
+
   Segment segment() {
     return segment;
   }
@@ -68,7 +89,7 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   /**
-   * Appends a batch, and returns when it is on disk. A batch without records ends the segment.
+   * Appends a batch, and returns when it is on disk.
    *
    * @return the position of the first record in the log
    */

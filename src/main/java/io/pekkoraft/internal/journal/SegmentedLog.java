@@ -1,131 +1,89 @@
 package io.pekkoraft.internal.journal;
 
-import io.pekkoraft.internal.files.DataDirectory;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.security.SecureRandom;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
- * The journal's log on disk. Appends batches of records to the newest segment, and deletes old
- * segments. Only one thread at a time may append; other threads may read the index and the segments
- * meanwhile.
+ * The journal's log on disk. Appends batches of records to the newest segment; all other segments
+ * are <em>sealed</em>. Only one thread at a time may append or start a segment. Other threads may
+ * read and call {@link #recordEnd} meanwhile; the monitor of this object guards the manifest.
  *
- * <p>Segments are deleted in the order of their numbers, once none of their records is needed. The
- * record of an event is needed until the event is deleted. A deletion record is needed until the
- * next deletion for the same persistence id.
+ * <p>The record of an event is <em>needed</em> until the event is deleted or the record is copied
+ * ({@link SegmentCleaning}). A deletion record is needed until the next deletion for the same
+ * persistence id.
  *
- * <p>If the log has at least {@link #MIN_SEGMENTS_TO_COPY} segments and at least half of its bytes
- * are no longer needed, the needed records of the oldest segment are copied to the end of the log.
- * The originals are then no longer needed, so the oldest segment can be deleted.
+ * <p>Segments without needed records are removed only when a new segment starts. The deletions and
+ * copies that made them unneeded are then in sealed segments. So if the end of the newest segment
+ * is lost, each persistence id still has an earlier state of its history, without gaps.
  */
 final class SegmentedLog implements AutoCloseable {
-  /**
-   * The suffix of spare files, which will become segments. The files of old segments are recycled,
-   * because a sync is faster if the file does not grow.
-   */
-  private static final String SPARE_SUFFIX = ".spare";
-
-  /**
-   * No further file is recycled once the spare files have this total size. A snapshot frees several
-   * segments at once, by default up to {@code snapshots.max-log-size} = 128 MiB.
-   */
-  private static final long MAX_SPARE_BYTES = 128 * 1024 * 1024;
-
-  private static final int MIN_SEGMENTS_TO_COPY = 4;
   private static final int BUFFER_BYTES = 256 * 1024;
 
   private final Path directory;
   private final int segmentBytes;
   private final Segments segments;
   private final EventIndex index;
-  private final Deque<Path> spares = new ArrayDeque<>();
+  private final SegmentFiles files;
+  private final SegmentCleaning cleaning;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+  private volatile Manifest manifest;
 
-  /** Writes the newest segment; null until the log is open. */
+  /** Writes the newest segment; null unless the log is open. */
   private SegmentWriter newest;
 
-  private SegmentedLog(Path directory, int segmentBytes, LogScan scan) {
-    this.directory = directory;
+  private SegmentedLog(LogScan scan, int segmentBytes) throws IOException {
+    this.directory = scan.directory();
     this.segmentBytes = segmentBytes;
     this.segments = scan.segments();
     this.index = scan.index();
+    this.manifest = scan.manifest();
+    this.files = new SegmentFiles(directory, segmentBytes);
+    this.cleaning = new SegmentCleaning(segmentBytes);
   }
 
   /**
-   * Opens the log, and creates it if the directory has none.
+   * Opens the log, and creates it if the directory has none. If the log has lost its end, the loss
+   * is recorded in the manifest.
    *
+   * @param scan the result of {@link LogScan#requireIntact}
    * @param segmentBytes the size of a segment, in bytes. A segment exceeds it only to hold a single
    *     larger batch
-   * @throws JournalException.Damaged if acknowledged writes are missing. No file was changed
    */
-  static SegmentedLog open(Path directory, int segmentBytes) throws IOException {
-    LogScan scan =
-        LogScan.run(
-            directory,
-            damage -> {
-              throw new JournalException.Damaged(damage, null);
-            });
-    var log = new SegmentedLog(directory, segmentBytes, scan);
+  static SegmentedLog open(LogScan scan, int segmentBytes) throws IOException {
+    var log = new SegmentedLog(scan, segmentBytes);
     try {
-      log.findSpares();
-      if (scan.segments().all().isEmpty()) {
-        log.newest = log.create(new Segment.Header(new SecureRandom().nextLong(), 1, 0, 1));
+      if (scan.lostEnd().isPresent()) {
+        log.roll(scan.manifest().withNewLoss());
+      } else if (scan.segments().all().isEmpty()) {
+        log.roll(scan.manifest());
       } else {
-        log.resume(scan);
+        log.resume(scan.lastBatch());
       }
-      LogScan.createMarker(directory);
-      DataDirectory.sync(directory);
       return log;
     } catch (IOException | RuntimeException e) {
-      log.close();
+      log.closeWriter();
       throw e;
-    }
-  }
-
-  private void findSpares() throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      spares.addAll(files.filter(file -> file.toString().endsWith(SPARE_SUFFIX)).toList());
     }
   }
 
   /**
    * Continues an existing log. If the last sync failed, the last batch may be only in the page
-   * cache, and another sync would not write it to disk. The last batch is therefore written again.
-   * All earlier batches were synced successfully, because nothing is written after a failed write.
+   * cache, and another sync would not write it to disk. That batch is therefore written again,
+   * unless the manifest includes it. All earlier batches were synced successfully, because nothing
+   * is written after a failed write.
    */
-  private void resume(LogScan scan) throws IOException {
-    DataDirectory.sync(directory);
+  private void resume(ByteBuffer lastBatch) throws IOException {
     Segment last = segments.newest();
-    newest = new SegmentWriter(last, scan.endOffset(), segmentBytes, buffer);
-    newest.rewrite(0, last.header().encode());
-    newest.rewrite(scan.endOffset() - scan.lastBatch().remaining(), scan.lastBatch());
-    if (scan.endOffset() == Segment.HEADER_BYTES) {
-      endSegmentBefore(last);
+    newest = new SegmentWriter(last, (int) (last.end() - last.start()), segmentBytes, buffer);
+    if (last.end() > manifest.newest().end()) {
+      newest.rewrite(newest.end() - lastBatch.remaining(), lastBatch);
     }
-    deleteUnneeded();
-  }
-
-  /**
-   * Writes the empty batch that ends the segment before {@code next}. The process may have crashed
-   * after creating {@code next} and before writing that batch.
-   */
-  private void endSegmentBefore(Segment next) throws IOException {
-    var before = segments.before(next);
-    if (before.isPresent()) {
-      int end = (int) (next.start() - before.get().start()) - BatchFormat.END_BYTES;
-      try (var writer = new SegmentWriter(before.get(), end, segmentBytes, buffer)) {
-        writer.append(List.of());
-      }
-    }
+    save(manifest.withEnd(last.end()));
+    files.removeUnlisted(manifest);
   }
 
   Path directory() {
@@ -136,8 +94,13 @@ final class SegmentedLog implements AutoCloseable {
     return index;
   }
 
-  Segments segments() {
-    return segments;
+  Manifest manifest() {
+    return manifest;
+  }
+
+  /** The byte position after the last batch that is on disk. */
+  long end() {
+    return segments.newest().end();
   }
 
   /** Appends the records as one batch, and returns when they are on disk. */
@@ -145,9 +108,8 @@ final class SegmentedLog implements AutoCloseable {
     long bytes = BatchFormat.size(BatchFormat.recordBytes(records));
     if (!fits(bytes)) {
       startSegment();
-      maybeCopyNeededRecordsOfOldest();
       if (!fits(bytes)) {
-        startSegment();
+        roll(manifest);
       }
     }
     write(records);
@@ -155,117 +117,110 @@ final class SegmentedLog implements AutoCloseable {
 
   /** Whether a batch fits into the newest segment. An empty segment takes a batch of any size. */
   private boolean fits(long bytes) {
-    return newest.end() == Segment.HEADER_BYTES
-        || newest.end() + bytes + BatchFormat.END_BYTES <= segmentBytes;
+    return newest.end() == Segment.HEADER_BYTES || newest.end() + bytes <= segmentBytes;
   }
 
   private void write(List<LogRecord> records) throws IOException {
     long position = newest.append(records);
+    newest.segment().extendTo(newest.end());
     for (LogRecord record : records) {
       index.put(record, position);
       position += record.size();
     }
   }
 
-  private void startSegment() throws IOException {
-    Segment last = newest.segment();
-    long oldestNeeded =
-        segments.all().stream()
-            .filter(segment -> segment.neededBytes() > 0 || segment == last)
-            .findFirst()
-            .orElseThrow()
-            .number();
-    long start = last.start() + newest.end() + BatchFormat.END_BYTES;
-    SegmentWriter nextWriter =
-        create(
-            new Segment.Header(last.header().journalId(), last.number() + 1, start, oldestNeeded));
-    try (var previousWriter = newest) {
-      newest = nextWriter;
-      previousWriter.append(List.of());
-    }
-    deleteUnneeded();
+  /**
+   * Whether the files take more than twice the size of the needed records plus 11 segments. Calls
+   * of {@link #startSegment} end this state.
+   */
+  synchronized boolean isOversized() {
+    return cleaning.reclaimableBytes(segments.all()) > files.roomForSpares();
   }
 
   /**
-   * Creates a segment. The header is written before the file gets its final name, so that every
-   * segment has a valid header.
+   * Starts a segment, removes the unneeded ones, and copies the needed records of the emptiest.
+   *
+   * @throws JournalException.Damaged if one of these records is damaged
    */
-  private SegmentWriter create(Segment.Header header) throws IOException {
-    Path file = LogScan.file(directory, header.number());
-    Path spare =
-        spares.isEmpty() ? file.resolveSibling(header.number() + SPARE_SUFFIX) : spares.remove();
-    // If the spare file is a recycled segment, its rename must be durable before its header
-    // changes. Otherwise a crash could leave the new header in a file with the old segment's name.
-    DataDirectory.sync(directory);
-    SegmentWriter.writeHeader(spare, header);
-    Files.move(spare, file, StandardCopyOption.ATOMIC_MOVE);
-    DataDirectory.sync(directory);
-    Segment segment = new Segment(file, header);
-    segments.add(segment);
-    return new SegmentWriter(segment, Segment.HEADER_BYTES, segmentBytes, buffer);
-  }
-
-  /**
-   * Deletes the segments before the oldest needed one, as recorded in the newest segment's header.
-   */
-  private void deleteUnneeded() throws IOException {
-    if (!segments.exclusiveLock().tryLock()) {
-      return; // Files are being read. A later call deletes the segments.
-    }
-    try {
-      long oldestNeeded = newest.segment().header().oldestNeeded();
-      for (Segment segment : List.copyOf(segments.all())) {
-        if (segment.number() < oldestNeeded) {
-          segments.remove(segment);
-        }
-      }
-      for (Path file : LogScan.files(directory)) {
-        if (file.compareTo(LogScan.file(directory, oldestNeeded)) < 0) {
-          deleteOrRecycle(file);
-        }
-      }
-    } finally {
-      segments.exclusiveLock().unlock();
-    }
-  }
-
-  private void deleteOrRecycle(Path file) throws IOException {
-    if ((long) spares.size() * segmentBytes < MAX_SPARE_BYTES && Files.size(file) == segmentBytes) {
-      Path spare = file.resolveSibling(file.getFileName() + SPARE_SUFFIX);
-      spares.add(Files.move(file, spare, StandardCopyOption.ATOMIC_MOVE));
-    } else {
-      Files.delete(file);
-    }
-  }
-
-  private void maybeCopyNeededRecordsOfOldest() throws IOException {
-    Segment oldest = segments.all().iterator().next();
-    long neededBytes = segments.all().stream().mapToLong(Segment::neededBytes).sum();
-    long totalBytes = newest.segment().start() - oldest.start();
-    if (segments.all().size() < MIN_SEGMENTS_TO_COPY || 2 * neededBytes > totalBytes) {
+  void startSegment() throws IOException {
+    roll(manifest);
+    List<Segment> chosen = cleaning.choose(segments.sealed());
+    if (chosen.isEmpty()) {
       return;
     }
-    List<LogRecord> needed = new ArrayList<>();
-    try (var reader = new RecordReader(segments)) {
-      for (long position : index.neededPositions(oldest)) {
-        LogRecord record = reader.readRecord(position);
-        if (!index.isNeeded(record, position)) { // A lost write has left a recycled file's record.
-          throw new JournalException.Damaged(
-              "the file [" + oldest + "] is damaged: it has other records than were written to it",
-              null);
-        }
-        needed.add(record);
+    List<RecordLocation> needed = index.neededIn(chosen);
+    List<LogRecord> copies = new ArrayList<>();
+    try (var reader = new RecordReader()) {
+      for (int i = 0; i < needed.size(); i++) {
+        copies.add(reader.read(needed, i));
       }
     }
-    if (!needed.isEmpty()) {
-      write(needed);
+    write(copies);
+  }
+
+  /** Starts an empty segment, and saves {@code next} with that segment and the needed ones. */
+  private synchronized void roll(Manifest next) throws IOException {
+    long start = segments.all().isEmpty() ? 0 : end();
+    Segment created =
+        files.create(new Segment.Header(next.journalId(), next.newest().number() + 1, start));
+    List<Segment> kept = new ArrayList<>(segments.all());
+    kept.removeIf(segment -> segment.neededBytes() == 0);
+    kept.add(created);
+    save(next.withSegments(kept.stream().map(Segment::extent).toList()));
+    segments.add(created);
+    segments.retain(kept);
+    closeWriter();
+    newest = new SegmentWriter(created, Segment.HEADER_BYTES, segmentBytes, buffer);
+    files.removeUnlisted(manifest);
+  }
+
+  /**
+   * Records the end of the log in the manifest, so that the loss of any write up to now is
+   * detected. Does nothing if the log is closed.
+   *
+   * @throws IOException also if the file that the log writes is no longer in the directory
+   */
+  synchronized void recordEnd() throws IOException {
+    if (newest != null) {
+      newest.requireFile();
+      saveEnd();
     }
   }
 
+  private void saveEnd() throws IOException {
+    if (end() > manifest.newest().end()) {
+      save(manifest.withEnd(end()));
+    }
+  }
+
+  /** Records that ordinary persistent actors may recover in spite of the last loss. */
+  synchronized void acceptLoss() throws IOException {
+    save(manifest.withLossAccepted());
+  }
+
+  private void save(Manifest next) throws IOException {
+    next.write(directory);
+    manifest = next;
+  }
+
+  /** Records the end of the log, unless the directory is gone or holds another journal by now. */
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
     if (newest != null) {
-      newest.close();
+      closeWriter();
+      if (Manifest.read(directory)
+          .filter(found -> found.journalId() == manifest.journalId())
+          .isPresent()) {
+        saveEnd();
+      }
+    }
+  }
+
+  private void closeWriter() throws IOException {
+    SegmentWriter writer = newest;
+    newest = null;
+    if (writer != null) {
+      writer.close();
     }
   }
 }

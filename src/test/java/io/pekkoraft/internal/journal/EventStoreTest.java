@@ -224,7 +224,7 @@ class EventStoreTest {
         await(store.deleteThrough("a", last - 5));
       }
       // Without deletion, the 1000 events of 8 KiB would fill more than 125 segments.
-      assertThat(LogScan.files(directory)).hasSizeLessThan(8);
+      assertThat(SegmentFiles.list(directory)).hasSizeLessThan(8);
       assertThat(replayed(store, "a")).containsExactly(996L, 997L, 998L, 999L, 1000L);
     }
     try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
@@ -233,16 +233,17 @@ class EventStoreTest {
   }
 
   @Test
-  @DisplayName("if many segments are freed at once, all their files are kept for later segments")
+  @DisplayName(
+      "if many segments are freed at once, eight of their files are kept for later segments")
   void reusesAllFreedFiles() throws IOException {
     try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
       appendLarge(store, "a", 1, 100);
       await(store.deleteThrough("a", 100));
-      appendLarge(store, "a", 101, 120);
+      appendLarge(store, "a", 101, 106);
       var files = List.of(directory.toFile().list());
-      assertThat(files).filteredOn(name -> name.endsWith(".spare")).hasSizeGreaterThan(8);
+      assertThat(files).filteredOn(name -> name.endsWith(".spare")).hasSize(8);
 
-      appendLarge(store, "a", 121, 170);
+      appendLarge(store, "a", 107, 156);
 
       assertThat(directory.toFile().list()).hasSameSizeAs(files);
     }
@@ -261,7 +262,7 @@ class EventStoreTest {
         await(store.deleteThrough("busy", last));
       }
       // Without copying, the idle actor's events would keep more than 50 segments on disk.
-      assertThat(LogScan.files(directory)).hasSizeLessThan(12);
+      assertThat(SegmentFiles.list(directory)).hasSizeLessThan(12);
       assertThat(replayed(store, "idle")).containsExactly(1L, 2L, 3L, 4L, 5L);
       append(store, "idle", 6, 7);
     }

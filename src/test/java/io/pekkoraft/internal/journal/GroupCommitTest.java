@@ -57,7 +57,7 @@ class GroupCommitTest {
 
   @BeforeEach
   void open() throws IOException {
-    log = SegmentedLog.open(directory, JournalFixture.SMALL_SEGMENT_BYTES);
+    log = SegmentedLog.open(LogScan.requireIntact(directory), JournalFixture.SMALL_SEGMENT_BYTES);
     commits = new GroupCommit(log, JournalFixture.EXECUTORS, metrics, failures::add);
   }
 

@@ -38,10 +38,10 @@ class JournalDamageTest {
     try (EventStore store = open(directory)) {
       appendLarge(store, "a", 1, 10);
     }
-    List<Path> files = LogScan.files(directory);
+    List<Path> files = SegmentFiles.list(directory);
     assertThat(files).hasSize(2);
 
-    // The last write is left intact: damage to it would look like an interrupted write.
+    // The last write is left intact: damage to it is a lost end.
     for (Path file : files) {
       // Byte offsets in the segment's header, in the first batch's header and in the first records.
       for (int at : new int[] {0, 20, Segment.HEADER_BYTES, 100, 8 * 1024, 12 * 1024}) {
@@ -54,13 +54,14 @@ class JournalDamageTest {
   }
 
   @Test
-  @DisplayName("a journal is refused if any one of its segment files is missing")
+  @DisplayName("a journal is refused if its manifest or a sealed segment is missing")
   void missingFiles() throws IOException {
     try (EventStore store = open(directory)) {
       appendLarge(store, "a", 1, 30);
     }
-    List<Path> files = LogScan.files(directory);
+    List<Path> files = new ArrayList<>(SegmentFiles.list(directory));
     assertThat(files).hasSizeGreaterThan(3);
+    files.set(files.size() - 1, directory.resolve(Manifest.FILE));
     for (Path file : files) {
       Path copy = copyWith(file, bytes -> bytes);
       Files.delete(copy.resolve(file.getFileName()));
@@ -74,11 +75,13 @@ class JournalDamageTest {
     try (EventStore store = open(directory)) {
       append(store, "a", 1, 5);
     }
-    Path file = LogScan.files(directory).get(0);
+    Path file = SegmentFiles.list(directory).get(0);
     byte[] before = Files.readAllBytes(file);
+    var manifestBefore = Manifest.read(directory).orElseThrow();
     try (EventStore store = open(directory)) {
       await(store.append(List.of(event("a", 6), event("a", 7, "x".repeat(20_000)))));
     }
+    manifestBefore.write(directory);
     byte[] after = Files.readAllBytes(file);
     int start = Arrays.mismatch(before, after);
     int end = start + 20_000;
@@ -99,6 +102,7 @@ class JournalDamageTest {
       for (int last = 5; last < 8; last++) {
         try (EventStore store = open(copy)) {
           assertThat(replayed(store, "a")).isEqualTo(sequenceNrs(1, last));
+          assertThat(store.lastLoss()).isZero();
           append(store, "a", last + 1, last + 1);
         }
       }
@@ -120,28 +124,16 @@ class JournalDamageTest {
   }
 
   @Test
-  @DisplayName("a crash while a new segment is created loses no events")
-  void crashDuringSegmentCreation() throws IOException {
+  @DisplayName("a journal with a damaged or outdated manifest is refused")
+  void wrongManifest() throws IOException {
+    Path file = directory.resolve(Manifest.FILE);
+    byte[] outdated;
     try (EventStore store = open(directory)) {
-      appendLarge(store, "a", 1, 7);
+      outdated = read(file);
+      appendLarge(store, "a", 1, 10);
     }
-    Path first = LogScan.files(directory).get(0);
-    LogScan scan = LogScan.run(directory, damage -> {});
-    Segment segment = scan.segments().newest();
-    // The crash leaves the header of segment 2, but not the empty batch that ends segment 1.
-    var next =
-        new Segment.Header(
-            segment.header().journalId(), 2, scan.endOffset() + BatchFormat.END_BYTES, 1);
-    SegmentWriter.writeHeader(LogScan.file(directory, 2), next);
-
-    for (int round = 0; round < 2; round++) {
-      try (EventStore store = open(directory)) {
-        assertThat(replayed(store, "a")).isEqualTo(sequenceNrs(1, 7 + round));
-        append(store, "a", 8 + round, 8 + round);
-      }
-    }
-    assertThat(first).exists();
-    assertThat(LogScan.files(directory)).hasSize(2);
+    assertRefused(copyWith(file, bytes -> flipped(bytes, 30)), file);
+    assertRefused(copyWith(file, bytes -> outdated), file);
   }
 
   @Test
@@ -153,7 +145,7 @@ class JournalDamageTest {
         appendLarge(store, "a", 1, 20);
       }
     }
-    Path file = LogScan.files(other).get(1);
+    Path file = SegmentFiles.list(other).get(1);
     Path copy = copyWith(directory.resolve(file.getFileName()), bytes -> read(file));
 
     assertThatThrownBy(() -> open(copy))
@@ -168,7 +160,7 @@ class JournalDamageTest {
       appendLarge(store, "a", 1, 20);
       append(store, "b", 1, 2);
     }
-    Path copy = copyWith(LogScan.files(directory).get(1), bytes -> flipped(bytes, 10_000));
+    Path copy = copyWith(SegmentFiles.list(directory).get(1), bytes -> flipped(bytes, 10_000));
     List<String> read = new ArrayList<>();
     try (var journal = ReadOnlyJournal.open(copy)) {
       assertThat(journal.damages()).singleElement().asString().contains("is damaged between");
@@ -231,7 +223,7 @@ class JournalDamageTest {
               });
 
       assertThatThrownBy(() -> writeAndDeleteSegments(store))
-          .hasMessageContaining(oldest + "] is damaged: it has other records");
+          .hasMessageContainingAll(oldest + "] is damaged", "another record is in its place");
     }
     try (var journal = ReadOnlyJournal.open(directory)) {
       assertThat(journal.persistenceIds()).as("the record was not copied").doesNotContain("gone");
@@ -249,7 +241,7 @@ class JournalDamageTest {
     append(store, "idle", 1, 1);
     appendLarge(store, "deleted", 1, 10);
     await(store.deleteThrough("deleted", 10));
-    Path file = LogScan.file(directory, 1);
+    Path file = SegmentFiles.file(directory, 1);
     Files.write(file, damage.apply(read(file)));
     return file;
   }
@@ -297,9 +289,10 @@ class JournalDamageTest {
   /** Copies the journal to a new directory, and applies {@code change} to the copy of one file. */
   private Path copyWith(Path changed, UnaryOperator<byte[]> change) throws IOException {
     Path copy = Files.createDirectory(directory.resolve("copy-" + ++copies));
-    for (Path file : LogScan.files(directory)) {
+    for (Path file : SegmentFiles.list(directory)) {
       Files.copy(file, copy.resolve(file.getFileName()));
     }
+    Files.copy(directory.resolve(Manifest.FILE), copy.resolve(Manifest.FILE));
     Path file = copy.resolve(changed.getFileName());
     Files.write(file, change.apply(Files.readAllBytes(file)));
     return copy;

@@ -32,7 +32,11 @@ final class JournalFixture {
 
   static EventStore open(Path directory, int segmentBytes) {
     return EventStore.open(
-        new JournalSettings(directory, segmentBytes), EXECUTORS, JournalMetrics.NONE, failed -> {});
+        new JournalSettings(directory, segmentBytes),
+        Optional.empty(),
+        EXECUTORS,
+        JournalMetrics.NONE,
+        failed -> {});
   }
 
   static LogRecord event(String id, long sequenceNr) {

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.internal.journal.PayloadSerializer.SerializedPayload;
 import io.pekkoraft.journal.JournalException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -17,8 +16,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class JournalFormatTest {
-  private static final Path FILE = Path.of("segment");
-
   @Test
   @DisplayName("the binary format of records is unchanged")
   void recordFormat() {
@@ -60,20 +57,17 @@ class JournalFormatTest {
   @Test
   @DisplayName("the binary format of segment and batch headers is unchanged")
   void headerFormat() {
-    assertThat(hex(new Segment.Header(1, 2, 3, 4).encode()))
+    assertThat(hex(new Segment.Header(1, 2, 3).encode()))
         .isEqualTo(
-            "504b524146540001" // format
+            "504b524146540002" // format
                 + "0000000000000001" // journal id
                 + "0000000000000002" // segment number
                 + "0000000000000003" // position of the first byte
-                + "0000000000000004" // oldest needed segment
-                + "1f72424d" // checksum
+                + "bd5a6e1a" // checksum
                 + "00000000");
     List<LogRecord> records = List.of(RecordFormat.rejected("a", 2));
     assertThat(
-            hex(
-                BatchFormat.header(
-                    new Segment.Header(1, 1, 0, 1), 2, records.get(0).size(), records)))
+            hex(BatchFormat.header(new Segment.Header(1, 1, 0), 2, records.get(0).size(), records)))
         .isEqualTo(
             "0000000000000002" // position in the log
                 + "00000014" // size of the records
@@ -110,17 +104,13 @@ class JournalFormatTest {
   }
 
   @Test
-  @DisplayName("each flipped bit in the used part of a segment's header is detected")
+  @DisplayName("each flipped bit in a segment's header is detected")
   void damagedHeader() {
-    var header = new Segment.Header(1, 2, 3, 4);
+    var header = new Segment.Header(1, 2, 3);
     byte[] good = bytes(header.encode());
-    assertThat(Segment.Header.decode(FILE, ByteBuffer.wrap(good))).isEqualTo(header);
-    // The last four bytes are unused.
-    for (int bit = 0; bit < (Segment.HEADER_BYTES - Integer.BYTES) * 8; bit++) {
-      byte[] bad = flipped(good, bit);
-      assertThatThrownBy(() -> Segment.Header.decode(FILE, ByteBuffer.wrap(bad)))
-          .isInstanceOf(JournalException.Damaged.class)
-          .hasMessageContaining("[segment]");
+    assertThat(Segment.Header.decode(ByteBuffer.wrap(good))).contains(header);
+    for (int bit = 0; bit < Segment.HEADER_BYTES * 8; bit++) {
+      assertThat(Segment.Header.decode(ByteBuffer.wrap(flipped(good, bit)))).isEmpty();
     }
   }
 

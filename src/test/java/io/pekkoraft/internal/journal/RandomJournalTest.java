@@ -114,7 +114,7 @@ class RandomJournalTest {
   }
 
   private Path newestFile() throws IOException {
-    List<Path> files = LogScan.files(directory);
+    List<Path> files = SegmentFiles.list(directory);
     return files.get(files.size() - 1);
   }
 }

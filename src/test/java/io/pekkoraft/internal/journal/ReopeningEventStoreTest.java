@@ -43,12 +43,9 @@ class ReopeningEventStoreTest {
     var readers = ForkJoinPool.commonPool();
     reopening =
         new ReopeningEventStore(
-            (first, onFailure) ->
-                first
-                    ? EventStore.open(
-                        settings, JournalFixture.EXECUTORS, JournalMetrics.NONE, onFailure)
-                    : EventStore.reopen(
-                        settings, JournalFixture.EXECUTORS, JournalMetrics.NONE, onFailure),
+            (failed, onFailure) ->
+                EventStore.open(
+                    settings, failed, JournalFixture.EXECUTORS, JournalMetrics.NONE, onFailure),
             readers,
             Duration.ZERO,
             errors::add);

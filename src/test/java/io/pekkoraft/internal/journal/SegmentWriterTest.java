@@ -21,7 +21,7 @@ class SegmentWriterTest {
   @TempDir Path directory;
 
   private Path file() {
-    return LogScan.file(directory, 1);
+    return SegmentFiles.file(directory, 1);
   }
 
   /** Opens a writer for a recycled file of the given size. */
@@ -30,7 +30,7 @@ class SegmentWriterTest {
     Arrays.fill(oldContent, OLD_DATA);
     Files.write(file(), oldContent);
     return new SegmentWriter(
-        new Segment(file(), new Segment.Header(1, 1, 0, 1)),
+        new Segment(file(), new Segment.Header(1, 1, 0)),
         Segment.HEADER_BYTES,
         fileBytes,
         ByteBuffer.allocateDirect(BUFFER_BYTES));
