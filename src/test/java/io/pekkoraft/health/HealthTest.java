@@ -7,13 +7,17 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.demo.KeyValue;
 import io.pekkoraft.javadsl.RaftGroup;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class HealthTest {
   private final ActorTestKit kit =
@@ -91,5 +95,31 @@ class HealthTest {
     assertThat(await(health.ready()).problems()).containsExactly("The cache is cold.");
     isWarm.set(true);
     assertThat(await(health.ready()).isHealthy()).isTrue();
+  }
+
+  @Test
+  @DisplayName("an idle node is not ready while its data directory is gone")
+  void directoryGone(@TempDir Path temporary) throws Exception {
+    var data = temporary.resolve("data");
+    var node =
+        ActorTestKit.create(
+            ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()))
+                .withFallback(ConfigFactory.load("long-timeouts.conf")));
+    try {
+      RaftGroup.spawn(node.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
+      var checks = Health.get(node.system());
+      awaitAssert(() -> assertThat(await(checks.ready()).problems()).isEmpty());
+
+      var away = Files.move(data, temporary.resolve("away"));
+      awaitAssert(
+          () ->
+              assertThat(await(checks.ready()).problems())
+                  .anyMatch(problem -> problem.contains(data + "] are gone")));
+
+      Files.move(away, data);
+      awaitAssert(() -> assertThat(await(checks.ready()).problems()).isEmpty());
+    } finally {
+      node.shutdownTestKit();
+    }
   }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * Chooses the segments whose needed records are copied to the end of the log, so that their files
  * can be removed. The emptiest segments go first: the greedy policy of Rosenblum and Ousterhout,
- * "The Design and Implementation of a Log-Structured File System" (1992), §3.5.
+ * "The Design and Implementation of a Log-Structured File System" (1992).
  *
  * <p>The goal is that the segments take at most twice the size of the needed records. While they
  * take more, some segment is less than half full, so each copied byte frees more than two.

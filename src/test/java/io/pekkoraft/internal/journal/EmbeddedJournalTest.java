@@ -70,6 +70,36 @@ class EmbeddedJournalTest {
   }
 
   @Test
+  @DisplayName("after a lost end, an ordinary actor recovers only when the loss is accepted")
+  void lostEnd() throws IOException {
+    try (EventStore store = JournalFixture.open(directory)) {
+      JournalFixture.append(store, "list", 1, 1);
+    }
+    LostEndTest.Loss.CUT.inflictOn(directory);
+    start();
+    testKit.spawn(WordList.of("list", probe.ref()));
+    assertThat(probe.receiveMessage()).contains("has lost acknowledged writes", "accept-loss");
+
+    JournalExtension.acceptLoss(testKit.system());
+    testKit.shutdownTestKit();
+    start();
+    testKit.spawn(WordList.of("list", probe.ref()));
+    probe.expectMessage("recovered []");
+  }
+
+  @Test
+  @DisplayName("a running journal records the end of its log without a further write")
+  void recordsEnd() throws IOException {
+    start();
+    var list = testKit.spawn(WordList.of("list", probe.ref()));
+    probe.expectMessage("recovered []");
+    send(list, "one");
+    long end = LogScan.requireIntact(directory).segments().newest().end();
+    probe.awaitAssert(
+        () -> assertThat(Manifest.read(directory).orElseThrow().newest().end()).isEqualTo(end));
+  }
+
+  @Test
   @DisplayName("concurrent writes of many actors share syncs")
   void groupCommit() {
     start();

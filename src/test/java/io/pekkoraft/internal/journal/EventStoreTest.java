@@ -272,4 +272,15 @@ class EventStoreTest {
       assertThat(await(store.highestSequenceNr("busy"))).isEqualTo(400);
     }
   }
+
+  @Test
+  @DisplayName("the space of deleted events is freed without further writes")
+  void freesSpaceWhileIdle() throws IOException {
+    try (EventStore store = open(directory, SMALL_SEGMENT_BYTES)) {
+      appendLarge(store, "a", 1, 100);
+      await(store.deleteThrough("a", 100));
+      store.maintain();
+      assertThat(SegmentFiles.list(directory)).hasSizeLessThan(3);
+    }
+  }
 }

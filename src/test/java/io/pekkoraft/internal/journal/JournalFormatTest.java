@@ -114,6 +114,15 @@ class JournalFormatTest {
     }
   }
 
+  @Test
+  @DisplayName("an id with half of a surrogate pair is refused, because it would become another id")
+  void halfOfSurrogatePair() {
+    var id = "ann" + Character.toString(0x1F600);
+    assertThat(RecordFormat.read(event(id, 1).bytes()).persistenceId()).isEqualTo(id);
+    assertThatThrownBy(() -> event(id.substring(0, 4), 1))
+        .hasMessageContaining("half of a surrogate pair");
+  }
+
   private static byte[] flipped(byte[] good, int bit) {
     byte[] bad = good.clone();
     bad[bit / 8] ^= (byte) (1 << bit % 8);

@@ -11,6 +11,7 @@ import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,5 +128,22 @@ class ReopeningEventStoreTest {
     await(append(1));
     reopening.close();
     assertThatThrownBy(() -> await(append(2))).hasCauseInstanceOf(JournalException.Closed.class);
+  }
+
+  @Test
+  @DisplayName("a store whose files are replaced by older ones fails, and is not reopened")
+  void olderCopy() throws IOException {
+    var segment = SegmentFiles.file(directory, 1);
+    var olderSegment = Files.copy(segment, temporary.resolve("older"));
+    await(append(1));
+    Files.move(olderSegment, segment, StandardCopyOption.REPLACE_EXISTING);
+
+    reopening.ifOpen().orElseThrow().maintain();
+
+    assertThatThrownBy(() -> await(append(2))).hasMessageContaining("has lost acknowledged writes");
+    reopening.close();
+    try (var restarted = JournalFixture.open(directory)) {
+      assertThat(restarted.lastLoss()).isNotZero();
+    }
   }
 }
