@@ -4,6 +4,8 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.dependOnClassesThat;
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -366,6 +368,21 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("org.apache.pekko.cluster..")
           .because("the safety of a group must not depend on cluster membership");
+
+  /** Class files do not show Scala's {@code private[pekko]}, so such classes are listed by name. */
+  static final ArchRule ONLY_ONE_PACKAGE_USES_INTERNAL_CLASSES_OF_PEKKO =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.pekkoraft.internal.pekko")
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("org.apache.pekko..")
+                  .and(
+                      resideInAPackage("..internal..")
+                          .or(annotatedWith(InternalApi.class))
+                          .or(
+                              nameMatching(
+                                  ".*\\.(ActorCell|ActorRefWithCell|\\w+ActorRef|Mailbox|RARP|JournalProtocol.*)"))));
 
   static final ArchRule ONLY_THE_DEMO_USES_PCOLLECTIONS =
       noClasses()

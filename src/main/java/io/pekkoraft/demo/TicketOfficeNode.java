@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.demo.Shows.Variant;
+import io.pekkoraft.internal.pekko.NetworkPartition;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
@@ -25,8 +26,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
-import org.apache.pekko.remote.RARP;
-import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
  * A node of the ticket office demo, from its start until it stops; a restart creates a new
@@ -219,47 +218,5 @@ final class TicketOfficeNode {
   void terminate() {
     stopped = true;
     system.terminate();
-  }
-
-  /** Disconnects the network of an actor system. */
-  @SuppressWarnings(
-      "deprecation") // ThrottlerTransportAdapter belongs to the deprecated classic remoting.
-  static final class NetworkPartition {
-    private NetworkPartition() {}
-
-    /**
-     * Drops all messages to and from the other nodes. This needs {@code
-     * pekko.remote.artery.advanced.test-mode}, Pekko's own setting for such tests.
-     *
-     * @param others the addresses of the other nodes
-     */
-    static void isolate(ActorSystem<?> system, Stream<Address> others) {
-      var transport = ((RARP) RARP.get(system)).provider().transport();
-      var bothDirections = bothDirections();
-      others.forEach(
-          other ->
-              transport.managementCommand(
-                  new ThrottlerTransportAdapter.SetThrottle(
-                      other, bothDirections, ThrottlerTransportAdapter.Blackhole$.MODULE$)));
-    }
-
-    /**
-     * Returns {@code Direction.Both} by reflection, because Java code can't name this nested Scala
-     * object.
-     */
-    private static ThrottlerTransportAdapter.Direction bothDirections() {
-      try {
-        return (ThrottlerTransportAdapter.Direction)
-            Class.forName(ThrottlerTransportAdapter.Direction.class.getName() + "$Both$")
-                .getField("MODULE$")
-                .get(null);
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException(
-            "The demo can't disconnect a node: this version of Pekko has no"
-                + " ThrottlerTransportAdapter.Direction.Both. Use the version that Pekko Raft"
-                + " was built with.",
-            e);
-      }
-    }
   }
 }

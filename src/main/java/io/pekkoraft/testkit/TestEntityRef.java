@@ -1,14 +1,13 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.pekko.AskableRef;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import org.apache.pekko.actor.ActorRefProvider;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
@@ -19,7 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  */
 public record TestEntityRef<Command>(
     ActorSystem<?> system, EntityTypeKey<Command> typeKey, String entityId, ActorRef<Command> actor)
-    implements EntityRef<Command>, InternalRecipientRef<Command> {
+    implements EntityRef<Command>, AskableRef<Command> {
   @Override
   public EntityRef<Command> withDirectCallbacks() {
     return this;
@@ -34,15 +33,5 @@ public record TestEntityRef<Command>(
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
     return AskPattern.ask(actor, message::apply, timeout, system.scheduler());
-  }
-
-  @Override
-  public ActorRefProvider provider() {
-    return ((InternalRecipientRef<?>) actor).provider();
-  }
-
-  @Override
-  public boolean isTerminated() {
-    return ((InternalRecipientRef<?>) actor).isTerminated();
   }
 }

@@ -28,7 +28,7 @@ final class ElectionMutants {
                     "internal/peer/PeerState.java",
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
-                        + "java.util.Optional.empty()); return peer; } Term term() {"))
+                        + "java.util.Optional.empty()); return peer; } public Term term() {"))
             .withFirstSeed(14),
         mutant(
             "a peer votes twice in a term",

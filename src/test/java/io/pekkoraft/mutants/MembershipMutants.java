@@ -115,9 +115,8 @@ final class MembershipMutants {
             Story.UNKNOWN_CANDIDATE,
             edit(
                 "internal/role/Role.java",
-                "return isDisruptive ? this : termCheck.handle(",
-                "return isDisruptive || termCheck.rejectSender(this, request) ? this : "
-                    + "termCheck.handle(")),
+                "return mayDepose &&",
+                "return !isMember(request.from()) || mayDepose &&")),
         mutant(
             "votes and acknowledgements of another incarnation count towards a quorum",
             LOST_DISK_TOLERATED,

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import io.pekkoraft.internal.pekko.JacksonSerializers;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -19,7 +20,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import org.apache.pekko.serialization.Serializer;
-import org.apache.pekko.serialization.jackson.JacksonSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,10 +47,11 @@ public final class ReadBackComparison {
    */
   public static Optional<String> difference(
       Serializer serializer, Object written, @Nullable Object read) {
-    if (!(serializer instanceof JacksonSerializer jackson)) {
+    var jackson = JacksonSerializers.mapperOf(serializer);
+    if (jackson.isEmpty()) {
       return Optional.empty();
     }
-    var comparison = new ReadBackComparison(jackson.objectMapper().getSerializerProviderInstance());
+    var comparison = new ReadBackComparison(jackson.get().getSerializerProviderInstance());
     return at(typeOf(written), comparison.compare(written, read));
   }
 

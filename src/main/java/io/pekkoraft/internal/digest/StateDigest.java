@@ -2,6 +2,7 @@ package io.pekkoraft.internal.digest;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.pekko.JacksonSerializers;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -9,7 +10,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
-import org.apache.pekko.serialization.jackson.JacksonSerializer;
 
 /**
  * Computes a 64-bit digest of a state, so that peers can compare their states. Equal states have
@@ -42,10 +42,12 @@ public final class StateDigest {
         generator.writeBinary(bytes);
       } else if (SIMPLE_TYPES.contains(state.getClass())) {
         DEFAULT_MAPPER.writeValue(generator, state);
-      } else if (serialization.findSerializerFor(state) instanceof JacksonSerializer jackson) {
-        writeWithActorRefs(serialization, jackson.objectMapper(), generator, state);
       } else {
-        return OptionalLong.empty();
+        var mapper = JacksonSerializers.mapperOf(serialization.findSerializerFor(state));
+        if (mapper.isEmpty()) {
+          return OptionalLong.empty();
+        }
+        mapper.get().writeValue((JsonGenerator) generator, state);
       }
     } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();

@@ -2,6 +2,6 @@
  * Computes a 64-bit digest of a state. Peers compare their digests to detect state divergence, as
  * CockroachDB's consistency checker does.
  *
- * <p>May depend on Jackson and Pekko Serialization.
+ * <p>May depend on {@code internal.pekko}, Jackson and Pekko Serialization.
  */
 package io.pekkoraft.internal.digest;

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.serialization;
 
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.pekkoraft.internal.pekko.JacksonSerializers;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
-import org.apache.pekko.serialization.jackson.JacksonSerializer;
 
 /**
  * Checks that a serialized value can be read back (deserialized). Not thread-safe.
@@ -42,9 +42,8 @@ final class ReadBackCheck {
     }
     var manifest = Serializers.manifestFor(serializer, value);
     serialization.deserialize(bytes, serializer.identifier(), manifest).get();
-    if (serializer instanceof JacksonSerializer jackson) {
-      readers.computeIfAbsent(value.getClass(), jackson.objectMapper()::readerFor);
-    }
+    JacksonSerializers.mapperOf(serializer)
+        .ifPresent(mapper -> readers.computeIfAbsent(value.getClass(), mapper::readerFor));
   }
 
   /**
@@ -52,7 +51,7 @@ final class ReadBackCheck {
    * may be able to deserialize them.
    */
   private static boolean canParse(ObjectReader reader, byte[] bytes) {
-    if (JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes)) {
+    if (JacksonSerializers.isCompressed(bytes)) {
       return false;
     }
     try {

@@ -3,7 +3,8 @@
  * names. Serializes commands and their results with the application's Pekko serializers. The paper
  * prescribes no format.
  *
- * <p>May depend on {@code internal.protocol}, {@code internal.storage}, {@code internal.util}, and
- * the rules in {@code internal.log}, {@code internal.membership} and {@code internal.apply}.
+ * <p>May depend on {@code internal.pekko}, {@code internal.protocol}, {@code internal.storage},
+ * {@code internal.util}, and the rules in {@code internal.log}, {@code internal.membership} and
+ * {@code internal.apply}.
  */
 package io.pekkoraft.internal.serialization;

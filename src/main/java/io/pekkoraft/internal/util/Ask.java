@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.util;
 
+import io.pekkoraft.internal.pekko.AskableRef;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,13 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ActorPath;
-import org.apache.pekko.actor.ActorRefProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
-import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,7 +150,7 @@ public final class Ask implements Extension {
 
   /** Whether an actor is known to have stopped. False does not prove that it is running. */
   public static boolean hasStopped(ActorRef<?> actor) {
-    return actor instanceof InternalRecipientRef<?> ref && ref.isTerminated();
+    return AskableRef.hasStopped(actor);
   }
 
   /**
@@ -239,7 +236,7 @@ public final class Ask implements Extension {
 
   /** A request that waits for its reply. It also serves as the request's {@code replyTo}. */
   private final class Pending<R> extends SlotSet.Element
-      implements ActorRef<R>, InternalRecipientRef<R>, Runnable {
+      implements ActorRef<R>, AskableRef<R>, Runnable {
     /** The actor that was asked; null for a reply that is expected from elsewhere. */
     private final @Nullable ActorRef<?> actor;
 
@@ -316,8 +313,8 @@ public final class Ask implements Extension {
     }
 
     @Override
-    public ActorRefProvider provider() {
-      return ((ExtendedActorSystem) Adapter.toClassic(system)).provider();
+    public ActorRef<?> actor() {
+      return system;
     }
 
     @Override

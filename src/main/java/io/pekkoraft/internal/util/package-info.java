@@ -3,6 +3,6 @@
  * application's code, reading settings, and validating and escaping text. They implement no part of
  * the Raft algorithm.
  *
- * <p>May depend on the JDK, Typesafe Config and Pekko's actors.
+ * <p>May depend on {@code internal.pekko}, the JDK, Typesafe Config and Pekko's actors.
  */
 package io.pekkoraft.internal.util;

@@ -1,5 +1,7 @@
 package io.pekkoraft.sharding.javadsl;
 
+import io.pekkoraft.internal.pekko.AskableRef;
+import io.pekkoraft.internal.pekko.ReplyRef;
 import io.pekkoraft.internal.sharding.CommandDelivery;
 import io.pekkoraft.internal.sharding.DeliveryListener;
 import io.pekkoraft.internal.sharding.EntityRegion;
@@ -12,15 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import org.apache.pekko.actor.ActorRefProvider;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.internal.InternalRecipientRef;
-import org.apache.pekko.actor.typed.internal.adapter.ActorRefAdapter;
-import org.apache.pekko.pattern.PromiseActorRef;
-import scala.concurrent.ExecutionContext.parasitic$;
-import scala.concurrent.Promise;
-import scala.concurrent.Promise$;
 
 /**
  * An {@link EntityRef} that sends commands through this node's {@link EntityRegion} for the entity
@@ -40,7 +35,7 @@ record RegionEntityRef<Command>(
     String entityId,
     Duration tellTimeout,
     boolean hasDirectCallbacks)
-    implements EntityRef<Command>, InternalRecipientRef<Command> {
+    implements EntityRef<Command>, AskableRef<Command> {
   @Override
   public EntityRef<Command> withDirectCallbacks() {
     return new RegionEntityRef<>(system, region, commands, typeKey, entityId, tellTimeout, true);
@@ -54,14 +49,10 @@ record RegionEntityRef<Command>(
   @Override
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
-    // The entity replies directly, possibly from another node, so replyTo is a PromiseActorRef,
-    // which can be sent to other nodes. Pekko's ask pattern is not used, because it schedules a
-    // timer for each request, which is more expensive.
-    Promise<Object> reply = Promise$.MODULE$.apply();
-    var replyRef =
-        new PromiseActorRef(provider(), reply, "", ((InternalRecipientRef<?>) region).refPrefix());
-    ActorRef<Reply> replyTo = ActorRefAdapter.apply(replyRef);
-    // The upcast is safe: a PromiseActorRef accepts any message, and a Failure fails its promise.
+    // The entity replies directly, possibly from another node.
+    var replyRef = new ReplyRef<Reply>(region);
+    var replyTo = replyRef.replyTo();
+    // The upcast is safe: a ReplyRef accepts a Failure.
     var listener = DeliveryListener.of(replyTo.unsafeUpcast());
     var delivery = CommandDelivery.of(entityId, message.apply(replyTo), listener, timeout);
     var result = new CompletableFuture<Reply>();
@@ -78,17 +69,7 @@ record RegionEntityRef<Command>(
                     result.completeExceptionally(refineTimeout(failure, delivery, timeout));
                   }
                 });
-    reply
-        .future()
-        .onComplete(
-            outcome -> {
-              @SuppressWarnings("unchecked") // Only the reply is sent to the reference.
-              var received = (Reply) outcome.getOrElse(() -> null);
-              onReplyOrFailure.accept(
-                  received, outcome.isSuccess() ? null : outcome.failed().get());
-              return null;
-            },
-            parasitic$.MODULE$);
+    replyRef.whenComplete(onReplyOrFailure);
     commands.tell(delivery);
     return result;
   }
@@ -115,15 +96,9 @@ record RegionEntityRef<Command>(
         : failure;
   }
 
-  /** Pekko's ask pattern needs this method and {@link #isTerminated}. */
   @Override
-  public ActorRefProvider provider() {
-    return ((InternalRecipientRef<?>) region).provider();
-  }
-
-  @Override
-  public boolean isTerminated() {
-    return ((InternalRecipientRef<?>) region).isTerminated();
+  public ActorRef<?> actor() {
+    return region;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.transport.tcp;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.pekko.Mailboxes;
 import io.pekkoraft.internal.util.OptionalDependency;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.util.List;
@@ -9,12 +10,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.pekko.actor.ActorCell;
-import org.apache.pekko.actor.ActorRefWithCell;
 import org.apache.pekko.dispatch.DispatcherPrerequisites;
 import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
-import org.apache.pekko.dispatch.Mailbox;
 import org.apache.pekko.dispatch.MonitorableThreadFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,7 +64,8 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
 
     @Override
     public void execute(Runnable task) {
-      var loop = task instanceof Mailbox mailbox ? loops.loop(loopKey(mailbox)) : loops.current();
+      var loop =
+          Mailboxes.isMailbox(task) ? loops.loop(Mailboxes.ancestorUid(task)) : loops.current();
       loop.execute(() -> run(task));
     }
 
@@ -81,12 +80,12 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
       } catch (Throwable fatal) {
         onFatalError.uncaughtException(Thread.currentThread(), fatal);
       }
-      if (task instanceof Mailbox mailbox) {
-        warnIfSlow(mailbox, startNanos);
+      if (Mailboxes.isMailbox(task)) {
+        warnIfSlow(task, startNanos);
       }
     }
 
-    private void warnIfSlow(Mailbox mailbox, long startNanos) {
+    private void warnIfSlow(Runnable mailbox, long startNanos) {
       var endNanos = System.nanoTime();
       var last = lastWarningNanos.get();
       if (endNanos - startNanos > MAX_RUN_NANOS
@@ -98,23 +97,9 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
                 + " causes are a slow or blocking command or query handler, or a pause of the JVM."
                 + " If the handlers can't be made faster, set pekko-raft.dispatcher.executor ="
                 + " fork-join-executor",
-            mailbox.actor().self().path(),
+            Mailboxes.actorPath(mailbox),
             TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));
       }
-    }
-
-    /**
-     * The key that selects an actor's event loop: the uid of its topmost ancestor on the same
-     * dispatcher, so that all descendants of that ancestor share one loop.
-     */
-    private static int loopKey(Mailbox mailbox) {
-      var top = mailbox.actor();
-      while (top.parent() instanceof ActorRefWithCell parent
-          && parent.underlying() instanceof ActorCell cell
-          && cell.dispatcher() == top.dispatcher()) {
-        top = cell;
-      }
-      return top.self().path().uid();
     }
 
     @Override
