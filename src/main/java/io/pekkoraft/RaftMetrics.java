@@ -27,6 +27,12 @@ public interface RaftMetrics {
 
     /** Creates the metrics of one peer. */
     RaftMetrics of(ActorSystem<?> system, String group, PeerId peer);
+
+    /**
+     * A command that was sent to an entity with {@code tell} was refused or has failed. Called on
+     * any thread of the sending node.
+     */
+    default void toldCommandFailed(ActorSystem<?> system) {}
   }
 
   /** A leader has appended a command or a session request of {@code bytes} bytes to its log. */

@@ -125,7 +125,7 @@ final class CtlCommand implements Runnable {
     @Option(
         names = {"-g", "--group"},
         paramLabel = "GROUP",
-        description = "Name of the group, such as Show-7. Default: the node's first group.")
+        description = "Name of the group, such as entities-7. Default: the node's first group.")
     private String group;
 
     /** Adds the selected group to the path of a request. */

@@ -27,10 +27,10 @@ final class TicketOfficeAdmin {
    */
   static Route of(ActorSystem<?> system) {
     var sharding = RaftSharding.get(system);
-    var firstGroup = sharding.group(TicketOffice.KEY, 0);
-    var groupName = RaftSharding.groupName(TicketOffice.KEY, 0);
+    var firstGroup = sharding.groups().get(0);
+    var groupName = RaftSharding.groupName(0);
     return Directives.concat(
-        RaftRoutes.of(sharding.groups(TicketOffice.KEY)),
+        RaftRoutes.of(sharding.groups()),
         PlacementRoute.of(sharding),
         EntitiesRoute.of(sharding, TicketOffice.KEY),
         Dashboard.of(system, groupName, firstGroup, Set.of(), command -> Optional.empty()));

@@ -10,6 +10,8 @@ import org.apache.pekko.actor.Address;
 
 /** Builds the Pekko configuration of a node of the ticket office demo. */
 final class TicketOfficeConfig {
+  private static final String REPLICAS = "pekko-raft.sharding.replicas";
+
   private TicketOfficeConfig() {}
 
   /**
@@ -18,10 +20,13 @@ final class TicketOfficeConfig {
   static Config of(NodeArguments arguments, Function<HostPort, Address> toAddress) {
     var seeds = arguments.cluster().values().stream().map(toAddress).toList();
     var cluster = cluster(seeds, arguments.id().value());
+    // A node has at most one replica of a group.
+    var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
     return arguments
         .plainJdbcUrl()
         .map(jdbcUrl -> cluster.withFallback(database(jdbcUrl)))
         .orElse(cluster)
+        .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
   }
 

@@ -3,14 +3,12 @@ package io.pekkoraft.demo;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
-import io.pekkoraft.sharding.ShardingSettings;
+import io.pekkoraft.demo.DemoService.Running;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -39,7 +37,8 @@ final class TicketOfficeService implements DemoService {
   @Override
   public Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes)
       throws StartupException {
-    startReplicatedShows(system, nodes.size())
+    RaftSharding.get(system)
+        .init(TicketOffice.entity())
         .whenComplete(
             (ready, failure) -> {
               if (failure != null) {
@@ -60,19 +59,6 @@ final class TicketOfficeService implements DemoService {
             TicketOfficeAdmin.of(system));
     return new Running(
         route, MAX_BODY_BYTES, USAGE, () -> CompletableFuture.completedStage(Done.done()));
-  }
-
-  /**
-   * Starts the replicated shows. The number of replicas is limited to the number of nodes, because
-   * a node has at most one replica of a group.
-   */
-  private static CompletionStage<Done> startReplicatedShows(ActorSystem<?> system, int nodeCount) {
-    var settings = ShardingSettings.create(system);
-    return RaftSharding.get(system)
-        .init(
-            TicketOffice.entity(),
-            settings.withReplicas(Math.min(nodeCount, settings.replicas())),
-            RaftSettings.create(system));
   }
 
   private static Optional<Shows> startPlainShows(ActorSystem<?> system, NodeArguments arguments)

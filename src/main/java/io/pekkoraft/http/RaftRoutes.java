@@ -35,8 +35,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/skip-entry    makes all peers skip a command that none of them can apply
  * </pre>
  *
- * <p>If the routes serve several groups, the parameter {@code ?group=Show-7} selects one of them;
- * without it, a request concerns the first. {@code skip-entry} names the group in its body.
+ * <p>If the routes serve several groups, the parameter {@code ?group=entities-7} selects one of
+ * them; without it, a request concerns the first. {@code skip-entry} names the group in its body.
  */
 public final class RaftRoutes extends AdminDirectives {
   /**

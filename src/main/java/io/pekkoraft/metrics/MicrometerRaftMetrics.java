@@ -30,7 +30,16 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
 
   @Override
   public void start(ActorSystem<?> system) {
-    MeterRegistration.get(system);
+    deadLetters(system);
+  }
+
+  @Override
+  public void toldCommandFailed(ActorSystem<?> system) {
+    deadLetters(system).increment();
+  }
+
+  private static Counter deadLetters(ActorSystem<?> system) {
+    return RaftMeter.DEAD_LETTERS.counter(MeterRegistration.get(system).registry(), Tags.empty());
   }
 
   @Override

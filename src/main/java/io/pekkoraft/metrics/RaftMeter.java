@@ -90,6 +90,10 @@ public enum RaftMeter {
       "Messages from other nodes that were dropped or not handled, by reason.",
       "reason"),
 
+  DEAD_LETTERS(
+      "dead.letters",
+      Kind.NODE_COUNTER,
+      "Commands to entities that were sent with tell, and were refused or have failed."),
   JOURNAL_SYNC("journal.sync", Kind.JOURNAL_TIMER, "Time for a write to disk, including its sync."),
   JOURNAL_WRITES("journal.writes", Kind.JOURNAL_COUNTER, "Writes that were synced."),
   JOURNAL_SIZE("journal.size", Kind.JOURNAL_COUNTER, Unit.BYTES, "Bytes that were synced."),

@@ -8,8 +8,7 @@ import java.util.Objects;
  *
  * @param commands the common supertype of the entities' commands
  * @param name 1 to 64 ASCII letters, digits, {@code .}, {@code -} or {@code _}; neither {@code .}
- *     nor {@code ..}. The type's groups and their journals are named after it, so the name must
- *     never change
+ *     nor {@code ..}. The name is part of each entity's persistence id, so it must never change
  */
 public record EntityTypeKey<Command>(Class<Command> commands, String name) {
   private static final NameRule RULE = new NameRule("The name of an entity type", 64);

@@ -10,8 +10,7 @@ import java.util.Optional;
  * @param paused whether moving replicas and leaders is paused
  * @param stores the stores of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
- * @param balanced whether no further moves of replicas are needed, and no leadership transfers if
- *     {@code pekko-raft.sharding.balance-leaders} is on
+ * @param balanced whether no further moves of replicas and no leadership transfers are needed
  */
 public record PlacementStatus(
     long version, boolean paused, List<Store> stores, List<Move> moves, boolean balanced) {

@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.util.Records.with;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.util.Slices;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -11,8 +12,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Settings of replicated entities. {@code reference.conf} describes each of them under {@code
  * pekko-raft.sharding}.
  *
- * @param groups the number of Raft groups into which the entities of a type are hashed, from 1 to
- *     10000
+ * @param groups the number of Raft groups into which the entities are hashed, from 1 to 1024
  * @param replicas the number of peers of each group, from 1 to 9
  * @param maxActiveEntities the maximum number of active entities of a group, at least 1. The state
  *     of an active entity is kept in memory as an object; other entities are kept serialized
@@ -33,11 +33,11 @@ public record ShardingSettings(
     int maxInFlight,
     int maxWaiting,
     int maxRetries) {
-  private static final int MAX_GROUPS = 10_000;
+
   private static final int MAX_REPLICAS = 9;
 
   public ShardingSettings {
-    requireInRange("groups", groups, MAX_GROUPS);
+    requireInRange("groups", groups, Slices.COUNT);
     requireInRange("replicas", replicas, MAX_REPLICAS);
     requireInRange("max-active-entities", maxActiveEntities, Integer.MAX_VALUE);
     if (passivateIdleAfter.isNegative() || passivateIdleAfter.isZero()) {

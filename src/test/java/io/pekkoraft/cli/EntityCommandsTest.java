@@ -4,7 +4,6 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.cli.Shell.Outcome;
 import io.pekkoraft.demo.TicketOffice;
 import io.pekkoraft.demo.TicketOffice.Buy;
@@ -13,7 +12,6 @@ import io.pekkoraft.http.EntitiesRoute;
 import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,22 +29,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EntityCommandsTest {
-  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString("pekko-raft.sharding.groups = 2")
+              .withFallback(ConfigFactory.load("in-memory.conf")));
   private String endpoint;
 
   @BeforeAll
   void serve() throws Exception {
     var system = kit.system();
     var sharding = RaftSharding.get(system);
-    await(
-        sharding.init(
-            Entity.of(TicketOffice.KEY, context -> new TicketOffice()),
-            ShardingSettings.create(system).withGroups(2),
-            RaftSettings.create(system)));
+    await(sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice())));
     var route =
         Directives.concat(
-            RaftRoutes.of(sharding.groups(TicketOffice.KEY)),
-            EntitiesRoute.of(sharding, TicketOffice.KEY));
+            RaftRoutes.of(sharding.groups()), EntitiesRoute.of(sharding, TicketOffice.KEY));
     var binding = await(RaftHttp.bind(system, "127.0.0.1", 0, route, 1024 * 1024));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
   }
@@ -71,22 +67,22 @@ class EntityCommandsTest {
   @Test
   @DisplayName("--group selects a group of the entity type, and the default is the first group")
   void selectsGroup() {
-    ctl("members", "--group", "Show-1").exits(ExitCode.OK); // Waits for the group's leader.
+    ctl("members", "--group", "entities-1").exits(ExitCode.OK); // Waits for the group's leader.
 
-    var selected = ctl("status", "--group", "Show-1", "--json").exits(ExitCode.OK).json();
+    var selected = ctl("status", "--group", "entities-1", "--json").exits(ExitCode.OK).json();
 
-    assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("Show-1");
-    assertThat(ctl("status").exits(ExitCode.OK).out()).startsWith("Group Show-0:");
+    assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("entities-1");
+    assertThat(ctl("status").exits(ExitCode.OK).out()).startsWith("Group entities-0:");
   }
 
   @Test
   @DisplayName("a change affects the selected group")
   void changesSelectedGroup() throws Exception {
-    var admin = RaftSharding.get(kit.system()).group(TicketOffice.KEY, 1).admin();
+    var admin = RaftSharding.get(kit.system()).groups().get(1).admin();
     await(admin.members());
     var before = await(admin.leader()).orElseThrow();
 
-    ctl("transfer", "--group", "Show-1").exits(ExitCode.OK);
+    ctl("transfer", "--group", "entities-1").exits(ExitCode.OK);
 
     assertThat(await(admin.status(before.id())).orElseThrow().term()).isGreaterThan(before.term());
   }
@@ -106,10 +102,10 @@ class EntityCommandsTest {
       })
   @DisplayName("a command for an unknown group fails and names the groups of the node")
   void refusesUnknownGroup(String command) {
-    var outcome = ctl((command + " --group Show-2").split(" ")).exits(ExitCode.FAILED);
+    var outcome = ctl((command + " --group entities-2").split(" ")).exits(ExitCode.FAILED);
 
     assertThat(outcome.out() + outcome.err())
-        .contains("This endpoint serves 2 groups from Show-0 to Show-1, not Show-2.");
+        .contains("This endpoint serves 2 groups from entities-0 to entities-1, not entities-2.");
   }
 
   @Test

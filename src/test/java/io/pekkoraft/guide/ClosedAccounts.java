@@ -1,10 +1,8 @@
 package io.pekkoraft.guide;
 
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.guide.Account.Deposit;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.testkit.TestEntityRef;
@@ -40,8 +38,7 @@ final class ClosedAccounts extends RaftSharding {
   }
 
   @Override
-  public <Command> CompletionStage<Done> init(
-      Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
+  public <Command> CompletionStage<Done> init(Entity<Command> entity) {
     return CompletableFuture.completedStage(Done.getInstance());
   }
 

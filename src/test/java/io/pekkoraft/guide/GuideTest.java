@@ -242,12 +242,12 @@ class GuideTest {
     }
     var systems = new ArrayList<ActorSystem<?>>();
     try {
-      // The nodes share the 192 replicas of the 64 groups equally.
+      // The nodes share the 48 replicas of the 16 groups equally.
       awaitOutput(
           "",
           () -> configs.subList(0, 3).forEach(config -> systems.add(AccountNode.start(config))),
           "alice has 1 cents; ",
-          "n1 has 64 replicas, n2 has 64 replicas, n3 has 64 replicas");
+          "n1 has 16 replicas, n2 has 16 replicas, n3 has 16 replicas");
       awaitOutput(
           "",
           () -> systems.add(AccountNode.start(configs.get(3))),

@@ -42,7 +42,7 @@ final class EntityMutants {
             Story.ENTITIES,
             edit(
                 "internal/sharding/RemoteSender.java",
-                "if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {",
+                "if (!inFlightCommands.allows(delivery.persistenceId(), stream.id())) {",
                 "if (false) {")),
         mutant(
             "a command to an entity overtakes earlier ones that a former leader is still"
@@ -57,7 +57,7 @@ final class EntityMutants {
             Story.ENTITIES,
             edit(
                 "internal/sharding/EntityRegion.java",
-                "if (group.isChangingLeader()) {",
-                "if (false) {")));
+                "if (started.isEmpty() || group.isChangingLeader()) {",
+                "if (started.isEmpty()) {")));
   }
 }

@@ -42,4 +42,9 @@ public final class MetricsExtension implements Extension {
     var metrics = extension.factory.of(extension.system, group, peer);
     return MessageListeners.get(system).observeMetrics(group, peer, metrics);
   }
+
+  /** See {@link RaftMetrics.Factory#toldCommandFailed}. */
+  public static void toldCommandFailed(ActorSystem<?> system) {
+    ID.apply(system).factory.toldCommandFailed(system);
+  }
 }

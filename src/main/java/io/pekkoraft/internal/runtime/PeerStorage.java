@@ -27,7 +27,7 @@ public final class PeerStorage {
 
   private PeerStorage() {}
 
-  static boolean usesEmbeddedJournal(RaftSettings settings) {
+  public static boolean usesEmbeddedJournal(RaftSettings settings) {
     return settings.store().journalPluginId().equals(EMBEDDED_JOURNAL_PLUGIN_ID);
   }
 
@@ -97,7 +97,8 @@ public final class PeerStorage {
     }
   }
 
-  private static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
+  /** Whether the embedded journal has ever stored events of a peer. */
+  public static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
     return JournalExtension.hasEverStored(system, RaftStore.persistenceId(group, id));
   }
 

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.sharding.placement.ClusterPlacement.TypePlacement;
+import io.pekkoraft.internal.sharding.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
@@ -17,38 +17,34 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. Each node
- * registers one such service for each entity type. The service's reply tells the sending {@link
- * EntityRegion} only whether the command was handled; the entity's reply goes directly to the
- * command's {@code replyTo}.
+ * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. The
+ * service's reply tells the sending {@link EntityRegion} only whether the command was handled; the
+ * entity's reply goes directly to the command's {@code replyTo}.
  */
-public final class ClusterCommandRouter implements CommandRouter, NodeService {
-  private static final String SERVICE_PREFIX = "raft-region/";
+final class ClusterCommandRouter implements CommandRouter, NodeService {
+  private static final String SERVICE = "raft-region";
 
   private final RaftNode node;
-  private final TypePlacement placement;
+  private final Placement placement;
   private final CommandEnvelopeCodec envelopeCodec;
-  private final String service;
+  private final Runnable onStart;
   private volatile ActorRef<EntityRegion.Message> region;
 
-  public ClusterCommandRouter(ActorSystem<?> system, String type, TypePlacement placement) {
+  /**
+   * @param onStart called by {@link #start}
+   */
+  ClusterCommandRouter(ActorSystem<?> system, Placement placement, Runnable onStart) {
     this.node = RaftNode.get(system);
     this.placement = placement;
     this.envelopeCodec = new CommandEnvelopeCodec((ExtendedActorSystem) system.classicSystem());
-    this.service = SERVICE_PREFIX + type;
+    this.onStart = onStart;
   }
 
   @Override
   public void start(ActorRef<EntityRegion.Message> region) {
     this.region = region;
-    node.serve(service, this);
-    placement.placed().thenRun(() -> region.tell(new EntityRegion.Started(Optional.empty())));
-    placement.begin();
-  }
-
-  @Override
-  public boolean spansNodes() {
-    return true;
+    node.serve(SERVICE, this);
+    onStart.run();
   }
 
   @Override
@@ -57,7 +53,7 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
   }
 
   @Override
-  public Optional<CompletionStage<StatusReply<PeerId>>> send(
+  public Optional<CompletionStage<StatusReply<byte[]>>> send(
       PeerId leader, CommandStream stream, CommandDelivery delivery) {
     var timeout = delivery.remaining();
     var leaderNode = reachableNodeOf(leader);
@@ -66,16 +62,21 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
     }
     byte[] content;
     try {
-      content = envelopeCodec.encode(stream, delivery.entityId(), delivery.command());
+      content = envelopeCodec.encode(stream, delivery.persistenceId(), delivery.command());
     } catch (RuntimeException e) {
-      return notSerializable(
-          "A command to entity " + delivery.entityId() + " can't be serialized",
-          e,
-          "Make it a record that implements CborSerializable, or bind a serializer to its class.");
+      var refusal =
+          new CommandRefused(
+              CommandRefused.Reason.NOT_SERIALIZABLE,
+              "A command to entity "
+                  + delivery.persistenceId()
+                  + " can't be serialized ("
+                  + e.getMessage()
+                  + "). Make it a record that implements CborSerializable, or bind a serializer to"
+                  + " its class.",
+              e);
+      return Optional.of(CompletableFuture.completedStage(StatusReply.error(refusal)));
     }
-    return Optional.of(
-        node.call(leaderNode.get(), service, content, timeout)
-            .thenApply(ClusterCommandRouter::status));
+    return Optional.of(node.call(leaderNode.get(), SERVICE, content, timeout));
   }
 
   private Optional<Address> reachableNodeOf(PeerId peer) {
@@ -95,41 +96,19 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
     return placement.nodeOf(peer).filter(node::hasCapacity).isPresent();
   }
 
-  @SuppressWarnings("unchecked") // The service replies with this type.
-  private static StatusReply<PeerId> status(Object reply) {
-    return (StatusReply<PeerId>) reply;
-  }
-
-  private static Optional<CompletionStage<StatusReply<PeerId>>> notSerializable(
-      String problem, RuntimeException cause, String advice) {
-    var refusal =
-        new CommandRefused(
-            CommandRefused.Reason.NOT_SERIALIZABLE,
-            problem + " (" + cause.getMessage() + "). " + advice,
-            cause);
-    return Optional.of(CompletableFuture.completedStage(StatusReply.error(refusal)));
-  }
-
   @Override
-  public Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout) {
-    CommandEnvelopeCodec.CommandEnvelope envelope;
-    try {
-      envelope = envelopeCodec.decode(content);
-    } catch (RuntimeException e) {
-      return notSerializable(
-          "Node " + node.address() + " can't deserialize a command",
-          e,
-          "Run the same version of the application on all nodes.");
-    }
-    var outcome = new CompletableFuture<StatusReply<PeerId>>();
+  public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
+    var envelope = envelopeCodec.decode(content);
+    var outcome = new CompletableFuture<StatusReply<byte[]>>();
     region.tell(
         new EntityRegion.FromOtherNode(
-            CommandDelivery.of(envelope.entityId(), envelope.command(), listener(outcome), timeout),
+            CommandDelivery.of(
+                envelope.persistenceId(), envelope.command(), listener(outcome), timeout),
             envelope.stream()));
     return Optional.of(outcome);
   }
 
-  private DeliveryListener listener(CompletableFuture<StatusReply<PeerId>> outcome) {
+  private DeliveryListener listener(CompletableFuture<StatusReply<byte[]>> outcome) {
     return new DeliveryListener() {
       @Override
       public void failed(Throwable reason) {
@@ -138,7 +117,7 @@ public final class ClusterCommandRouter implements CommandRouter, NodeService {
 
       @Override
       public void handled() {
-        outcome.complete(StatusReply.success(placement.self()));
+        outcome.complete(HANDLED);
       }
     };
   }

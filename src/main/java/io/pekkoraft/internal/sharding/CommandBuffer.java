@@ -19,7 +19,7 @@ final class CommandBuffer {
   /** The waiting commands, by group number and arrival number. */
   private final Map<Integer, TreeMap<Long, CommandDelivery>> groups = new TreeMap<>();
 
-  /** The same commands as in {@code groups}, by entity id and arrival number. */
+  /** The same commands as in {@code groups}, by persistence id and arrival number. */
   private final Map<String, TreeMap<Long, CommandDelivery>> entities = new HashMap<>();
 
   private int size;
@@ -47,7 +47,7 @@ final class CommandBuffer {
       return false;
     }
     add(groups, group, delivery);
-    add(entities, delivery.entityId(), delivery);
+    add(entities, delivery.persistenceId(), delivery);
     size++;
     return true;
   }
@@ -91,8 +91,10 @@ final class CommandBuffer {
    *
    * @return the last result; {@code WAIT_FOR_EARLIER} if no command waits
    */
-  SendResult sendWaiting(int group, String entityId, Function<CommandDelivery, SendResult> send) {
-    return sendWaiting(group, entities.get(entityId), result -> result != SendResult.DONE, send);
+  SendResult sendWaiting(
+      int group, String persistenceId, Function<CommandDelivery, SendResult> send) {
+    return sendWaiting(
+        group, entities.get(persistenceId), result -> result != SendResult.DONE, send);
   }
 
   private SendResult sendWaiting(
@@ -120,7 +122,7 @@ final class CommandBuffer {
 
   private void remove(int group, CommandDelivery delivery) {
     remove(groups, group, delivery);
-    remove(entities, delivery.entityId(), delivery);
+    remove(entities, delivery.persistenceId(), delivery);
     size--;
   }
 

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * A command that is being delivered to an entity.
@@ -20,7 +21,7 @@ import java.util.function.LongSupplier;
  * @param state the progress of the command; shared by all copies of the delivery
  */
 public record CommandDelivery(
-    String entityId,
+    String persistenceId,
     Object command,
     DeliveryListener listener,
     LongSupplier clock,
@@ -60,19 +61,32 @@ public record CommandDelivery(
     }
   }
 
+  /** A command from another node, which has not been deserialized yet. */
+  record Serialized(Supplier<Object> deserializer) {}
+
+  /**
+   * The command. For a command from another node, each call runs the application's serializer.
+   *
+   * @throws RaftException.CommandRefused if the command can't be deserialized on this node
+   */
+  @Override
+  public Object command() {
+    return command instanceof Serialized serialized ? serialized.deserializer().get() : command;
+  }
+
   public static CommandDelivery of(
-      String entityId, Object command, DeliveryListener listener, Duration timeout) {
-    return of(System::nanoTime, entityId, command, listener, timeout);
+      String persistenceId, Object command, DeliveryListener listener, Duration timeout) {
+    return of(System::nanoTime, persistenceId, command, listener, timeout);
   }
 
   static CommandDelivery of(
       LongSupplier clock,
-      String entityId,
+      String persistenceId,
       Object command,
       DeliveryListener listener,
       Duration timeout) {
     return new CommandDelivery(
-        entityId,
+        persistenceId,
         command,
         listener,
         clock,
@@ -84,12 +98,12 @@ public record CommandDelivery(
 
   CommandDelivery withArrivalNumber(long number) {
     return new CommandDelivery(
-        entityId, command, listener, clock, deadline, number, retries, state);
+        persistenceId, command, listener, clock, deadline, number, retries, state);
   }
 
   CommandDelivery withRetry() {
     return new CommandDelivery(
-        entityId, command, listener, clock, deadline, arrivalNumber, retries + 1, state);
+        persistenceId, command, listener, clock, deadline, arrivalNumber, retries + 1, state);
   }
 
   /** The time until the deadline; negative after it. */
@@ -129,14 +143,14 @@ public record CommandDelivery(
           Optional.of(
               new NotLeader(
                   "No leader was found in time for the group of entity "
-                      + entityId
+                      + persistenceId
                       + ". The command was not started. Send it again later.",
                   Optional.empty()));
       case CANCELLED_WAITING_FOR_EARLIER ->
           Optional.of(
               new Overloaded(
                   "The command to entity "
-                      + entityId
+                      + persistenceId
                       + " was not started in time, because earlier commands took too long. Send it"
                       + " again later."));
       default -> Optional.empty();

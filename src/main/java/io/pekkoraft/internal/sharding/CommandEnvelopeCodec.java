@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -21,7 +22,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * <pre>
  *   stream id      8 bytes
  *   first command  1 byte: whether this is the first command of the stream
- *   entity id      size in 2 bytes, then modified UTF-8
+ *   persistence id size in 2 bytes, then modified UTF-8
  *   command        the remaining bytes, written by PekkoCommandCodec
  * </pre>
  */
@@ -32,12 +33,13 @@ final class CommandEnvelopeCodec {
     this.system = system;
   }
 
-  record CommandEnvelope(CommandStream stream, String entityId, Object command) {}
+  record CommandEnvelope(
+      CommandStream stream, String persistenceId, CommandDelivery.Serialized command) {}
 
   /**
    * @throws RuntimeException when the command can't be serialized
    */
-  byte[] encode(CommandStream stream, String entityId, Object command) {
+  byte[] encode(CommandStream stream, String persistenceId, Object command) {
     var codec = new PekkoCommandCodec(SerializationExtension.get(system));
     var encoded =
         Serialization$.MODULE$.withTransportInformation(system, () -> codec.encode(command));
@@ -45,7 +47,7 @@ final class CommandEnvelopeCodec {
     try (var out = new DataOutputStream(bytes)) {
       out.writeLong(stream.id());
       out.writeBoolean(stream.isFirstCommand());
-      out.writeUTF(entityId);
+      out.writeUTF(persistenceId);
       out.write(encoded.array(), encoded.offset(), encoded.size());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -53,18 +55,32 @@ final class CommandEnvelopeCodec {
     return bytes.toByteArray();
   }
 
-  /**
-   * @throws RuntimeException when the command can't be deserialized on this node
-   */
+  /** Reads an envelope. The command is deserialized later, off the threads of the transport. */
   CommandEnvelope decode(byte[] bytes) {
     try (var in = new DataInputStream(new ByteArrayInputStream(bytes))) {
       var stream = new CommandStream(in.readLong(), in.readBoolean());
-      var entityId = in.readUTF();
-      var codec = new PekkoCommandCodec(SerializationExtension.get(system));
-      return new CommandEnvelope(stream, entityId, codec.decode(Bytes.wrap(in.readAllBytes())));
+      var persistenceId = in.readUTF();
+      var command = Bytes.wrap(in.readAllBytes());
+      return new CommandEnvelope(
+          stream, persistenceId, new CommandDelivery.Serialized(() -> deserialize(command)));
     } catch (IOException e) {
       throw new IllegalArgumentException(
           "A serialized command of " + bytes.length + " bytes is damaged.", e);
+    }
+  }
+
+  private Object deserialize(Bytes command) {
+    try {
+      return new PekkoCommandCodec(SerializationExtension.get(system)).decode(command);
+    } catch (RuntimeException e) {
+      throw new CommandRefused(
+          CommandRefused.Reason.NOT_SERIALIZABLE,
+          "Node "
+              + system.provider().getDefaultAddress()
+              + " can't deserialize a command ("
+              + e.getMessage()
+              + "). Run the same version of the application on all nodes.",
+          e);
     }
   }
 }

@@ -9,47 +9,14 @@ import org.apache.pekko.pattern.StatusReply;
 
 /** Sends commands from this node to the nodes that lead their groups. */
 public interface CommandRouter {
-  /** The router for entity types whose peers all run in this actor system. */
-  CommandRouter LOCAL =
-      new CommandRouter() {
-        @Override
-        public void start(ActorRef<EntityRegion.Message> region) {}
-
-        @Override
-        public boolean spansNodes() {
-          return false;
-        }
-
-        @Override
-        public List<PeerId> peers(int group) {
-          return List.of();
-        }
-
-        @Override
-        public boolean isReachable(PeerId peer) {
-          return false;
-        }
-
-        @Override
-        public boolean hasCapacity(PeerId peer) {
-          return false;
-        }
-
-        @Override
-        public Optional<CompletionStage<StatusReply<PeerId>>> send(
-            PeerId leader, CommandStream stream, CommandDelivery delivery) {
-          return Optional.empty();
-        }
-      };
+  /** The reply of a node that has handled a command. */
+  StatusReply<byte[]> HANDLED = StatusReply.success(new byte[0]);
 
   /**
-   * Starts the entity type's peers on this node. From then on, {@code region} receives the commands
-   * that other nodes send to this node.
+   * Called when the region has subscribed to the events of the peers. From then on, {@code region}
+   * receives the commands that other nodes send to this node.
    */
   void start(ActorRef<EntityRegion.Message> region);
-
-  /** Whether the peers can run on several nodes. */
-  boolean spansNodes();
 
   /** The peers of a group on all nodes, as far as they are known. */
   List<PeerId> peers(int group);
@@ -63,9 +30,9 @@ public interface CommandRouter {
   /**
    * Sends a command to the node of the peer that leads its group.
    *
-   * @return empty if the command was not sent. Otherwise a stage that completes with the peer that
-   *     handled the command, or with the failure
+   * @return empty if the command was not sent. Otherwise a stage that completes with {@link
+   *     #HANDLED}, or with the failure
    */
-  Optional<CompletionStage<StatusReply<PeerId>>> send(
+  Optional<CompletionStage<StatusReply<byte[]>>> send(
       PeerId leader, CommandStream stream, CommandDelivery delivery);
 }

@@ -8,8 +8,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * directly to the command's {@code replyTo}, not through this listener.
  */
 public interface DeliveryListener {
-  /** Ignores the outcome; for commands that were sent with {@code tell}. */
-  DeliveryListener NONE = failure -> {};
+  ;
 
   /** The command has failed, and the entity sends no reply. */
   void failed(Throwable reason);

@@ -15,15 +15,16 @@ import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.MessageBatcher.Batch;
+import io.pekkoraft.internal.util.Slices;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -33,7 +34,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Receives the commands of an entity type on this node and sends them to the node that leads the
+ * Receives the commands to all entities on this node and sends them to the node that leads the
  * entity's group.
  *
  * <p>At the start, commands wait until the configured number of groups has been compared with the
@@ -42,16 +43,21 @@ import org.apache.pekko.pattern.StatusReply;
  * has no leader.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
-  /** The maximum number of commands to entities of one type that may wait on this node. */
-  private static final int MAX_WAITING = 10_000;
+  /**
+   * The maximum number of commands that wait on this node: the default {@code buffer-size} of Pekko
+   * Cluster Sharding.
+   */
+  static final int MAX_WAITING = 100_000;
 
   /** How long to wait before the next attempt when no peer knows the leader. */
   private static final Duration LEADER_SEARCH_BACKOFF = Duration.ofMillis(10);
 
   private static final Duration DEADLINE_CHECK_INTERVAL = Duration.ofMillis(20);
 
-  /** 2^32 divided by the golden ratio: spreads similar hash codes evenly (Fibonacci hashing). */
-  private static final int HASH_MULTIPLIER = 0x9E3779B9;
+  /**
+   * A search for expired commands reads the whole buffer, so only every so many checks have one.
+   */
+  private static final int CHECKS_PER_SEARCH = 25;
 
   private final TimerScheduler<Message> timers;
   private final String groupNamePrefix;
@@ -61,8 +67,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /** The groups by their numbers. */
   private final List<GroupRoute> groups;
 
-  /** Commands that arrived before the number of groups was confirmed. */
-  private final Deque<CommandDelivery> waitingForStart = new ArrayDeque<>();
+  private final UnknownTypeBuffer unknownTypes;
+  private long deadlineChecks;
 
   private final CommandBuffer commandBuffer = new CommandBuffer(MAX_WAITING);
   private long lastArrivalNumber;
@@ -93,13 +99,13 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * The entity is no longer busy: all its commands that were decided on this node before the leader
    * change are answered or returned to their senders.
    */
-  record Released(int group, String entityId) implements Message {}
+  record Released(int group, String persistenceId) implements Message {}
 
   /**
-   * The entity type has started, or can't start. A failure may follow a start, because a node sends
+   * The groups have started, or can't start. A failure may follow a start, because a node sends
    * commands before it has checked its store. A failure is final.
    *
-   * @param failure why the type can't start; empty when the type has started
+   * @param failure why the groups can't start; empty when they have started
    */
   public record Started(Optional<Throwable> failure) implements Message {}
 
@@ -118,7 +124,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       PeerId receiver,
       long stream,
       CommandDelivery delivery,
-      StatusReply<PeerId> status,
+      StatusReply<byte[]> status,
       Throwable failure)
       implements Message {}
 
@@ -129,9 +135,11 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       TimerScheduler<Message> timers,
       String groupNamePrefix,
       List<ActorRef<GroupProcessor.Message>> processors,
-      CommandRouter commandRouter) {
+      CommandRouter commandRouter,
+      Predicate<CommandDelivery> isTypeStarted) {
     super(context);
     this.timers = timers;
+    this.unknownTypes = new UnknownTypeBuffer(isTypeStarted);
     this.groupNamePrefix = groupNamePrefix;
     this.commandRouter = commandRouter;
     this.registry = PeerRegistry.get(context.getSystem());
@@ -141,40 +149,43 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         IntStream.range(0, processors.size())
             .mapToObj(group -> new GroupRoute(group, processors.get(group), leaderCache(group)))
             .toList();
-    if (commandRouter.spansNodes()) {
-      var events = context.getSystem().eventStream();
-      var roles = context.messageAdapter(RoleChanged.class, LeaderChanged::new);
-      events.tell(new EventStream.Subscribe<>(RoleChanged.class, roles));
-      var failures = context.messageAdapter(PeerFailed.class, LocalPeerFailed::new);
-      events.tell(new EventStream.Subscribe<>(PeerFailed.class, failures));
-    }
-    // This call starts the peers. It comes after the subscriptions, because a peer reports each
-    // leader change only once.
+
+    var events = context.getSystem().eventStream();
+    var roles = context.messageAdapter(RoleChanged.class, LeaderChanged::new);
+    events.tell(new EventStream.Subscribe<>(RoleChanged.class, roles));
+    var failures = context.messageAdapter(PeerFailed.class, LocalPeerFailed::new);
+    events.tell(new EventStream.Subscribe<>(PeerFailed.class, failures));
+    // The peers start only after this call, because a peer reports each leader change only once.
     commandRouter.start(context.getSelf());
   }
 
-  private Optional<LeaderCache> leaderCache(int group) {
-    return commandRouter.spansNodes()
-        ? Optional.of(
-            new LeaderCache(() -> commandRouter.peers(group), LEADER_SEARCH_BACKOFF.toNanos()))
-        : Optional.empty();
+  private LeaderCache leaderCache(int group) {
+    return new LeaderCache(() -> commandRouter.peers(group), LEADER_SEARCH_BACKOFF.toNanos());
   }
 
   /**
-   * Creates the region of an entity type.
+   * Creates the region of a node.
    *
    * @param groupNamePrefix a group's name is this prefix followed by the group's number
    * @param processors the processors of the groups, by their numbers
+   * @param isTypeStarted whether this node has started the entity type of a command
    */
   public static Behavior<Message> create(
       String groupNamePrefix,
       List<ActorRef<GroupProcessor.Message>> processors,
-      CommandRouter commandRouter) {
+      CommandRouter commandRouter,
+      Predicate<CommandDelivery> isTypeStarted) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers ->
-                    new EntityRegion(context, timers, groupNamePrefix, processors, commandRouter)));
+                    new EntityRegion(
+                        context,
+                        timers,
+                        groupNamePrefix,
+                        processors,
+                        commandRouter,
+                        isTypeStarted)));
   }
 
   /** Creates the batcher through which all senders on this node send commands to a region. */
@@ -183,15 +194,17 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         batch -> {
           region.tell(new RouteAll(batch));
           if (Ask.hasStopped(region)) {
-            batch.take(); // Otherwise the batcher would keep all later commands in memory.
+            batch.take().forEach(delivery -> delivery.fail(stopped(delivery)));
           }
         });
   }
 
-  /** The number of an entity's group. The result is the same on every node and never changes. */
-  static int groupOf(String entityId, int groups) {
-    var hash = entityId.hashCode() * HASH_MULTIPLIER;
-    return Math.floorMod(hash ^ hash >>> 16, groups);
+  private static NotLeader stopped(CommandDelivery delivery) {
+    return new NotLeader(
+        "The command to entity "
+            + delivery.persistenceId()
+            + " was not started, because this node has stopped. Send it through another node.",
+        Optional.empty());
   }
 
   @Override
@@ -207,11 +220,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         .onMessage(LocalPeerFailed.class, this::onLocalPeerFailed)
         .onMessage(RemoteOutcome.class, this::onRemoteOutcome)
         .onMessage(CheckDeadlines.class, checkDeadlines -> onCheckDeadlines())
+        .onSignal(PostStop.class, signal -> onPostStop())
         .build();
   }
 
   private GroupRoute groupOf(CommandDelivery delivery) {
-    return groups.get(groupOf(delivery.entityId(), groups.size()));
+    return groups.get(Slices.groupOf(delivery.persistenceId(), groups.size()));
   }
 
   // Admission.
@@ -227,37 +241,30 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     if (delivery.arrivalNumber() == 0) {
       delivery = delivery.withArrivalNumber(++lastArrivalNumber);
     }
-    if (started.isEmpty()) {
-      awaitStart(delivery);
-    } else if (startFailure().isPresent()) {
+    if (startFailure().isPresent()) {
       delivery.fail(startFailure().get());
     } else {
       forward(delivery);
     }
   }
 
-  private void awaitStart(CommandDelivery delivery) {
-    if (waitingForStart.size() >= MAX_WAITING) {
-      // Expired commands need no reply, because their senders no longer wait.
-      waitingForStart.removeIf(CommandDelivery::isExpired);
+  private Behavior<Message> onPostStop() {
+    for (var group : commandBuffer.groups()) {
+      commandBuffer.sendWaiting(
+          group,
+          delivery -> {
+            delivery.fail(stopped(delivery));
+            return SendResult.DONE;
+          });
     }
-    if (waitingForStart.size() < MAX_WAITING) {
-      waitingForStart.addLast(delivery);
-    } else {
-      refuse(delivery, "its group to start");
-    }
+    return Behaviors.same();
   }
 
   private Behavior<Message> onStarted(Started message) {
     if (startFailure().isEmpty()) {
       started = Optional.of(message);
     }
-    while (!waitingForStart.isEmpty()) {
-      var delivery = waitingForStart.removeFirst();
-      if (!delivery.isExpired()) {
-        route(delivery);
-      }
-    }
+    groups.forEach(this::sendWaiting);
     return Behaviors.same();
   }
 
@@ -269,7 +276,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     delivery.fail(
         new Overloaded(
             "The command to entity "
-                + delivery.entityId()
+                + delivery.persistenceId()
                 + " was not started: it would have to wait for "
                 + awaited
                 + ", but "
@@ -301,8 +308,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   /** Sends a command to the leader of its group, unless it has to wait. */
   private SendResult send(GroupRoute group, CommandDelivery delivery) {
-    var id = delivery.entityId();
-    if (group.isChangingLeader()) {
+    var id = delivery.persistenceId();
+    if (started.isEmpty() || group.isChangingLeader()) {
       return SendResult.WAIT_FOR_LEADER;
     }
     if (group.isBusy(id)) {
@@ -326,7 +333,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     if (mayHaveNewLeader || group.isWaitingForCapacity()) {
       sendWaiting(group);
     } else {
-      sendWaiting(group, outcome.delivery().entityId());
+      sendWaiting(group, outcome.delivery().persistenceId());
     }
     return Behaviors.same();
   }
@@ -340,7 +347,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
               "The node of peer "
                   + outcome.receiver()
                   + " has not answered a command to entity "
-                  + delivery.entityId()
+                  + delivery.persistenceId()
                   + ", which may still take effect: "
                   + Causes.unwrapped(outcome.failure()).getMessage()));
     } else if (outcome.status().isSuccess()) {
@@ -359,7 +366,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var group = groupOf(delivery);
     var isStarted = started.isPresent() && startFailure().isEmpty();
     if (isStarted && group.isLedHere() && group.admit(message.stream())) {
-      group.deliver(delivery);
+      unknownTypes.deliver(group, delivery);
+      if (!unknownTypes.isEmpty()) {
+        scheduleDeadlineChecks();
+      }
     } else {
       delivery.fail(new NotLeader(group.reportedLeader()));
     }
@@ -375,17 +385,27 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
             : DeliveryState.WAITS_FOR_EARLIER);
     if (!commandBuffer.add(group.number(), delivery)) {
       refuse(delivery, reason == SendResult.WAIT_FOR_LEADER ? "a leader" : "earlier commands");
-    } else if (!timers.isTimerActive(new CheckDeadlines())) {
+    } else {
+      scheduleDeadlineChecks();
+    }
+  }
+
+  private void scheduleDeadlineChecks() {
+    if (!timers.isTimerActive(new CheckDeadlines())) {
       timers.startTimerWithFixedDelay(new CheckDeadlines(), DEADLINE_CHECK_INTERVAL);
     }
   }
 
   private Behavior<Message> onCheckDeadlines() {
+    unknownTypes.release();
+    var searchesExpired = deadlineChecks++ % CHECKS_PER_SEARCH == 0;
     for (var group : commandBuffer.groups()) {
-      commandBuffer.takeExpired(group).forEach(EntityRegion::expire);
+      if (searchesExpired) {
+        commandBuffer.takeExpired(group).forEach(EntityRegion::expire);
+      }
       sendWaiting(groups.get(group));
     }
-    if (commandBuffer.groups().isEmpty()) {
+    if (commandBuffer.groups().isEmpty() && unknownTypes.isEmpty()) {
       timers.cancel(new CheckDeadlines());
     }
     return Behaviors.same();
@@ -405,10 +425,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * Sends the waiting commands of one entity. The commands of other entities are not checked,
    * because there may be thousands.
    */
-  private void sendWaiting(GroupRoute group, String entityId) {
+  private void sendWaiting(GroupRoute group, String persistenceId) {
     var lastResult =
         commandBuffer.sendWaiting(
-            group.number(), entityId, delivery -> sendOrFail(group, delivery));
+            group.number(), persistenceId, delivery -> sendOrFail(group, delivery));
     if (lastResult == SendResult.WAIT_FOR_CAPACITY) {
       group.setWaitingForCapacity(true);
     }
@@ -436,8 +456,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   private Behavior<Message> onReleased(Released message) {
     var group = groups.get(message.group());
-    group.released(message.entityId());
-    sendWaiting(group, message.entityId());
+    group.released(message.persistenceId());
+    sendWaiting(group, message.persistenceId());
     return Behaviors.same();
   }
 
@@ -446,12 +466,13 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private Behavior<Message> onLeaderChanged(LeaderChanged message) {
     var roleChange = message.event();
     groupNamed(roleChange.group())
-        .ifPresent(group -> leaderChanged(group, Optional.of(roleChange)));
+        .ifPresent(group -> leaderChanged(group, roleChange.peer(), Optional.of(roleChange)));
     return Behaviors.same();
   }
 
   private Behavior<Message> onLocalPeerFailed(LocalPeerFailed failed) {
-    groupNamed(failed.event().group()).ifPresent(group -> leaderChanged(group, Optional.empty()));
+    groupNamed(failed.event().group())
+        .ifPresent(group -> leaderChanged(group, failed.event().peer(), Optional.empty()));
     return Behaviors.same();
   }
 
@@ -462,15 +483,19 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * @param roleChange the role and leader that this node's peer reports; empty if the peer has
    *     failed
    */
-  private void leaderChanged(GroupRoute group, Optional<RoleChanged> roleChange) {
-    var wasLedHere = group.isLedHere();
-    group.leaderChanged(roleChange, registry.nanoTime());
-    if (!wasLedHere && group.isLedHere()) {
-      group.tellProcessor(new GroupProcessor.LeadershipGained(roleChange.get().peer()));
-    } else if (wasLedHere && !group.isLedHere()) {
+  private void leaderChanged(GroupRoute group, PeerId peer, Optional<RoleChanged> roleChange) {
+    if (group.ignores(peer, roleChange)) {
+      return;
+    }
+    if (group.isLedHere()) {
       group.leadershipLost();
-      var self = getContext().getSelf();
-      group.tellProcessor(new GroupProcessor.LeadershipLost(group.number(), self));
+      unknownTypes.leadershipLost(group);
+      group.tellProcessor(
+          new GroupProcessor.LeadershipLost(group.number(), getContext().getSelf()));
+    }
+    group.leaderChanged(roleChange, registry.nanoTime());
+    if (group.isLedHere()) {
+      group.tellProcessor(new GroupProcessor.LeadershipGained(peer));
     }
     sendWaiting(group);
   }

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.sharding.GroupCommand.LoadEntity;
 import io.pekkoraft.internal.sharding.GroupCommand.Replace;
 import io.pekkoraft.internal.sharding.GroupResult.Mismatch;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.util.Slices;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.EntityVersion;
 import io.pekkoraft.sharding.EntityVersion.WriterEpoch;
@@ -24,16 +25,17 @@ import org.apache.pekko.Done;
  * Lets an operator list, export, replace and delete entities of one type, typically entities that
  * are set aside because they can't be loaded.
  *
- * @param groups the groups of the type, by their numbers
+ * @param groups the entity groups, by their numbers
  * @param handlersById returns the handlers for an entity id
  * @param payloadCodec deserializes a replacement, to check that it can be loaded
  */
 public record EntityRepair(
+    String type,
     List<RaftGroup> groups,
     Function<String, ? extends EntityHandlers<?, ?, ?>> handlersById,
     PayloadCodec payloadCodec) {
   private RaftGroup groupOf(String entityId) {
-    return groups.get(EntityRegion.groupOf(entityId, groups.size()));
+    return groups.get(Slices.groupOf(key(entityId), groups.size()));
   }
 
   /** The ids of the entities that are set aside, each with the reason. */
@@ -45,7 +47,14 @@ public record EntityRepair(
           all.thenCombine(
               group.read(new ListSetAside()),
               (merged, ofGroup) -> {
-                merged.putAll(ofGroup.reasons());
+                ofGroup
+                    .reasons()
+                    .forEach(
+                        (id, reason) -> {
+                          if (id.startsWith(key(""))) {
+                            merged.put(id.substring(key("").length()), reason);
+                          }
+                        });
                 return merged;
               });
     }
@@ -60,7 +69,7 @@ public record EntityRepair(
    */
   public CompletionStage<SerializedEntity> export(String id) {
     return groupOf(id)
-        .read(new LoadEntity(id))
+        .read(new LoadEntity(key(id)))
         .thenApply(
             entityLoaded -> {
               if (entityLoaded.current().equals(EntityVersion.NONE)) {
@@ -98,7 +107,7 @@ public record EntityRepair(
     return proposeChange(
         replacement,
         new Replace(
-            replacement.entityId(),
+            key(replacement.entityId()),
             replacement.version(),
             new WriterEpoch(new SplittableRandom().nextLong()),
             replacement.state(),
@@ -112,7 +121,7 @@ public record EntityRepair(
    *     since the export
    */
   public CompletionStage<Done> delete(SerializedEntity exported) {
-    return proposeChange(exported, new Delete(exported.entityId(), exported.version()));
+    return proposeChange(exported, new Delete(key(exported.entityId()), exported.version()));
   }
 
   private CompletionStage<Done> proposeChange(
@@ -131,5 +140,9 @@ public record EntityRepair(
               }
               return Done.done();
             });
+  }
+
+  private String key(String entityId) {
+    return EntityGroups.persistenceId(type, entityId);
   }
 }

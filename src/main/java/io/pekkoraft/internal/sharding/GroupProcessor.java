@@ -59,7 +59,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private final WriteBatcher<Request> batcher;
   private final EntityProcessor.GroupClient groupClient = new RaftGroupClient();
 
-  /** By entity id, in the order in which {@link #passivateExcessEntities} checks them. */
+  /** By persistence id, in the order in which {@link #passivateExcessEntities} checks them. */
   private final Map<String, EntityProcessor<?, ?, ?>> processors = new LinkedHashMap<>();
 
   /** Entities with decided commands from before the last leader change. */
@@ -159,7 +159,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
     // In a loop of their own, the cache misses of the lookups overlap.
     var active = new EntityProcessor<?, ?, ?>[deliveries.size()];
     for (var i = 0; i < active.length; i++) {
-      active[i] = processors.get(deliveries.get(i).entityId());
+      active[i] = processors.get(deliveries.get(i).persistenceId());
     }
     for (var i = 0; i < active.length; i++) {
       if (active[i] == null) {
@@ -175,11 +175,11 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private void activateAndDeliver(CommandDelivery delivery) {
     EntityProcessor<?, ?, ?> processor;
     try {
-      processor = processors.computeIfAbsent(delivery.entityId(), this::newProcessor);
+      processor = processors.computeIfAbsent(delivery.persistenceId(), this::newProcessor);
     } catch (ApplicationFailure e) {
       delivery.fail(
           new CommandFailed(
-              "Entity " + delivery.entityId() + " can't be created: " + e.getMessage(),
+              "Entity " + delivery.persistenceId() + " can't be created: " + e.getMessage(),
               e.getCause()));
       return;
     }

@@ -26,8 +26,8 @@ final class GroupRoute {
 
   private final MessageBatcher<CommandDelivery> deliveries;
 
-  /** Tracks which peer leads the group; empty if all peers run in this actor system. */
-  private final Optional<LeaderCache> leaderCache;
+  /** Tracks which peer leads the group. */
+  private final LeaderCache leaderCache;
 
   /** The last change of role or leader that this node's peer has reported. */
   private Optional<RoleChanged> lastRoleChange = Optional.empty();
@@ -50,10 +50,9 @@ final class GroupRoute {
   private final Set<String> busyEntities = new HashSet<>();
 
   /**
-   * @param number the number of the group within its entity type, starting with 0
+   * @param number the number of the group, starting with 0
    */
-  GroupRoute(
-      int number, ActorRef<GroupProcessor.Message> processor, Optional<LeaderCache> leaderCache) {
+  GroupRoute(int number, ActorRef<GroupProcessor.Message> processor, LeaderCache leaderCache) {
     this.number = number;
     this.processor = processor;
     this.deliveries =
@@ -92,8 +91,23 @@ final class GroupRoute {
   }
 
   boolean isLedHere() {
-    return leaderCache.isEmpty()
-        || lastRoleChange.filter(last -> last.role() == RaftStatus.Role.LEADER).isPresent();
+    return lastRoleChange.filter(last -> last.role() == RaftStatus.Role.LEADER).isPresent();
+  }
+
+  /**
+   * Whether an event of a peer on this node is irrelevant, because another peer on this node leads.
+   * Without a cluster, a node runs all peers of a group.
+   *
+   * @param roleChange empty if the peer has failed
+   */
+  boolean ignores(PeerId peer, Optional<RoleChanged> roleChange) {
+    if (!isLedHere() || lastRoleChange.get().peer().equals(peer)) {
+      return false;
+    }
+    return roleChange
+        .filter(next -> next.role() == RaftStatus.Role.LEADER)
+        .filter(next -> next.term().compareTo(lastRoleChange.get().term()) > 0)
+        .isEmpty();
   }
 
   boolean hasLeader() {
@@ -105,7 +119,7 @@ final class GroupRoute {
   }
 
   LeaderCache leaderCache() {
-    return leaderCache.orElseThrow();
+    return leaderCache;
   }
 
   // Commands to another node.
@@ -186,11 +200,11 @@ final class GroupRoute {
   }
 
   /** Whether the entity still has unanswered commands from before the leader change. */
-  boolean isBusy(String entityId) {
-    return busyEntities.contains(entityId);
+  boolean isBusy(String persistenceId) {
+    return busyEntities.contains(persistenceId);
   }
 
-  void released(String entityId) {
-    busyEntities.remove(entityId);
+  void released(String persistenceId) {
+    busyEntities.remove(persistenceId);
   }
 }

@@ -16,20 +16,20 @@ final class InFlightCommands {
   /**
    * Whether a command to the entity can be sent on this stream without overtaking an earlier one.
    */
-  boolean allows(String entityId, long stream) {
-    var sent = entities.get(entityId);
+  boolean allows(String persistenceId, long stream) {
+    var sent = entities.get(persistenceId);
     return sent == null || sent.stream() == stream;
   }
 
-  void sent(String entityId, long stream) {
+  void sent(String persistenceId, long stream) {
     entities.merge(
-        entityId, new Sent(stream, 1), (sent, ignored) -> new Sent(stream, sent.count() + 1));
+        persistenceId, new Sent(stream, 1), (sent, ignored) -> new Sent(stream, sent.count() + 1));
   }
 
   /** Records that a command was answered, or that no reply will come. */
-  void finished(String entityId) {
+  void finished(String persistenceId) {
     entities.computeIfPresent(
-        entityId,
+        persistenceId,
         (id, sent) -> sent.count() == 1 ? null : new Sent(sent.stream(), sent.count() - 1));
   }
 }

@@ -26,10 +26,17 @@ final class RemoteSender {
    */
   private static final Duration OPENING_TIMEOUT = Duration.ofMillis(500);
 
+  /**
+   * Further commands wait in the region. The limit leaves room for the node's other requests, and
+   * for the commands of other nodes at the receiver.
+   */
+  private static final int MAX_IN_FLIGHT = 8192;
+
   private final CommandRouter commandRouter;
   private final LongSupplier nanoTime;
   private final Consumer<RemoteOutcome> onOutcome;
   private final InFlightCommands inFlightCommands = new InFlightCommands();
+  private int inFlight;
 
   /** The id of the last stream that this node has opened; unique among all nodes. */
   private long lastStreamId = ThreadLocalRandom.current().nextLong();
@@ -47,15 +54,15 @@ final class RemoteSender {
   }
 
   /** Whether a command to the entity was sent to another node, and has no outcome yet. */
-  boolean hasCommandsInFlight(String entityId) {
-    return !inFlightCommands.allows(entityId, LOCAL_STREAM);
+  boolean hasCommandsInFlight(String persistenceId) {
+    return !inFlightCommands.allows(persistenceId, LOCAL_STREAM);
   }
 
   /** Sends a command to the peer that probably leads its group, unless the command has to wait. */
   SendResult send(GroupRoute group, CommandDelivery delivery) {
     var leaderCache = group.leaderCache();
     var stream = group.streamFor(lastStreamId + 1);
-    if (!inFlightCommands.allows(delivery.entityId(), stream.id())) {
+    if (!inFlightCommands.allows(delivery.persistenceId(), stream.id())) {
       return SendResult.WAIT_FOR_EARLIER;
     }
     var now = nanoTime.getAsLong();
@@ -67,7 +74,7 @@ final class RemoteSender {
       leaderCache.markSilent(receiver.get(), now);
       return send(group, delivery);
     }
-    if (!commandRouter.hasCapacity(receiver.get())) {
+    if (inFlight >= MAX_IN_FLIGHT || !commandRouter.hasCapacity(receiver.get())) {
       return SendResult.WAIT_FOR_CAPACITY;
     }
     if (!delivery.start()) {
@@ -81,7 +88,8 @@ final class RemoteSender {
       delivery.waitsFor(DeliveryState.WAITS_FOR_LEADER);
       return SendResult.WAIT_FOR_LEADER;
     }
-    inFlightCommands.sent(delivery.entityId(), stream.id());
+    inFlight++;
+    inFlightCommands.sent(delivery.persistenceId(), stream.id());
     leaderCache.requestSent(now, OPENING_TIMEOUT);
     if (stream.isFirstCommand()) {
       lastStreamId = stream.id();
@@ -104,7 +112,8 @@ final class RemoteSender {
    * @return whether the leader may have changed
    */
   boolean finished(GroupRoute group, RemoteOutcome outcome) {
-    inFlightCommands.finished(outcome.delivery().entityId());
+    inFlight--;
+    inFlightCommands.finished(outcome.delivery().persistenceId());
     if (!group.isCurrent(outcome.stream())) {
       return false;
     }

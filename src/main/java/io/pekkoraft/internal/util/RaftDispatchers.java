@@ -17,6 +17,13 @@ public final class RaftDispatchers {
   public static final DispatcherSelector BLOCKING =
       DispatcherSelector.fromConfig("pekko-raft.blocking-dispatcher");
 
+  /**
+   * For the entity region, which runs serializers of the application and must not delay peers.
+   * Pekko runs its shard regions on the same dispatcher.
+   */
+  public static final DispatcherSelector REGION =
+      DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher");
+
   private RaftDispatchers() {}
 
   public static ExecutionContextExecutor peers(ActorSystem<?> system) {

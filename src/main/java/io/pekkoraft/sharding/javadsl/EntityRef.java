@@ -40,8 +40,9 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
   EntityRef<Command> withDirectCallbacks();
 
   /**
-   * Sends a command without waiting for a reply. Errors are not reported, so {@code
-   * ActorContext.ask}, which uses this method, reports every error as a timeout.
+   * Sends a command without waiting for a reply. A command that is refused or fails becomes a dead
+   * letter, and is counted and logged. The sender gets no error, so {@code ActorContext.ask}, which
+   * uses this method, reports every error as a timeout.
    */
   @Override
   void tell(Command command);

@@ -1,53 +1,23 @@
 package io.pekkoraft.sharding.javadsl;
 
-import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.health.Health;
-import io.pekkoraft.health.ReadinessProblem;
-import io.pekkoraft.internal.runtime.GroupPeers;
-import io.pekkoraft.internal.runtime.LeaderRouter;
-import io.pekkoraft.internal.sharding.ClusterCommandRouter;
-import io.pekkoraft.internal.sharding.CommandDelivery;
-import io.pekkoraft.internal.sharding.CommandRouter;
+import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.sharding.EntityHandlers;
-import io.pekkoraft.internal.sharding.EntityRegion;
 import io.pekkoraft.internal.sharding.EntityRepair;
-import io.pekkoraft.internal.sharding.EntityStateMachine;
-import io.pekkoraft.internal.sharding.GroupCountCheck;
-import io.pekkoraft.internal.sharding.GroupProcessor;
 import io.pekkoraft.internal.sharding.PayloadCodec;
-import io.pekkoraft.internal.sharding.downing.DownUnreachableOnJoin;
-import io.pekkoraft.internal.sharding.downing.SeedNodes;
-import io.pekkoraft.internal.sharding.placement.ClusterPlacement;
-import io.pekkoraft.internal.sharding.placement.ClusterPlacement.TypePlacement;
-import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.MessageBatcher;
+import io.pekkoraft.internal.sharding.placement.LocalPlacement;
+import io.pekkoraft.internal.sharding.placement.Placement;
 import io.pekkoraft.internal.util.OptionalDependency;
 import io.pekkoraft.internal.util.PrintableText;
-import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.sharding.SerializedEntity;
-import io.pekkoraft.sharding.ShardingSettings;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.function.IntFunction;
-import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
@@ -57,7 +27,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * The entry point for replicated entities. {@link #init} starts a type of entities, {@link
  * #entityRefFor} returns a reference to an entity.
  *
- * <p>The entities of a type are hashed into a fixed number of Raft groups.
+ * <p>The entities of all types are hashed into a fixed number of Raft groups.
  *
  * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
  * #ID}.
@@ -72,23 +42,6 @@ public class RaftSharding implements Extension {
   private static final int MAX_ID_LENGTH = 1000;
 
   private final ActorSystem<?> system;
-  private final Map<String, StartedType> types = new ConcurrentHashMap<>();
-  private Optional<ClusterPlacement> clusterPlacement = Optional.empty();
-
-  private record StartedType(
-      EntityTypeKey<?> key,
-      ActorRef<EntityRegion.Message> region,
-      MessageBatcher<CommandDelivery> commands,
-      List<RaftGroup> groups,
-      Duration tellTimeout,
-      CompletionStage<Done> ready,
-      EntityRepair repair,
-      Optional<TypePlacement> placement) {
-    StartedType withPlacement(TypePlacement typePlacement) {
-      return new StartedType(
-          key, region, commands, groups, tellTimeout, ready, repair, Optional.of(typePlacement));
-    }
-  }
 
   private static final class Id extends ExtensionId<RaftSharding> {
     @Override
@@ -111,82 +64,28 @@ public class RaftSharding implements Extension {
     return ID.apply(system);
   }
 
-  /** Starts a type of entities with the settings of the actor system. */
-  public <Command> CompletionStage<Done> init(Entity<Command> entity) {
-    return init(entity, ShardingSettings.create(system), RaftSettings.create(system));
-  }
-
   /**
-   * Starts a type of entities. Further calls for the same type have no effect.
+   * Starts a type of entities. Further calls for the same type have no effect. The first call for
+   * any type starts the groups, which all types share.
    *
    * <p>On a Pekko Cluster (with {@code include "pekko-raft-cluster"}), the peers are distributed
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
    * Without a cluster, all peers run in this actor system.
    *
-   * @return completes when the type has started on this node. Commands may be sent earlier: they
-   *     wait until this node knows where the entities are. If the type cannot start, the future
-   *     fails with an {@link IllegalStateException}, for example a {@link
+   * @return completes when commands work: the leader of each group has answered this node. Commands
+   *     may be sent earlier: they wait until this node knows where the entities are. If the groups
+   *     cannot start, the future fails with an {@link IllegalStateException}, for example a {@link
    *     GroupCountMismatchException}, and all waiting and later commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas
+   * @throws IllegalStateException if the data directory is damaged or has an earlier format
    */
-  public <Command> CompletionStage<Done> init(
-      Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
-    var key = entity.typeKey();
-    var type =
-        types.computeIfAbsent(key.name(), name -> startWithReadinessCheck(entity, settings, raft));
-    requireSameCommandClass(key, type);
-    return type.ready();
-  }
-
-  /**
-   * Starts the type. If this fails, the node is reported as not ready, even if the application
-   * ignores the exception.
-   */
-  private <Command> StartedType startWithReadinessCheck(
-      Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
-    var name = entity.typeKey().name();
-    try {
-      var type = start(entity, settings, raft);
-      registerReadinessCheck(name, () -> problems(type));
-      return type;
-    } catch (RuntimeException e) {
-      registerReadinessCheck(
-          name, () -> List.of(ReadinessProblem.local(String.valueOf(e.getMessage()))));
-      throw e;
-    }
-  }
-
-  private void registerReadinessCheck(String type, Supplier<List<ReadinessProblem>> problems) {
-    Health.get(system)
-        .require(
-            "entities of type " + type,
-            () ->
-                problems.get().stream()
-                    .map(
-                        each ->
-                            new ReadinessProblem(
-                                "Entity type " + type + ": " + each.description(),
-                                each.isExternal()))
-                    .toList());
-  }
-
-  private static List<ReadinessProblem> problems(StartedType type) {
-    if (type.placement().isPresent()) {
-      return type.placement().get().problems();
-    }
-    var ready = type.ready().toCompletableFuture();
-    if (ready.isDone()) {
-      return ready
-          .handle(
-              (done, failure) ->
-                  failure == null
-                      ? List.<ReadinessProblem>of()
-                      : List.of(ReadinessProblem.local(String.valueOf(failure.getMessage()))))
-          .join();
-    }
-    return List.of(ReadinessProblem.local("its first group has not answered yet."));
+  public <Command> CompletionStage<Done> init(Entity<Command> entity) {
+    LocalPlacement.requireNoGroupsOfType(system, entity.typeKey().name());
+    var groups = EntityGroups.get(system);
+    requireSameCommandClass(entity.typeKey(), groups.register(entity));
+    return groups.ready();
   }
 
   /**
@@ -195,9 +94,10 @@ public class RaftSharding implements Extension {
    * @throws IllegalStateException if no entity type was started on a Pekko Cluster in this actor
    *     system
    */
-  public synchronized PlacementAdmin placement() {
-    return clusterPlacement
-        .map(placement -> new PlacementAdmin(placement.operations()))
+  public PlacementAdmin placement() {
+    return EntityGroups.find(system)
+        .flatMap(groups -> groups.placement().operations())
+        .map(PlacementAdmin::new)
         .orElseThrow(
             () ->
                 new IllegalStateException(
@@ -214,7 +114,7 @@ public class RaftSharding implements Extension {
    * @throws IllegalStateException if the type was not started in this actor system
    */
   public CompletionStage<SortedMap<String, String>> setAside(EntityTypeKey<?> typeKey) {
-    return typeOf(typeKey).repair().listSetAside();
+    return repair(typeKey).listSetAside();
   }
 
   /**
@@ -226,7 +126,7 @@ public class RaftSharding implements Extension {
    */
   public CompletionStage<SerializedEntity> serializedEntity(
       EntityTypeKey<?> typeKey, String entityId) {
-    return typeOf(typeKey).repair().export(entityId);
+    return repair(typeKey).export(entityId);
   }
 
   /**
@@ -241,7 +141,7 @@ public class RaftSharding implements Extension {
    */
   public CompletionStage<Done> replaceEntity(
       EntityTypeKey<?> typeKey, SerializedEntity replacement) {
-    return typeOf(typeKey).repair().replace(replacement);
+    return repair(typeKey).replace(replacement);
   }
 
   /**
@@ -253,27 +153,33 @@ public class RaftSharding implements Extension {
    * @throws IllegalStateException if the type was not started in this actor system
    */
   public CompletionStage<Done> deleteEntity(EntityTypeKey<?> typeKey, SerializedEntity exported) {
-    return typeOf(typeKey).repair().delete(exported);
+    return repair(typeKey).delete(exported);
   }
 
-  private StartedType typeOf(EntityTypeKey<?> typeKey) {
-    var type = types.get(typeKey.name());
-    if (type == null) {
+  private EntityRepair repair(EntityTypeKey<?> typeKey) {
+    var handlers = EntityHandlers.of(typeOf(typeKey));
+    return new EntityRepair(
+        typeKey.name(), groups(), handlers, new PayloadCodec(SerializationExtension.get(system)));
+  }
+
+  private Entity<?> typeOf(EntityTypeKey<?> typeKey) {
+    var type = EntityGroups.find(system).flatMap(groups -> groups.entityType(typeKey.name()));
+    if (type.isEmpty()) {
       throw new IllegalStateException(
           "The entity type "
               + typeKey.name()
               + " has not been started in this actor system. Call RaftSharding.init first.");
     }
-    return type;
+    return type.get();
   }
 
-  private static void requireSameCommandClass(EntityTypeKey<?> key, StartedType type) {
-    if (!type.key().equals(key)) {
+  private static void requireSameCommandClass(EntityTypeKey<?> key, Entity<?> type) {
+    if (!type.typeKey().equals(key)) {
       throw new IllegalArgumentException(
           "The entity type "
               + key.name()
               + " was already started with commands of "
-              + type.key().commands()
+              + type.typeKey().commands()
               + ", not of "
               + key.commands()
               + ". Use the same EntityTypeKey everywhere.");
@@ -310,167 +216,28 @@ public class RaftSharding implements Extension {
     var type = typeOf(typeKey);
     requireSameCommandClass(typeKey, type);
     return new RegionEntityRef<>(
-        system, type.region(), type.commands(), typeKey, entityId, type.tellTimeout(), false);
+        system,
+        EntityGroups.get(system),
+        typeKey,
+        entityId,
+        EntityGroups.persistenceId(typeKey.name(), entityId),
+        false);
   }
 
   /**
-   * The groups of a type by their number, for monitoring and administration. Do not send commands
-   * to them, and do not change their members.
-   *
-   * @throws IllegalStateException if the type was not started in this actor system
+   * The entity groups by their numbers, for monitoring and administration. Do not send commands to
+   * them, and do not change their members. Starts the groups if {@link #init} has not done so.
    */
-  public List<RaftGroup> groups(EntityTypeKey<?> typeKey) {
-    return typeOf(typeKey).groups();
+  public List<RaftGroup> groups() {
+    return EntityGroups.get(system).groups();
   }
 
   /**
-   * A group of a type, for monitoring and administration. Do not send commands to it.
-   *
-   * @param number the number of the group, from 0
-   * @throws IndexOutOfBoundsException if the type has no group with this number
-   * @throws IllegalStateException if the type was not started in this actor system
-   */
-  public RaftGroup group(EntityTypeKey<?> typeKey, int number) {
-    return typeOf(typeKey).groups().get(number);
-  }
-
-  /**
-   * The name of a type's group, for monitoring and administration.
+   * The name of an entity group, for monitoring and administration.
    *
    * @param number the number of the group, from 0
    */
-  public static String groupName(EntityTypeKey<?> typeKey, int number) {
-    return typeKey.name() + "-" + number;
-  }
-
-  private <Command> StartedType start(
-      Entity<Command> entity, ShardingSettings settings, RaftSettings raft) {
-    var handlers = EntityHandlers.of(entity);
-    return ClusterPlacement.isClusterNode(system)
-        ? startOnCluster(entity.typeKey(), handlers, settings, raft)
-        : startInThisSystem(entity.typeKey(), handlers, settings, raft);
-  }
-
-  private StartedType startInThisSystem(
-      EntityTypeKey<?> key,
-      Function<String, ? extends EntityHandlers<?, ?, ?>> handlers,
-      ShardingSettings settings,
-      RaftSettings raft) {
-    var peers = new TreeSet<PeerId>();
-    for (var replica = 1; replica <= settings.replicas(); replica++) {
-      peers.add(PeerId.of("r" + replica));
-    }
-    return startGroups(
-        key,
-        handlers,
-        settings,
-        number ->
-            RaftGroup.spawn(system, groupName(key, number), peers, EntityStateMachine::new, raft),
-        CommandRouter.LOCAL,
-        raft,
-        first -> GroupCountCheck.run(system, key.name(), first, settings));
-  }
-
-  private StartedType startOnCluster(
-      EntityTypeKey<?> key,
-      Function<String, ? extends EntityHandlers<?, ?, ?>> handlers,
-      ShardingSettings settings,
-      RaftSettings raft) {
-    var placement =
-        startPlacementOnce(settings).prepare(key.name(), settings, EntityStateMachine::new, raft);
-    var type =
-        startGroups(
-            key,
-            handlers,
-            settings,
-            placement::group,
-            new ClusterCommandRouter(system, key.name(), placement),
-            raft,
-            first -> placement.ready()); // The placement also checks the number of groups.
-    return type.withPlacement(placement);
-  }
-
-  private synchronized ClusterPlacement startPlacementOnce(ShardingSettings settings) {
-    if (clusterPlacement.isEmpty()) {
-      SeedNodes.requireOtherSeedNode(system, settings.replicas());
-      var placement = ClusterPlacement.start(system);
-      clusterPlacement = Optional.of(placement);
-      SeedNodes.retryJoining(system);
-      DownUnreachableOnJoin.startUnlessConfigured(system, placement::isWaitingForCoordinator);
-    }
-    return clusterPlacement.get();
-  }
-
-  /**
-   * Starts a group processor for each group of a type, and the type's entity region.
-   *
-   * @param group returns the group with the given number
-   * @param readiness receives the first group, and returns a future that completes when the region
-   *     may forward commands
-   */
-  private StartedType startGroups(
-      EntityTypeKey<?> key,
-      Function<String, ? extends EntityHandlers<?, ?, ?>> handlers,
-      ShardingSettings settings,
-      IntFunction<RaftGroup> group,
-      CommandRouter commandRouter,
-      RaftSettings raft,
-      Function<RaftGroup, CompletionStage<Done>> readiness) {
-    var groups = IntStream.range(0, settings.groups()).mapToObj(group).toList();
-    var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
-    for (var number = 0; number < groups.size(); number++) {
-      var name = groupName(key, number);
-      var peers = new GroupPeers(system, name, groups.get(number).admin().peers());
-      processors.add(
-          system.systemActorOf(
-              GroupProcessor.create(
-                  new LeaderRouter(peers, raft),
-                  handlers,
-                  settings,
-                  raft.proposals().maxCommandBytes()),
-              "raft-processor-" + name,
-              RaftDispatchers.PEERS));
-    }
-    var region =
-        system.systemActorOf(
-            EntityRegion.create(key.name() + "-", List.copyOf(processors), commandRouter),
-            "raft-region-" + key.name(),
-            RaftDispatchers.PEERS);
-    var ready = startRegion(key, region, readiness.apply(groups.get(0)));
-    var repair =
-        new EntityRepair(groups, handlers, new PayloadCodec(SerializationExtension.get(system)));
-    return new StartedType(
-        key,
-        region,
-        EntityRegion.batcherFor(region),
-        groups,
-        raft.client().timeout(),
-        ready,
-        repair,
-        Optional.empty());
-  }
-
-  private CompletionStage<Done> startRegion(
-      EntityTypeKey<?> key,
-      ActorRef<EntityRegion.Message> region,
-      CompletionStage<Done> readiness) {
-    var ready = new CompletableFuture<Done>();
-    readiness.whenComplete(
-        (done, failure) -> {
-          // Tell the region first, because a callback on the result may wait for an entity's reply.
-          region.tell(new EntityRegion.Started(Optional.ofNullable(failure)));
-          Ask.completing(ready).accept(done, failure);
-        });
-    system
-        .getWhenTerminated()
-        .thenRunAsync(
-            () ->
-                ready.completeExceptionally(
-                    new IllegalStateException(
-                        "The actor system terminated before the entities of type "
-                            + key.name()
-                            + " were available.")),
-            RaftDispatchers.clients(system));
-    return ready;
+  public static String groupName(int number) {
+    return Placement.groupName(number);
   }
 }

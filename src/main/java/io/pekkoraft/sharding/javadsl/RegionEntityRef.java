@@ -4,12 +4,13 @@ import io.pekkoraft.internal.pekko.AskableRef;
 import io.pekkoraft.internal.pekko.ReplyRef;
 import io.pekkoraft.internal.sharding.CommandDelivery;
 import io.pekkoraft.internal.sharding.DeliveryListener;
+import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.sharding.EntityRegion;
 import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
@@ -18,43 +19,38 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * An {@link EntityRef} that sends commands through this node's {@link EntityRegion} for the entity
- * type.
+ * An {@link EntityRef} that sends commands through this node's {@link EntityRegion}.
  *
- * @param commands sends commands to {@code region}
- * @param tellTimeout how long a command sent with {@link #tell} may wait before its processing
- *     begins
  * @param hasDirectCallbacks whether {@link #ask} completes its future on the thread that delivers
  *     the reply
  */
 record RegionEntityRef<Command>(
     ActorSystem<?> system,
-    ActorRef<EntityRegion.Message> region,
-    MessageBatcher<CommandDelivery> commands,
+    EntityGroups groups,
     EntityTypeKey<Command> typeKey,
     String entityId,
-    Duration tellTimeout,
+    String persistenceId,
     boolean hasDirectCallbacks)
     implements EntityRef<Command>, AskableRef<Command> {
   @Override
   public EntityRef<Command> withDirectCallbacks() {
-    return new RegionEntityRef<>(system, region, commands, typeKey, entityId, tellTimeout, true);
+    return new RegionEntityRef<>(system, groups, typeKey, entityId, persistenceId, true);
   }
 
   @Override
   public void tell(Command command) {
-    commands.tell(CommandDelivery.of(entityId, command, DeliveryListener.NONE, tellTimeout));
+    groups.tell(persistenceId, Objects.requireNonNull(command, "command must not be null"));
   }
 
   @Override
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
     // The entity replies directly, possibly from another node.
-    var replyRef = new ReplyRef<Reply>(region);
+    var replyRef = new ReplyRef<Reply>(groups.region());
     var replyTo = replyRef.replyTo();
     // The upcast is safe: a ReplyRef accepts a Failure.
     var listener = DeliveryListener.of(replyTo.unsafeUpcast());
-    var delivery = CommandDelivery.of(entityId, message.apply(replyTo), listener, timeout);
+    var delivery = CommandDelivery.of(persistenceId, message.apply(replyTo), listener, timeout);
     var result = new CompletableFuture<Reply>();
     var onReplyOrFailure =
         Ask.in(system)
@@ -70,7 +66,7 @@ record RegionEntityRef<Command>(
                   }
                 });
     replyRef.whenComplete(onReplyOrFailure);
-    commands.tell(delivery);
+    groups.send(delivery);
     return result;
   }
 
@@ -89,7 +85,7 @@ record RegionEntityRef<Command>(
                 () ->
                     new TimeoutException(
                         "Entity "
-                            + delivery.entityId()
+                            + delivery.persistenceId()
                             + " has not replied within "
                             + timeout.toMillis()
                             + " ms. The command may have taken effect or may still do so."))
@@ -98,7 +94,7 @@ record RegionEntityRef<Command>(
 
   @Override
   public ActorRef<?> actor() {
-    return region;
+    return groups.region();
   }
 
   @Override

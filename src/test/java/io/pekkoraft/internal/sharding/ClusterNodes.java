@@ -7,13 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.util.Slices;
 import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -26,6 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -78,7 +78,7 @@ final class ClusterNodes implements AutoCloseable {
   static final int ACCOUNTS = 8;
 
   private final Path directory;
-  private final String settings;
+  private String settings;
   private final Map<String, ActorSystem<Void>> systems = new LinkedHashMap<>();
   private final Map<String, AtomicInteger> decidedDeposits = new ConcurrentHashMap<>();
   private final Map<String, Address> addresses = new LinkedHashMap<>();
@@ -90,6 +90,20 @@ final class ClusterNodes implements AutoCloseable {
   ClusterNodes(Path directory, String settings) {
     this.directory = directory;
     this.settings = settings;
+  }
+
+  /** Overrides settings for the nodes that start from now on. */
+  void configure(String overrides) {
+    settings += "\n" + overrides;
+  }
+
+  /** The id of an account in the given one of {@link #ACCOUNTS} blocks of slices. */
+  static String accountId(int block) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> "e" + i)
+        .filter(id -> Slices.groupOf(Account.KEY.name() + "|" + id, ACCOUNTS) == block)
+        .findFirst()
+        .orElseThrow();
   }
 
   void startThree() {
@@ -171,10 +185,7 @@ final class ClusterNodes implements AutoCloseable {
     var system = system(id);
     var count = decidedDeposits.computeIfAbsent(id, absent -> new AtomicInteger());
     return RaftSharding.get(system)
-        .init(
-            Entity.of(Account.KEY, context -> new Account(count::incrementAndGet)),
-            ShardingSettings.create(system),
-            RaftSettings.create(system));
+        .init(Entity.of(Account.KEY, context -> new Account(count::incrementAndGet)));
   }
 
   /**
@@ -209,7 +220,7 @@ final class ClusterNodes implements AutoCloseable {
    */
   void depositInEachAccount(String node, long minChanges) throws Exception {
     for (var i = 0; i < ACCOUNTS; i++) {
-      assertThat(deposit(node, "e" + i).changes()).isGreaterThanOrEqualTo(minChanges);
+      assertThat(deposit(node, accountId(i)).changes()).isGreaterThanOrEqualTo(minChanges);
     }
   }
 

@@ -4,13 +4,12 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.Effect;
 import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -88,11 +87,7 @@ class CommandOrderTest {
 
   private static CompletionStage<Done> init(ClusterNodes nodes, String id) {
     var system = nodes.system(id);
-    return RaftSharding.get(system)
-        .init(
-            Entity.of(KEY, context -> new SequenceEntity()),
-            ShardingSettings.create(system),
-            RaftSettings.create(system));
+    return RaftSharding.get(system).init(Entity.of(KEY, context -> new SequenceEntity()));
   }
 
   /** Sends numbered commands, of which at most {@link #MAX_IN_FLIGHT} are in flight. */
@@ -131,7 +126,7 @@ class CommandOrderTest {
         await(ready);
       }
       var senders = NODE_IDS.stream().map(id -> new Sender(nodes, id)).toList();
-      var group = RaftSharding.get(nodes.system("n1")).group(KEY, 0);
+      var group = RaftSharding.get(nodes.system("n1")).groups().get(0);
 
       for (var i = 0; i < TRANSFERS; i++) {
         var transferred = group.admin().transferLeadership().toCompletableFuture();

@@ -8,10 +8,10 @@ import io.pekkoraft.RaftEvent.PeerFailed;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
 import io.pekkoraft.sharding.GroupCountMismatchException;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,6 +31,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -52,10 +53,12 @@ class EntityRegionTest {
   private ActorRef<EntityRegion.Message> region;
   private ManualRouter router;
   private int regionCount;
+  private volatile boolean isTypeStarted;
 
   @BeforeEach
   void setUp() throws InterruptedException {
     failures.clear();
+    isTypeStarted = true;
     processor = kit.createTestProbe(GroupProcessor.Message.class);
     spawnRegion();
     region.tell(new EntityRegion.Started(Optional.empty()));
@@ -68,8 +71,15 @@ class EntityRegionTest {
     router = new ManualRouter(R1, R2, R3);
     router.disconnect(R1); // R1 runs on this node.
     region =
-        kit.spawn(EntityRegion.create(prefix(++regionCount), List.of(processor.getRef()), router));
+        kit.spawn(
+            EntityRegion.create(
+                prefix(++regionCount), List.of(processor.getRef()), router, any -> isTypeStarted));
     router.awaitStart();
+  }
+
+  @AfterEach
+  void stopRegion() {
+    kit.stop(region);
   }
 
   @AfterAll
@@ -526,15 +536,14 @@ class EntityRegionTest {
     region.tell(new EntityRegion.Started(Optional.empty()));
 
     assertThat(router.next().command()).isEqualTo("in time");
+    assertThat(nextFailure()).isInstanceOf(NotLeader.class);
   }
 
   @Test
   @DisplayName("when the number of groups differs, waiting and later commands fail")
   void groupCountMismatch() throws Exception {
     spawnRegion();
-    var mismatch =
-        new GroupCountMismatchException(
-            "Show", 2, ShardingSettings.create(kit.system()).withGroups(4));
+    var mismatch = new GroupCountMismatchException(2, 4);
     route("waiting", Duration.ofSeconds(20));
 
     region.tell(new EntityRegion.Started(Optional.of(mismatch)));
@@ -605,5 +614,62 @@ class EntityRegionTest {
     arriveFromOtherNode("y", STREAM_CONTINUATION);
     assertThat(nextFailure())
         .isInstanceOfSatisfying(NotLeader.class, it -> assertThat(it.leader()).contains(R3));
+  }
+
+  @Test
+  @DisplayName("the region buffers as many commands as Pekko's, and reports each one that it drops")
+  void buffersBurst() throws Exception {
+    router.disconnect(R2, R3);
+    var pekkoBufferSize =
+        kit.system().settings().config().getInt("pekko.cluster.sharding.buffer-size");
+
+    for (var i = 0; i <= pekkoBufferSize; i++) {
+      route("a", i, Duration.ofMinutes(5));
+    }
+
+    assertThat(nextFailure()).isInstanceOf(Overloaded.class);
+    kit.stop(region, Duration.ofSeconds(30));
+    assertThat(failures.stream().filter(NotLeader.class::isInstance).count())
+        .isEqualTo(pekkoBufferSize);
+  }
+
+  @Test
+  @DisplayName(
+      "commands from other nodes wait in order until the leader starts their type, but are refused"
+          + " before their timeout")
+  void holdsCommandsOfUnknownType() throws Exception {
+    becomeLeader(1);
+    isTypeStarted = false;
+    arriveFromOtherNode("first", STREAM_OPENING);
+    region.tell(
+        new EntityRegion.FromOtherNode(
+            CommandDelivery.of("a", "impatient", failures::add, Duration.ofMillis(1)),
+            STREAM_CONTINUATION));
+    assertThat(nextFailure()).hasMessageContaining("RaftSharding.init");
+
+    isTypeStarted = true;
+    arriveFromOtherNode("second", STREAM_CONTINUATION);
+
+    requireDecidedHere("first");
+    requireDecidedHere("second");
+  }
+
+  @Test
+  @DisplayName(
+      "among several peers on this node, the processor follows the leader of the latest term")
+  void severalLocalPeers() {
+    becomeLeader(2);
+    var group = prefix(regionCount) + 0;
+
+    for (var event :
+        List.of(
+            new RoleChanged(group, R2, Role.LEADER, Term.of(1), Optional.of(R2)),
+            new RoleChanged(group, R2, Role.FOLLOWER, Term.of(2), Optional.of(R1)),
+            new RoleChanged(group, R3, Role.LEADER, Term.of(3), Optional.of(R3)))) {
+      kit.system().eventStream().tell(new EventStream.Publish<>(event));
+    }
+
+    finishLeaderChange();
+    processor.expectMessage(new GroupProcessor.LeadershipGained(R3));
   }
 }

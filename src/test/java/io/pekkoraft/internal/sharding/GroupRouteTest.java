@@ -2,7 +2,8 @@ package io.pekkoraft.internal.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Optional;
+import io.pekkoraft.internal.client.LeaderCache;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,7 @@ class GroupRouteTest {
   /** The same value as the private limit in {@link GroupRoute}. */
   private static final int MAX_ACCEPTED_STREAMS = 1000;
 
-  private final GroupRoute route = new GroupRoute(0, null, Optional.empty());
+  private final GroupRoute route = new GroupRoute(0, null, new LeaderCache(List::of, 0));
 
   @Test
   @DisplayName("if other nodes open too many command streams, the oldest one is no longer accepted")

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
@@ -19,7 +19,6 @@ import io.pekkoraft.internal.sharding.Account.Withdraw;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.testkit.linearizability.History;
 import io.pekkoraft.testkit.linearizability.Linearizability;
@@ -48,7 +47,10 @@ class LinearizableEntitiesTest {
   private static final EntityTypeKey<Account.Command> KEY =
       EntityTypeKey.create(Account.Command.class, "Account");
 
-  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString("pekko-raft.sharding { groups = 1, max-active-entities = 1 }")
+              .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
   private final History history = new History();
   private final TestProbe<RoleChanged> roles = kit.createTestProbe(RoleChanged.class);
@@ -153,13 +155,10 @@ class LinearizableEntitiesTest {
   void linearizable() throws Exception {
     kit.system().eventStream().tell(new EventStream.Subscribe<>(RoleChanged.class, roles.getRef()));
     sharding
-        .init(
-            Entity.of(KEY, context -> new Account()),
-            ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1),
-            RaftSettings.create(kit.system()))
+        .init(Entity.of(KEY, context -> new Account()))
         .toCompletableFuture()
         .get(20, TimeUnit.SECONDS);
-    var group = sharding.groups(KEY).get(0);
+    var group = sharding.groups().get(0);
     var operationsWithResult = 0;
     var leader = awaitLeaderAfter(Term.ZERO);
     for (var round = 0;
@@ -174,12 +173,12 @@ class LinearizableEntitiesTest {
                 OPERATIONS_PER_CLIENT));
       }
       if (round % 2 == 0) {
-        FaultInjection.get(kit.system()).isolate("Account-0", leader.peer());
+        FaultInjection.get(kit.system()).isolate("entities-0", leader.peer());
       } else {
         group.admin().restartPeer(leader.peer()).toCompletableFuture().get(40, TimeUnit.SECONDS);
       }
       var newLeader = awaitLeaderAfter(leader.term());
-      FaultInjection.get(kit.system()).heal("Account-0", leader.peer());
+      FaultInjection.get(kit.system()).heal("entities-0", leader.peer());
       for (var client : clients) {
         operationsWithResult += client.get(60, TimeUnit.SECONDS);
       }

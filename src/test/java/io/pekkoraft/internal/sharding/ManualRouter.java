@@ -30,13 +30,13 @@ final class ManualRouter implements CommandRouter {
       PeerId to,
       CommandStream stream,
       CommandDelivery delivery,
-      CompletableFuture<StatusReply<PeerId>> reply) {
+      CompletableFuture<StatusReply<byte[]>> reply) {
     Object command() {
       return delivery.command();
     }
 
     void handled() {
-      reply.complete(StatusReply.success(to));
+      reply.complete(HANDLED);
     }
 
     /** Replies that the peer does not lead; {@code hint} is the leader, or null if unknown. */
@@ -99,11 +99,6 @@ final class ManualRouter implements CommandRouter {
   }
 
   @Override
-  public boolean spansNodes() {
-    return true;
-  }
-
-  @Override
   public List<PeerId> peers(int group) {
     return peers;
   }
@@ -119,7 +114,7 @@ final class ManualRouter implements CommandRouter {
   }
 
   @Override
-  public Optional<CompletionStage<StatusReply<PeerId>>> send(
+  public Optional<CompletionStage<StatusReply<byte[]>>> send(
       PeerId leader, CommandStream stream, CommandDelivery delivery) {
     if (unreachable.contains(leader) || failsNext.getAndSet(false)) {
       return Optional.empty();

@@ -5,13 +5,9 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.ShardingSettings;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +31,7 @@ class NodesWithoutPeersTest {
   private static void depositInEachGroup(ClusterNodes nodes, String node, long deposits)
       throws Exception {
     for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
-      var account = nodes.account(node, "e" + i);
+      var account = nodes.account(node, ClusterNodes.accountId(i));
       assertThat(await(account.<Balance>askWithStatus(replyTo -> new Deposit(1, replyTo), TIMEOUT)))
           .isEqualTo(new Balance(deposits, deposits));
     }
@@ -141,13 +137,9 @@ class NodesWithoutPeersTest {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
-      var web = nodes.startWithoutStore("web");
-      var started =
-          RaftSharding.get(web)
-              .init(
-                  Entity.of(Account.KEY, context -> new Account()),
-                  ShardingSettings.create(web).withGroups(5),
-                  RaftSettings.create(web));
+      nodes.configure("pekko-raft.sharding.groups = 5");
+      nodes.startWithoutStore("web");
+      var started = nodes.init("web");
       assertThatThrownBy(() -> await(started))
           .hasMessageContaining("pekko-raft.sharding.groups = 4");
       awaitReadinessProblems(

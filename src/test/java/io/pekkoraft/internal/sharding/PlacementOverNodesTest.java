@@ -8,17 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.PeerFailed;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
-import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.PlacementStatus.State;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,9 +39,7 @@ class PlacementOverNodesTest {
   private static final int GROUPS = 8;
   private static final int TOTAL_REPLICAS = GROUPS * 3; // Each group has three replicas.
   private static final String SETTINGS =
-      "pekko-raft.sharding { groups = 8, warm-up = 500ms, lost-after = 2s,"
-          + " move-interval = 0s,"
-          + " down-unreachable-after = 500ms }";
+      "pekko-raft.sharding { groups = 8, lost-after = 2s," + " down-unreachable-after = 500ms }";
 
   private static final String ONE_NODE = "pekko-raft.sharding { groups = 2, replicas = 1 }";
 
@@ -167,37 +162,29 @@ class PlacementOverNodesTest {
   }
 
   @Test
-  @DisplayName("a new entity type becomes available even if a node is lost during group formation")
-  void survivesNodeLossDuringGroupFormation() throws Exception {
-    var settings = "pekko-raft.election-timeout { min = 300ms, max = 400ms }\n" + SETTINGS;
-    try (var nodes = new ClusterNodes(directory, settings)) {
-      nodes.startThree();
-      nodes.initAll();
-      await(RaftSharding.get(nodes.system("n1")).placement().pause());
-      nodes.start("n4");
-      await(nodes.init("n4"));
+  @DisplayName("a node is drained although no node starts one of the stored entity types any more")
+  void drainsWithRetiredType() throws Exception {
+    try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
+      var key = EntityTypeKey.create(Account.Command.class, "Retired");
+      var retired = Entity.of(key, context -> new Account());
+      var before = RaftSharding.get(nodes.start("n1"));
+      await(before.init(retired));
+      await(
+          before
+              .entityRefFor(key, "a")
+              .<Balance>askWithStatus(replyTo -> new Deposit(7, replyTo), TIMEOUT));
+      nodes.kill("n1");
 
-      // The peers on n4 can't found their groups. The other nodes still count n4 as present.
-      RaftNode.get(nodes.system("n4")).disconnect();
-      var key = EntityTypeKey.create(Account.Command.class, "Late");
-      for (var id : List.of("n1", "n2", "n3", "n4")) {
-        var system = nodes.system(id);
-        RaftSharding.get(system)
-            .init(
-                Entity.of(key, context -> new Account()),
-                ShardingSettings.create(system),
-                RaftSettings.create(system));
-      }
-      awaitPlacement(nodes, "n1", status -> replicasByNode(status).getOrDefault("n4", 0) > 0);
-      nodes.kill("n4");
-      await(RaftSharding.get(nodes.system("n1")).placement().resume());
-      for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
-        await(
-            RaftSharding.get(nodes.system("n1"))
-                .entityRefFor(key, "e" + i)
-                .<Balance>askWithStatus(replyTo -> new Deposit(1, replyTo), TIMEOUT));
-      }
-      awaitPlacement(nodes, "n1", status -> replicasByNode(status).getOrDefault("n4", 0) == 0);
+      nodes.start("n1");
+      var after = RaftSharding.get(nodes.start("n2"));
+      nodes.initAll();
+      await(after.placement().drain("n1"));
+
+      awaitPlacement(nodes, "n2", status -> status.stores().get(0).state() == State.DRAINED);
+      await(after.init(retired));
+      assertThat(
+              await(after.entityRefFor(key, "a").<Balance>askWithStatus(Account.Get::new, TIMEOUT)))
+          .isEqualTo(new Balance(7, 1));
     }
   }
 
@@ -246,7 +233,7 @@ class PlacementOverNodesTest {
       nodes.start("n1");
       nodes.initAll();
       awaitPlacement(nodes, "n1", status -> status.stores().get(0).leaders() == 2);
-      var failed = new PeerFailed("Account-0", PeerId.of("s1"), "test", Optional.empty());
+      var failed = new PeerFailed("entities-0", PeerId.of("s1"), "test", Optional.empty());
       nodes.system("n1").eventStream().tell(new EventStream.Publish<>(failed));
       awaitPlacement(nodes, "n1", status -> status.stores().get(0).leaders() == 1);
     }

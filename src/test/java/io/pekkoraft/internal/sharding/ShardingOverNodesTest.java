@@ -36,7 +36,7 @@ class ShardingOverNodesTest {
   private static final List<String> NODE_IDS = List.of("n1", "n2", "n3");
   private static final String FOUR_GROUPS =
       "pekko-raft.sharding { groups = 4, max-active-entities = 100, max-in-flight = 32,"
-          + " max-retries = 100, balance-leaders = off }";
+          + " max-retries = 100 }";
 
   @TempDir private Path directory;
 
@@ -44,6 +44,9 @@ class ShardingOverNodesTest {
     var nodes = new ClusterNodes(directory, settings);
     nodes.startThree();
     nodes.initAll();
+    if (settings.equals(FOUR_GROUPS)) { // These tests expect that leaders stay in place.
+      await(RaftSharding.get(nodes.system("n1")).placement().pause());
+    }
     return nodes;
   }
 
@@ -94,7 +97,7 @@ class ShardingOverNodesTest {
       var stopping = CompletableFuture.runAsync(() -> {});
       for (var round = 0; round < 60 || !stopping.isDone(); round++) {
         for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
-          outcomes.add(deposit(nodes.account(i % 2 == 0 ? "n2" : "n3", "e" + i)));
+          outcomes.add(deposit(nodes.account(i % 2 == 0 ? "n2" : "n3", ClusterNodes.accountId(i))));
         }
         outcomes.get(outcomes.size() - 1).get(40, TimeUnit.SECONDS);
         if (round == 20) {
@@ -107,7 +110,7 @@ class ShardingOverNodesTest {
       }
       var sum = 0L;
       for (var i = 0; i < ClusterNodes.ACCOUNTS; i++) {
-        sum += balance(nodes.account("n3", "e" + i)).amount();
+        sum += balance(nodes.account("n3", ClusterNodes.accountId(i))).amount();
       }
       assertThat(sum).isEqualTo(outcomes.size());
     }
@@ -124,7 +127,7 @@ class ShardingOverNodesTest {
   @Test
   @DisplayName("after a restart of a node, the leaders are evenly distributed again")
   void spreadsLeaders() throws Exception {
-    var settings = "pekko-raft.sharding { groups = 6, warm-up = 500ms }";
+    var settings = "pekko-raft.sharding { groups = 6 }";
     try (var nodes = startThreeNodes(settings)) {
       awaitEvenLeaders(nodes);
       nodes.stop("n1");
@@ -147,7 +150,7 @@ class ShardingOverNodesTest {
     var sharding = RaftSharding.get(nodes.system("n2"));
     var leaders = new TreeMap<PeerId, Integer>();
     for (var group = 0; group < 6; group++) {
-      await(sharding.group(Account.KEY, group).admin().leader())
+      await(sharding.groups().get(group).admin().leader())
           .ifPresent(leader -> leaders.merge(leader.id(), 1, Integer::sum));
     }
     return leaders;
@@ -203,7 +206,7 @@ class ShardingOverNodesTest {
       nodes.kill("n3");
       var sharding = RaftSharding.get(nodes.system("n1"));
       for (var number = 0; number < 4; number++) {
-        var group = sharding.group(Account.KEY, number);
+        var group = sharding.groups().get(number);
         awaitUntil(() -> await(group.admin().leader()).isEmpty());
       }
       var node = RaftNode.get(nodes.system("n1"));

@@ -216,7 +216,10 @@ public final class SimulatedEntities {
               GroupProcessor.create(
                   router, id -> handlers(), settings, raft.proposals().maxCommandBytes()));
       var prefix = process.group().substring(0, process.group().length() - 1);
-      region = spawn("region", EntityRegion.create(prefix, List.of(processor), new Router(this)));
+      region =
+          spawn(
+              "region",
+              EntityRegion.create(prefix, List.of(processor), new Router(this), any -> true));
       region.tell(new EntityRegion.Started(Optional.empty()));
     }
 
@@ -257,11 +260,6 @@ public final class SimulatedEntities {
     public void start(ActorRef<EntityRegion.Message> region) {}
 
     @Override
-    public boolean spansNodes() {
-      return true;
-    }
-
-    @Override
     public List<PeerId> peers(int group) {
       return peers;
     }
@@ -277,7 +275,7 @@ public final class SimulatedEntities {
     }
 
     @Override
-    public Optional<CompletionStage<StatusReply<PeerId>>> send(
+    public Optional<CompletionStage<StatusReply<byte[]>>> send(
         PeerId leader, CommandStream stream, CommandDelivery delivery) {
       var timeout = delivery.remaining();
       if (timeout.isNegative() || !isReachable(leader)) {
@@ -285,9 +283,10 @@ public final class SimulatedEntities {
       }
       inFlight++;
       var receiver = nodes.get(leader);
-      var reply = new CompletableFuture<StatusReply<PeerId>>();
+      var reply = new CompletableFuture<StatusReply<byte[]>>();
       reply.whenComplete((status, failure) -> inFlight--);
-      var content = sender.envelopeCodec.encode(stream, delivery.entityId(), delivery.command());
+      var content =
+          sender.envelopeCodec.encode(stream, delivery.persistenceId(), delivery.command());
       var inOrder = !((NumberedCommand) delivery.command()).isLarge();
       sender.process.send(
           receiver.process, inOrder, () -> receive(receiver, content, timeout, reply));
@@ -300,7 +299,7 @@ public final class SimulatedEntities {
 
     /** Checks periodically whether the receiver has crashed, and then fails the request. */
     private void failOnReceiverCrash(
-        EntityNode receiver, CompletableFuture<StatusReply<PeerId>> reply) {
+        EntityNode receiver, CompletableFuture<StatusReply<byte[]>> reply) {
       cluster.later(
           CRASH_CHECK_INTERVAL,
           () -> {
@@ -319,7 +318,7 @@ public final class SimulatedEntities {
         EntityNode receiver,
         byte[] content,
         Duration timeout,
-        CompletableFuture<StatusReply<PeerId>> reply) {
+        CompletableFuture<StatusReply<byte[]>> reply) {
       var envelope = receiver.envelopeCodec.decode(content);
       var listener =
           new DeliveryListener() {
@@ -330,17 +329,17 @@ public final class SimulatedEntities {
 
             @Override
             public void handled() {
-              reply(StatusReply.success(receiver.process.peer()));
+              reply(HANDLED);
             }
 
-            private void reply(StatusReply<PeerId> status) {
+            private void reply(StatusReply<byte[]> status) {
               receiver.process.send(sender.process, false, () -> reply.complete(status));
             }
           };
       var delivery =
           CommandDelivery.of(
               receiver.process::nanoTime,
-              envelope.entityId(),
+              envelope.persistenceId(),
               envelope.command(),
               listener,
               timeout);

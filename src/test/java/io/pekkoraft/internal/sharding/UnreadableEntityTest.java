@@ -8,15 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Diagnostic;
+import io.pekkoraft.Effect;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
 import io.pekkoraft.sharding.SerializedEntity;
-import io.pekkoraft.sharding.ShardingSettings;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +39,10 @@ class UnreadableEntityTest {
    */
   private static volatile boolean isNewVersion = true;
 
-  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString("pekko-raft.sharding { groups = 1, max-active-entities = 1 }")
+              .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
 
   interface Command extends CborSerializable {}
@@ -126,12 +128,7 @@ class UnreadableEntityTest {
    */
   private EntityTypeKey<Command> startEntityType(String name) throws Exception {
     var key = EntityTypeKey.create(Command.class, name);
-    var settings = ShardingSettings.create(kit.system()).withGroups(1).withMaxActiveEntities(1);
-    await(
-        sharding.init(
-            Entity.of(key, context -> new CartEntity()),
-            settings,
-            RaftSettings.create(kit.system())));
+    await(sharding.init(Entity.of(key, context -> new CartEntity())));
     return key;
   }
 
@@ -185,11 +182,11 @@ class UnreadableEntityTest {
 
     assertThatThrownBy(() -> ask(key, "x", Count::new))
         .hasCauseInstanceOf(CommandRefused.class)
-        .hasMessageContaining("Entity x can't be loaded")
+        .hasMessageContaining("Entity Aside|x can't be loaded")
         .hasMessageContaining("The old version can't handle this event.");
     awaitSetAside(key, List.of("x"));
     assertThat(add(key, "other", "Lady Susan")).as("another entity is not affected").isEqualTo(2);
-    assertThat(await(sharding.group(key, 0).admin().explain()).values())
+    assertThat(await(sharding.groups().get(0).admin().explain()).values())
         .hasSize(3)
         .allSatisfy(
             peer ->

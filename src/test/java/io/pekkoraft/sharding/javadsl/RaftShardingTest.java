@@ -7,9 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.TestSettings;
-import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.sharding.Account;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
@@ -17,12 +14,8 @@ import io.pekkoraft.internal.sharding.Account.Get;
 import io.pekkoraft.internal.sharding.Account.Throw;
 import io.pekkoraft.internal.sharding.Account.Unserializable;
 import io.pekkoraft.internal.sharding.Account.Withdraw;
-import io.pekkoraft.internal.sharding.GroupCommand;
-import io.pekkoraft.internal.sharding.GroupResult;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.GroupCountMismatchException;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +26,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -42,10 +34,12 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftShardingTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+                  "pekko-raft.sharding { groups = 1, max-in-flight = 32, max-active-entities = 5 }")
+              .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
-  private final ShardingSettings oneGroup =
-      ShardingSettings.create(kit.system()).withGroups(1).withMaxInFlight(32);
 
   @AfterAll
   void shutdown() {
@@ -53,12 +47,9 @@ class RaftShardingTest {
   }
 
   /** Starts an entity type. Each test uses its own name, so that tests share no entities. */
-  private EntityTypeKey<Account.Command> start(String name, ShardingSettings settings)
-      throws Exception {
+  private EntityTypeKey<Account.Command> start(String name) throws Exception {
     var key = EntityTypeKey.create(Account.Command.class, name);
-    await(
-        sharding.init(
-            Entity.of(key, context -> new Account()), settings, RaftSettings.create(kit.system())));
+    await(sharding.init(Entity.of(key, context -> new Account())));
     return key;
   }
 
@@ -73,7 +64,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("a command's events are reflected in its reply and in later reads")
   void writesAndReads() throws Exception {
-    var key = start("Plain", oneGroup.withGroups(2));
+    var key = start("Plain");
     var account = sharding.entityRefFor(key, "a");
     assertThat(balance(account)).isEqualTo(new Balance(0, 0));
     assertThat(await(deposit(account, 5))).isEqualTo(new Balance(5, 1));
@@ -83,7 +74,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("a command does not change other entities of the same type")
   void entitiesAreIndependent() throws Exception {
-    var key = start("Independent", oneGroup.withGroups(2));
+    var key = start("Independent");
     await(deposit(sharding.entityRefFor(key, "a"), 5));
 
     assertThat(balance(sharding.entityRefFor(key, "b"))).isEqualTo(new Balance(0, 0));
@@ -92,7 +83,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("an error reply fails the future of askWithStatus, and the entity is unchanged")
   void errorReply() throws Exception {
-    var account = sharding.entityRefFor(start("Overdrawn", oneGroup.withGroups(2)), "a");
+    var account = sharding.entityRefFor(start("Overdrawn"), "a");
     await(deposit(account, 5));
 
     assertThatThrownBy(
@@ -106,7 +97,7 @@ class RaftShardingTest {
   @DisplayName(
       "callbacks run on the client dispatcher, and direct callbacks on the peers' dispatcher")
   void directCallbacks() throws Exception {
-    var account = sharding.entityRefFor(start("Direct", oneGroup), "a");
+    var account = sharding.entityRefFor(start("Direct"), "a");
     assertThat(callbackThread(() -> deposit(account, 1))).contains("pekko-raft.client-dispatcher");
     assertThat(callbackThread(() -> deposit(account.withDirectCallbacks(), 1)))
         .contains("pekko-raft.dispatcher");
@@ -115,7 +106,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("an actor asks an entity through its context, like any other actor")
   void askFromActor() throws Exception {
-    var account = sharding.entityRefFor(start("Asked", oneGroup), "a");
+    var account = sharding.entityRefFor(start("Asked"), "a");
     var probe = kit.createTestProbe(Balance.class);
     kit.spawn(
         Behaviors.<Balance>setup(
@@ -139,7 +130,7 @@ class RaftShardingTest {
   @DisplayName(
       "the caller gets the error of a command handler that throws, and the entity is unchanged")
   void handlerThrows() throws Exception {
-    var account = sharding.entityRefFor(start("Throwing", oneGroup), "a");
+    var account = sharding.entityRefFor(start("Throwing"), "a");
     await(deposit(account, 1));
     assertThatThrownBy(() -> await(account.<Balance>askWithStatus(Throw::new, TIMEOUT)))
         .hasCauseInstanceOf(RaftException.CommandFailed.class)
@@ -150,7 +141,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("a command whose event can't be serialized is refused, and the entity is unchanged")
   void unserializableEvent() throws Exception {
-    var account = sharding.entityRefFor(start("Unserializable", oneGroup), "a");
+    var account = sharding.entityRefFor(start("Unserializable"), "a");
     await(deposit(account, 1));
     assertThatThrownBy(() -> await(account.<Balance>askWithStatus(Unserializable::new, TIMEOUT)))
         .hasCauseInstanceOf(RaftException.CommandRefused.class)
@@ -163,7 +154,7 @@ class RaftShardingTest {
       "an id with a control character or an unpaired surrogate is rejected, and the error does not"
           + " contain the id")
   void rejectsUnprintableIds() throws Exception {
-    var key = start("Printable", oneGroup);
+    var key = start("Printable");
     for (var id : List.of("a\nINFO forged", "\u001b[2J", "\u0000", "a\u0085b", "Ann \uD83D")) {
       assertThatThrownBy(() -> sharding.entityRefFor(key, id))
           .isInstanceOf(IllegalArgumentException.class)
@@ -174,7 +165,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("an id may have 1000 characters; the error for a longer id names its length")
   void rejectsLongIds() throws Exception {
-    var key = start("Long", oneGroup);
+    var key = start("Long");
     assertThat(await(deposit(sharding.entityRefFor(key, "\u20ac".repeat(1000)), 5)))
         .isEqualTo(new Balance(5, 1));
     assertThatThrownBy(() -> sharding.entityRefFor(key, "a".repeat(1001)))
@@ -187,7 +178,7 @@ class RaftShardingTest {
       "many commands to one entity are in flight, and each sees the state after the previous"
           + " one")
   void inFlight() throws Exception {
-    var account = sharding.entityRefFor(start("Busy", oneGroup), "a");
+    var account = sharding.entityRefFor(start("Busy"), "a");
     var replies = new ArrayList<CompletionStage<Balance>>();
     for (var i = 0; i < 500; i++) {
       replies.add(deposit(account, 1));
@@ -200,7 +191,7 @@ class RaftShardingTest {
   @Test
   @DisplayName("entities beyond max-active-entities are passivated and keep their state")
   void passivates() throws Exception {
-    var key = start("Many", oneGroup.withGroups(2).withMaxActiveEntities(3));
+    var key = start("Many");
     for (var round = 1; round <= 3; round++) {
       var replies = new ArrayList<CompletionStage<Balance>>();
       for (var i = 0; i < 50; i++) {
@@ -224,9 +215,7 @@ class RaftShardingTest {
               activations.add(context.entityId());
               return new Account();
             });
-    await(
-        sharding.init(
-            entity, oneGroup.withMaxActiveEntities(5), RaftSettings.create(kit.system())));
+    await(sharding.init(entity));
 
     for (var i = 0; i < 30; i++) {
       await(deposit(sharding.entityRefFor(key, "e" + i), 1));
@@ -240,39 +229,17 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("an entity type keeps the number of groups with which it was first started")
-  void keepsNumberOfGroups() throws Exception {
-    var key = start("Fixed", oneGroup.withGroups(2));
-    var first = sharding.groups(key).get(0);
-    assertThat(await(first.propose(new GroupCommand.InitGroupCount(4))))
-        .isEqualTo(new GroupResult.StoredGroupCount(2));
-  }
-
-  @Test
-  @DisplayName("a group count mismatch names the setting and the value that it must have")
-  void namesTheNumber() {
-    assertThat(new GroupCountMismatchException("Fixed", 2, oneGroup.withGroups(4)))
-        .hasMessageContaining("pekko-raft.sharding.groups = 2");
-  }
-
-  @Test
   @DisplayName("using an entity type before it is started fails with an error that names init")
   void typeNotStarted() {
-    for (var call :
-        List.<ThrowingCallable>of(
-            () -> sharding.entityRefFor(Account.KEY, "a"),
-            () -> sharding.groups(Account.KEY),
-            () -> sharding.group(Account.KEY, 0))) {
-      assertThatThrownBy(call)
-          .isInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("init");
-    }
+    assertThatThrownBy(() -> sharding.entityRefFor(Account.KEY, "a"))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("init");
   }
 
   @Test
   @DisplayName("a key with the name of a started type but another class of commands is rejected")
   void rejectsOtherCommandClass() throws Exception {
-    start("Taken", oneGroup);
+    start("Taken");
     assertThatThrownBy(
             () -> sharding.entityRefFor(EntityTypeKey.create(String.class, "Taken"), "a"))
         .isInstanceOf(IllegalArgumentException.class);
@@ -280,28 +247,10 @@ class RaftShardingTest {
 
   @Test
   @DisplayName(
-      "a node reports why an entity type can't start, and is not ready until the type starts")
-  void typeCannotStart() throws Exception {
-    var key = EntityTypeKey.create(Account.Command.class, "Misconfigured");
-    var lossyJournal = TestSettings.of(kit.system(), "store.journal-plugin-id = lossy");
-    assertThatThrownBy(
-            () -> sharding.init(Entity.of(key, context -> new Account()), oneGroup, lossyJournal))
-        .hasMessageContaining("lossy.replay-filter.mode");
-    var health = Health.get(kit.system());
-    assertThat(await(health.ready()).problems())
-        .anyMatch(
-            problem -> problem.startsWith("Entity type Misconfigured: lossy.replay-filter.mode"));
-    start("Misconfigured", oneGroup);
-    assertThat(await(health.ready()).problems())
-        .noneMatch(problem -> problem.contains("Misconfigured"));
-  }
-
-  @Test
-  @DisplayName(
       "while leaders change, no acknowledged event is lost, applied twice or applied to the wrong"
           + " state")
   void leaderChanges() throws Exception {
-    var key = start("Chaos", oneGroup.withGroups(2).withMaxActiveEntities(3));
+    var key = start("Chaos");
     var rounds = 12;
     var depositsPerRound = 200;
     var entities = 8;
@@ -312,7 +261,7 @@ class RaftShardingTest {
       for (var i = 0; i < depositsPerRound; i++) {
         replies.add(depositOne(key, "e" + i % entities, outcomes));
       }
-      for (var group : sharding.groups(key)) {
+      for (var group : sharding.groups()) {
         var leader = await(group.admin().leader());
         if (leader.isEmpty()) {
           continue;

@@ -5,7 +5,6 @@ import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementRules.Observation;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import java.time.Duration;
 import java.util.HashMap;
@@ -13,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -119,12 +117,7 @@ final class ClusterObserver {
     }
     var departed = departedStores(table, directory, away.keySet());
     departed.addAll(restartedDrainedStores(table, directory));
-    return new Observation(
-        stores,
-        startedTypes(table, directory, stores),
-        away,
-        departed,
-        leaders(table, directory, now));
+    return new Observation(stores, away, departed, leaders(table, directory, now));
   }
 
   /** The stores of the nodes that are up and have reported recently. */
@@ -179,28 +172,6 @@ final class ClusterObserver {
               });
     }
     return restarted;
-  }
-
-  /**
-   * The entity types that the nodes have started. A new type is included only when all present
-   * nodes with a store have started it, because a new group does not form until all of its founders
-   * run.
-   */
-  private SortedMap<String, EntityType> startedTypes(
-      PlacementTable table, NodeDirectory directory, List<Store> stores) {
-    var types = new TreeMap<String, EntityType>();
-    reports.values().forEach(received -> received.report().types().forEach(types::putIfAbsent));
-    types
-        .keySet()
-        .removeIf(
-            type -> !table.types().containsKey(type) && !isStartedByAll(type, directory, stores));
-    return types;
-  }
-
-  private boolean isStartedByAll(String type, NodeDirectory directory, List<Store> stores) {
-    return directory.nodes().values().stream()
-        .filter(node -> node.store().filter(stores::contains).isPresent())
-        .allMatch(node -> reports.get(node.member()).report().types().containsKey(type));
   }
 
   /** The stores that have been present for at least {@code time}. */

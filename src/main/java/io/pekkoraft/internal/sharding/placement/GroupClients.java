@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.sharding.placement;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.PeerRegistry;
-import io.pekkoraft.internal.sharding.placement.StartedTypes.StartedType;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.Collection;
 import java.util.Optional;
@@ -18,22 +18,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 final class GroupClients {
   private final ActorSystem<?> system;
   private final PlacementView placementView;
-  private final StartedTypes types;
-  private final RaftSettings defaults;
+  private final RaftSettings entitySettings;
+  private final RaftSettings placementSettings;
   private final ConcurrentMap<String, RaftGroup> groups = new ConcurrentHashMap<>();
 
-  /**
-   * @param defaults the settings for groups whose type this node has not started
-   */
-  GroupClients(
-      ActorSystem<?> system,
-      PlacementView placementView,
-      StartedTypes types,
-      RaftSettings defaults) {
+  GroupClients(ActorSystem<?> system, PlacementView placementView, RaftSettings entitySettings) {
     this.system = system;
     this.placementView = placementView;
-    this.types = types;
-    this.defaults = defaults;
+    this.entitySettings = entitySettings;
+    this.placementSettings =
+        RaftSettings.create(
+            ConfigFactory.parseString("quiescence.after = off")
+                .withFallback(system.settings().config().getConfig("pekko-raft")));
   }
 
   /**
@@ -42,25 +38,11 @@ final class GroupClients {
    * group.
    */
   RaftSettings settingsOf(String group) {
-    if (group.equals(PlacementTable.GROUP)) {
-      return defaults.withQuiescence(
-          new RaftSettings.Quiescence(Optional.empty(), defaults.quiescence().heartbeatInterval()));
-    }
-    return types.of(group).map(StartedType::raft).orElse(defaults);
+    return group.equals(PlacementTable.GROUP) ? placementSettings : entitySettings;
   }
 
   RaftGroup of(String group) {
     return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
-  }
-
-  /**
-   * Creates the client of a group whose type this node is starting. The new client replaces a
-   * client that was created earlier with the default settings.
-   */
-  RaftGroup create(String group, RaftSettings settings) {
-    var client = newClient(group, settings);
-    groups.put(group, client);
-    return client;
   }
 
   private RaftGroup newClient(String group, RaftSettings settings) {

@@ -22,7 +22,6 @@ import java.util.stream.Stream;
 final class LeaderPlanner {
   /**
    * Limits leadership transfers, because each transfer briefly delays the commands of its group.
-   * While replicas move, a round has one transfer, or one chain of transfers.
    */
   static final int MAX_TRANSFERS_PER_ROUND = 4;
 
@@ -31,9 +30,7 @@ final class LeaderPlanner {
 
   private final Map<String, Integer> leaders;
 
-  /**
-   * The groups whose leadership is not transferred, such as those with a replica that is moving.
-   */
+  /** The groups whose leadership is not transferred, because a replica is moving. */
   private final Set<String> excludedGroups;
 
   /** The number of groups that each store leads; contains only the stores that can lead. */
@@ -57,19 +54,6 @@ final class LeaderPlanner {
     leaders
         .values()
         .forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
-  }
-
-  /**
-   * Returns the transfers of a planning round. Call it once for each planner.
-   *
-   * @param recentlyMoved the groups in which a move has just begun. They keep their leaders
-   */
-  List<Transfer> nextRound(Set<String> recentlyMoved) {
-    if (recentlyMoved.isEmpty()) {
-      return next(table.moves().isEmpty() ? MAX_TRANSFERS_PER_ROUND : 1);
-    }
-    excludedGroups.addAll(recentlyMoved);
-    return nextDirect().stream().toList();
   }
 
   /**
@@ -106,26 +90,6 @@ final class LeaderPlanner {
       }
     }
     return transfers;
-  }
-
-  /**
-   * Returns the transfer to make next while new moves keep beginning: directly from a store that
-   * leads more than its share of all groups to a store that leads less. Chains and transfers
-   * between other stores would be wasted, because later moves give the stores further groups in
-   * common.
-   */
-  private Optional<Transfer> nextDirect() {
-    return storesByLoadDescending()
-        .filter(from -> load(from) > evenLoad())
-        .flatMap(from -> chainFrom(from).stream())
-        .filter(chain -> chain.size() == 1 && load(chain.get(0).to()) < evenLoad())
-        .map(chain -> chain.get(0))
-        .findFirst();
-  }
-
-  /** The load of each store that can lead, once all leaders are spread evenly over these stores. */
-  private double evenLoad() {
-    return (double) leaders.size() / leaderCounts.keySet().stream().mapToLong(this::capacity).sum();
   }
 
   private Stream<Integer> storesByLoadDescending() {

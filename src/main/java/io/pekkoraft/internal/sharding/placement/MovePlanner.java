@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.sharding.placement;
 
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
@@ -8,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +18,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Decides on which stores replicas are created, and which ones are moved. Unless its store is lost,
@@ -39,10 +35,7 @@ final class MovePlanner {
   /** The stores of each group after the planned moves. */
   private final SortedMap<String, SortedSet<StoreLoad>> members = new TreeMap<>();
 
-  /**
-   * The groups for which no further move is planned: they already have a move, or they have no
-   * leader and their type is not started.
-   */
+  /** The groups for which no further move is planned, because they already have one. */
   private final Set<String> excludedGroups = new HashSet<>();
 
   /** Groups without a leader. Their replicas may be moved only away from lost stores. */
@@ -57,7 +50,6 @@ final class MovePlanner {
     private final Store store;
     private final boolean isPresent;
     private final SortedSet<String> groups = new TreeSet<>();
-    private final Map<String, Integer> replicasByType = new HashMap<>();
 
     /**
      * The number of replicas. The replica of {@link PlacementTable#GROUP} does not count, because
@@ -68,9 +60,6 @@ final class MovePlanner {
     /** The number of moves from or to this store that are in progress or planned. */
     private int moves;
 
-    /** The number of further moves from or to this store that the rate limit allows now. */
-    private int allowedMoves = Integer.MAX_VALUE;
-
     private StoreLoad(int number, Store store, boolean isPresent) {
       this.number = number;
       this.store = store;
@@ -79,10 +68,6 @@ final class MovePlanner {
 
     private boolean canReceive() {
       return isPresent && store.state() == StoreState.UP;
-    }
-
-    private int replicasOf(String type) {
-      return replicasByType.getOrDefault(type, 0);
     }
 
     /** Compares how full two stores are, relative to their capacity. */
@@ -128,26 +113,20 @@ final class MovePlanner {
 
   /**
    * Restricts moves to groups that have a leader. The move of a group without a leader might never
-   * end, for example if the application no longer starts the group's type.
+   * end.
    *
-   * <p>A replica on a lost store is moved even without a leader, if the group's type is started.
-   * The reason is that a new group with a lost founder can't form until a move replaces that
-   * founder. Until the group has a leader, such a move does not count towards {@code
-   * movesPerStore}.
+   * <p>A replica on a lost store is moved even without a leader. The reason is that a new group
+   * with a lost founder can't form until a move replaces that founder. Until the group has a
+   * leader, such a move does not count towards {@code movesPerStore}.
    *
    * @param leaders the number of the store that leads each group, if the group has a leader
-   * @param startedTypes the entity types that the nodes have started
    */
-  MovePlanner withLeaders(Map<String, Integer> leaders, Set<String> startedTypes) {
+  MovePlanner withLeaders(Map<String, Integer> leaders) {
     this.leaders = leaders;
     members.keySet().stream()
         .filter(group -> !group.equals(PlacementTable.GROUP))
         .filter(group -> !leaders.containsKey(group))
-        .forEach(
-            group -> {
-              var isStarted = startedTypes.contains(PlacementTable.typeOf(group));
-              (isStarted ? leaderless : excludedGroups).add(group);
-            });
+        .forEach(leaderless::add);
     movesInProgress.stream()
         .filter(move -> leaderless.contains(move.group()))
         .filter(move -> stores.get(move.from()).store.state().isLost())
@@ -163,7 +142,6 @@ final class MovePlanner {
   }
 
   private static void countReplica(String group, StoreLoad store, int change) {
-    store.replicasByType.merge(PlacementTable.typeOf(group), change, Integer::sum);
     if (!group.equals(PlacementTable.GROUP)) {
       store.replicas += change;
     }
@@ -187,61 +165,36 @@ final class MovePlanner {
   }
 
   /**
-   * The stores for the groups of a new type.
-   *
-   * @return empty while fewer than {@code type.replicas()} stores can receive replicas
+   * Chooses the stores of a new group. At least {@code replicas} stores must be able to receive
+   * replicas.
    */
-  Optional<List<SortedSet<Integer>>> membersOfNewGroups(String typeName, EntityType type) {
-    var storesByGroup = new ArrayList<SortedSet<Integer>>();
-    for (var number = 0; number < type.groups(); number++) {
-      var group = PlacementTable.groupName(typeName, number);
-      for (var replica = 0; replica < type.replicas(); replica++) {
-        var target = bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()));
-        if (target.isEmpty()) {
-          return Optional.empty();
-        }
-        add(group, target.get());
-      }
-      storesByGroup.add(
-          members.get(group).stream()
-              .map(store -> store.number)
-              .collect(Collectors.toCollection(TreeSet::new)));
+  SortedSet<Integer> foundersOf(String group, int replicas) {
+    var founders = new TreeSet<Integer>();
+    while (founders.size() < replicas) {
+      var target =
+          bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()))
+              .orElseThrow();
+      add(group, target);
+      founders.add(target.number);
     }
-    return Optional.of(storesByGroup);
+    return founders;
   }
 
   /** The moves to begin in addition to those in the table. */
-  List<Move> next(MoveLimits limits) {
-    var next = applyUpTo(Integer.MAX_VALUE, () -> moveOffStores(StoreState::isLost));
-    stores
-        .values()
-        .forEach(store -> store.allowedMoves = limits.perStore().applyAsInt(store.number));
-    next.addAll(applyUpTo(limits.total(), this::nextLimitedMove));
-    return next;
-  }
-
-  private Optional<Move> nextLimitedMove() {
-    return moveOffStores(StoreState.DRAINING::equals).or(this::spreadOverZones).or(this::balance);
-  }
-
-  /** Applies at most {@code max} of the moves that {@code nextMove} finds, and returns them. */
-  private List<Move> applyUpTo(int max, Supplier<Optional<Move>> nextMove) {
-    var applied = new ArrayList<Move>();
-    while (applied.size() < max) {
-      var move = nextMove.get();
-      if (move.isEmpty()) {
-        break;
-      }
+  List<Move> next() {
+    var moves = new ArrayList<Move>();
+    for (var move = nextMove(); move.isPresent(); move = nextMove()) {
       apply(move.get());
-      stores.get(move.get().from()).allowedMoves--;
-      stores.get(move.get().to()).allowedMoves--;
-      applied.add(move.get());
+      moves.add(move.get());
     }
-    return applied;
+    return moves;
   }
 
-  private boolean isBelowMoveLimits(StoreLoad store) {
-    return !isBusy(store) && store.allowedMoves > 0;
+  private Optional<Move> nextMove() {
+    return moveOffStores(StoreState::isLost)
+        .or(() -> moveOffStores(StoreState.DRAINING::equals))
+        .or(this::spreadOverZones)
+        .or(this::balance);
   }
 
   /** Whether a store has the maximum number of moves in progress. */
@@ -263,7 +216,7 @@ final class MovePlanner {
   private Optional<Move> moveOffStores(Predicate<StoreState> mustLeave) {
     return stores.values().stream()
         .filter(from -> mustLeave.test(from.store.state()))
-        .filter(from -> from.store.state().isLost() || isBelowMoveLimits(from))
+        .filter(from -> from.store.state().isLost() || !isBusy(from))
         .flatMap(from -> firstMoveAway(from).stream())
         .findFirst();
   }
@@ -290,7 +243,7 @@ final class MovePlanner {
   private Optional<Move> moveAway(String group, StoreLoad from) {
     return canMove(group, from)
         ? bestTarget(group, otherStores(group, from))
-            .filter(this::isBelowMoveLimits)
+            .filter(to -> !isBusy(to))
             .map(to -> move(group, from, to))
         : Optional.empty();
   }
@@ -306,7 +259,7 @@ final class MovePlanner {
   /** Moves a replica out of a zone that has other replicas of the group. */
   private Optional<Move> moveOutOfZone(String group, StoreLoad from) {
     var inZone = from.countInZone(members.get(group));
-    return inZone > 0 && isBelowMoveLimits(from)
+    return inZone > 0 && !isBusy(from)
         ? moveAway(group, from)
             .filter(move -> stores.get(move.to()).countInZone(otherStores(group, from)) < inZone)
         : Optional.empty();
@@ -327,7 +280,7 @@ final class MovePlanner {
       for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small store, while a larger store later
         // in the order still has capacity.
-        if (from.exceedsLoadAfterAdding(to) && isBelowMoveLimits(from) && isBelowMoveLimits(to)) {
+        if (from.exceedsLoadAfterAdding(to) && !isBusy(from) && !isBusy(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
             return Optional.of(move(group.get(), from, to));
@@ -339,9 +292,8 @@ final class MovePlanner {
   }
 
   /**
-   * A group that can move from {@code from} to {@code to}, of the entity type that is distributed
-   * most unevenly over the two stores. Groups that {@code from} does not lead are preferred,
-   * because their moves need no leadership transfer.
+   * A group that can move from {@code from} to {@code to}. Groups that {@code from} does not lead
+   * are preferred, because their moves need no leadership transfer.
    */
   private Optional<String> groupToMove(StoreLoad from, StoreLoad to) {
     return from.groups.stream()
@@ -350,27 +302,19 @@ final class MovePlanner {
             group ->
                 to.countInZone(otherStores(group, from)) <= from.countInZone(members.get(group)))
         .filter(group -> canMove(group, from))
-        .min(
-            Comparator.comparing(
-                    PlacementTable::typeOf,
-                    Comparator.comparingInt(type -> to.replicasOf(type) - from.replicasOf(type)))
-                .thenComparing(group -> leads(from, group)));
+        .min(Comparator.comparing(group -> leads(from, group)));
   }
 
   /**
    * The best store for one more replica of a group whose remaining replicas are on {@code others}.
-   * A store that has to wait for the rate limit is still preferred to a fuller one.
    */
   private Optional<StoreLoad> bestTarget(String group, Collection<StoreLoad> others) {
-    var type = PlacementTable.typeOf(group);
     return stores.values().stream()
         .filter(store -> store.canReceive() && !store.groups.contains(group))
         .min(
             Comparator.comparing((StoreLoad store) -> store.countInZone(others))
                 .thenComparing(this::isBusy)
                 .thenComparing(StoreLoad::compareLoad)
-                .thenComparing(store -> store.allowedMoves <= 0)
-                .thenComparing(store -> store.replicasOf(type))
                 .thenComparing(store -> tieBreaker(group, store.number)));
   }
 

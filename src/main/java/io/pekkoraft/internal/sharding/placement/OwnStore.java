@@ -40,7 +40,6 @@ final class OwnStore {
   private final ActorSystem<?> system;
   private final SavedPlacement saved;
   private final PlacementView placementView;
-  private final StartedTypes types;
   private final GroupClients groups;
   private final PeerShards shards;
   private final StartThrottle startThrottle =
@@ -53,13 +52,11 @@ final class OwnStore {
       ActorSystem<?> system,
       StoreFiles files,
       PlacementView placementView,
-      StartedTypes types,
       GroupClients groups,
       PeerShards shards) {
     this.system = system;
     this.saved = new SavedPlacement(files);
     this.placementView = placementView;
-    this.types = types;
     this.groups = groups;
     this.shards = shards;
   }
@@ -87,7 +84,7 @@ final class OwnStore {
   boolean startPeers(int store, long nowNanos) {
     var startable = new TreeSet<>(placementView.ownGroups());
     startable.removeIf(group -> deletions.containsKey(new RemovedPeer(group, store)));
-    startable.removeIf(group -> !isTypeStarted(group));
+    startable.removeIf(group -> !mayStart(group));
     startThrottle.next(startable, nowNanos).forEach(group -> shards.start(store, group));
     var allStarted = startThrottle.allStarted(startable);
     if (allStarted) {
@@ -96,9 +93,9 @@ final class OwnStore {
     return allStarted;
   }
 
-  /** Whether this node has started the type of a group, and so knows where its peers store data. */
-  private boolean isTypeStarted(String group) {
-    return group.equals(PlacementTable.GROUP) || types.of(group).isPresent();
+  /** A table of version 0 may still be replaced, so it starts only the placement group. */
+  private boolean mayStart(String group) {
+    return group.equals(PlacementTable.GROUP) || placementView.table().orElseThrow().version() > 0;
   }
 
   /** See {@link PeerShards#startRegion}. */
@@ -116,7 +113,7 @@ final class OwnStore {
 
   /** The peer of a group; empty when it can't run on this node. Called on any thread. */
   static Optional<Behavior<Void>> createPeer(
-      String group, PlacementView placementView, StartedTypes types, GroupClients groups) {
+      String group, PlacementView placementView, Placement.Setup entities, GroupClients groups) {
     if (!placementView.ownGroups().contains(group)) {
       return Optional.empty();
     }
@@ -131,9 +128,7 @@ final class OwnStore {
       return Optional.of(
           createHost(group, store, founders, PlacementStateMachine::new, groups.settingsOf(group)));
     }
-    return types
-        .of(group)
-        .map(type -> createHost(group, store, founders, type.machine(), type.raft()));
+    return Optional.of(createHost(group, store, founders, entities.machine(), entities.raft()));
   }
 
   private static Behavior<Void> createHost(
@@ -155,7 +150,6 @@ final class OwnStore {
    */
   void deleteRemovedPeers(Consumer<DeletionResult> onEnded) {
     var removed = new ArrayList<>(saved.removedPeers());
-    removed.removeIf(peer -> !isTypeStarted(peer.group()));
     Collections.shuffle(removed); // Groups that do not answer must not hold up the others.
     for (var peer : removed) {
       if (deletions.size() < MAX_CONCURRENT_DELETIONS && !deletions.containsKey(peer)) {

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.sharding.placement.PlacementMessage.TableChanged;
 import io.pekkoraft.internal.sharding.placement.SavedPlacement.RemovedPeer;
 import io.pekkoraft.internal.sharding.placement.StoreCheck.Decision;
 import io.pekkoraft.internal.sharding.placement.ThrottledLog.Topic;
+import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -99,15 +101,12 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   record Setup(
       PlacementSettings settings,
       PlacementView placementView,
-      StartedTypes types,
+      Placement.Setup entities,
       Optional<OwnStore> ownStore,
       GroupClients groups,
       PlacementGroup placement) {}
 
   interface Message {}
-
-  /** An entity type was started on this node, and its region is ready. */
-  record TypeStarted() implements Message {}
 
   private record Tick() implements Message {}
 
@@ -163,7 +162,6 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
         .onMessage(MembersChanged.class, changed -> reconcile())
-        .onMessage(TypeStarted.class, started -> reconcile())
         .onMessage(StartNextPeers.class, more -> reconcile())
         .onMessage(Hello.class, this::onHello)
         .onMessage(HelloReply.class, this::onHelloReply)
@@ -290,8 +288,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                 self,
                 tableVersion(),
                 table.map(PlacementTable::id).orElse(""),
-                new TreeSet<>(ledGroups),
-                setup.types().layouts()));
+                new TreeSet<>(ledGroups)));
     return this;
   }
 
@@ -318,11 +315,16 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   /** Stops the peers and the driver of this node, and prevents them from starting again. */
   private void refuseStore(String reason) {
+    refuseStore(new IllegalStateException(reason));
+  }
+
+  private void refuseStore(IllegalStateException failure) {
+    var reason = failure.getMessage();
     refusalReason = Optional.of(reason);
     placementView.ownStore().ifPresent(number -> setup.ownStore().orElseThrow().stopPeers(number));
     setLeadership(PlacementTable.GROUP, false);
     broadcastOwnInfo(new NodeInfo(self, Optional.empty(), false));
-    setup.types().refuse(reason);
+    placementView.refused().complete(failure);
     placementView.setProblem(Optional.of(ReadinessProblem.local(reason)));
     throttledLog.log(
         Topic.STORE_STATE,
@@ -342,10 +344,7 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
 
   /** The oldest node with a store creates the first table, when enough stores are present. */
   private void createFirstTable() {
-    var replicas = setup.types().maxReplicas();
-    if (replicas == 0) {
-      return;
-    }
+    var replicas = setup.entities().replicas();
     var stores = directory.presentStores();
     var missing =
         directory.others(self).stream()
@@ -364,7 +363,9 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
                   : ". Nodes that have not answered yet: " + NodeDirectory.names(missing))
               + ".");
     } else if (ownInfo.open() && directory.isOldestWithStore(self)) {
-      adopt(PlacementRules.firstTable(UUID.randomUUID().toString(), stores, replicas));
+      adopt(
+          PlacementRules.firstTable(
+              UUID.randomUUID().toString(), stores, setup.entities().groups(), replicas));
       table.ifPresent( // The table is empty if it could not be saved.
           first ->
               directory
@@ -432,12 +433,23 @@ final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
     if (table.isEmpty() || refusalReason.isPresent()) {
       return;
     }
-    setup.types().updatePlacement(table.get());
+    var isStored = tableVersion() > 0;
+    if (isStored && table.get().entityGroupCount() != setup.entities().groups()) {
+      refuseStore(
+          new GroupCountMismatchException(
+              table.get().entityGroupCount(), setup.entities().groups()));
+      return;
+    }
+    if (isStored) {
+      placementView.placed().complete(Done.done());
+    }
     if (setup.ownStore().isPresent() && !ownInfo.open()) {
       return;
     }
     placementView.setProblem(Optional.empty());
-    setup.types().updateReadiness(table.get());
+    if (isStored) {
+      placementView.opened().complete(Done.done());
+    }
     setup.ownStore().ifPresent(this::startPeers);
   }
 

@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -37,24 +36,8 @@ import org.jspecify.annotations.Nullable;
 final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
-  /**
-   * The time between two planning rounds while replicas move; at other times there is one round per
-   * tick. With frequent rounds, fewer moves begin together, so requests are delayed less.
-   */
-  private static final Duration ROUND_INTERVAL = TICK_INTERVAL.dividedBy(2);
-
-  /**
-   * The time from a round's planning to its leadership transfers. The change of the table, the
-   * transfers and the moves each keep several nodes busy for a moment. They begin at different
-   * times, because together they would delay the requests of that moment more.
-   */
-  private static final Duration TRANSFER_DELAY = Duration.ofMillis(70);
-
-  /**
-   * The time from the start of a round to the next step of each move. The steps don't wait for the
-   * planning, so that moves continue while the table can't be read.
-   */
-  private static final Duration MOVE_STEP_DELAY = Duration.ofMillis(140);
+  /** How long a store is present before it gets leaders, so that its node has finished starting. */
+  private static final Duration WARM_UP = Duration.ofSeconds(3);
 
   /**
    * How long a driver runs before it refuses a node that joined earlier and has the data of another
@@ -63,7 +46,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration REFUSE_OLDER_NODE_AFTER = Duration.ofSeconds(5);
 
   private final Setup setup;
-  private final TimerScheduler<Message> timers;
   private final String self;
   private final ActorRef<Report> reportAdapter;
   private final ClusterObserver observer = new ClusterObserver(System.nanoTime());
@@ -83,8 +65,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private Optional<Throwable> tableFailure = Optional.empty();
 
   private final ThrottledLog throttledLog;
-  private final MoveRateLimiter rateLimiter;
-  private final TableAnnouncements announcements = new TableAnnouncements();
 
   /** The moves that have a step in progress. */
   private final Set<Move> runningMoves = new HashSet<>();
@@ -108,15 +88,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   sealed interface Message {}
 
   private record Tick() implements Message {}
-
-  /** The planning round between two ticks. */
-  private record ExtraRound() implements Message {}
-
-  private record BalanceLeaders() implements Message {}
-
-  private record ContinueMoves() implements Message {}
-
-  private record RequestReport(ClusterMember member) implements Message {}
 
   private record ReportReceived(Report report) implements Message {}
 
@@ -142,15 +113,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     super(context);
     context.setLoggerName(PlacementDriver.class);
     this.setup = setup;
-    this.timers = timers;
     this.self = NodeDirectory.nameOf(Cluster.get(context.getSystem()).selfMember().uniqueAddress());
     this.throttledLog =
         new ThrottledLog(
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
-    this.rateLimiter =
-        new MoveRateLimiter(
-            new MoveRateLimiter.Settings(
-                setup.settings().moveInterval(), setup.settings().warmUp(), ROUND_INTERVAL));
+
     this.reportAdapter = context.messageAdapter(Report.class, ReportReceived::new);
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
   }
@@ -164,10 +131,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
-        .onMessage(ExtraRound.class, round -> onExtraRound())
-        .onMessage(BalanceLeaders.class, balance -> onBalanceLeaders())
-        .onMessage(ContinueMoves.class, next -> onContinueMoves())
-        .onMessage(RequestReport.class, this::onRequestReport)
         .onMessage(ReportReceived.class, this::onReport)
         .onMessage(TableResult.class, this::onTableResult)
         .onMessage(MoveStepEnded.class, this::onMoveStepEnded)
@@ -189,11 +152,8 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                     + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
                     + " are down, start them. Cause: "
                     + reason));
-    scheduleReportRequests();
-    if (table.filter(known -> !known.moves().isEmpty()).isPresent()) {
-      timers.startSingleTimer(new ContinueMoves(), MOVE_STEP_DELAY);
-      timers.startSingleTimer(new ExtraRound(), ROUND_INTERVAL);
-    }
+    reachableMembers().forEach(member -> send(member, new GetReport(reportAdapter)));
+    table.ifPresent(known -> known.moves().forEach(this::continueMove));
     hasPlannedThisTick = false;
     if (!isAwaitingTable) {
       awaitTable(
@@ -205,14 +165,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
                       stored
                           .map(CompletableFuture::completedStage)
                           .orElseGet(this::storeFirstTable)));
-    }
-    return this;
-  }
-
-  private Behavior<Message> onExtraRound() {
-    timers.startSingleTimer(new ContinueMoves(), MOVE_STEP_DELAY);
-    if (!isAwaitingTable && tableFailure.isEmpty()) {
-      plan();
     }
     return this;
   }
@@ -240,12 +192,7 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
       return this;
     }
     var next = result.table().get();
-    if (table.isEmpty()) {
-      // The previous driver may have added these stores shortly before it stopped.
-      next.stores().keySet().stream()
-          .filter(store -> next.groupsOn(store).isEmpty())
-          .forEach(store -> rateLimiter.storeAdded(store, System.nanoTime()));
-    }
+
     if (!table.equals(result.table())) {
       logStoreChanges(next);
       announce(next);
@@ -259,33 +206,13 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     return this;
   }
 
-  /**
-   * Sends a changed table to this node and to the nodes that need it at once. The other nodes get
-   * it after a later report.
-   */
   private void announce(PlacementTable next) {
-    var urgentNodes =
-        table
-            .flatMap(previous -> TableAnnouncements.urgentStores(previous, next))
-            .map(this::nodesOf);
-    for (var member : reachableMembers()) {
-      var isUrgent =
-          member.name().equals(self)
-              || urgentNodes.map(nodes -> nodes.contains(member.address())).orElse(true);
-      if (isUrgent && observer.hasReportedFromSameCluster(next, member.name())) {
-        sendTable(member, next);
-      }
-    }
-  }
-
-  private List<Address> nodesOf(Set<Integer> stores) {
-    return stores.stream()
-        .flatMap(store -> setup.placementView().nodeOf(PlacementTable.peerOn(store)).stream())
-        .toList();
+    reachableMembers().stream()
+        .filter(member -> observer.hasReportedFromSameCluster(next, member.name()))
+        .forEach(member -> sendTable(member, next));
   }
 
   private void sendTable(ClusterMember member, PlacementTable latest) {
-    announcements.recordSent(member.name(), System.nanoTime());
     send(member, new TableChanged(latest));
   }
 
@@ -300,21 +227,18 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     }
     var current = withoutEndedMoves(table.get());
     var observation = observer.observe(current, directory(), now);
-    var next = rules().next(current, observation, rateLimiter.limits(current, now));
-    next.stores().keySet().stream()
-        .filter(store -> !current.stores().containsKey(store))
-        .forEach(store -> rateLimiter.storeAdded(store, now));
+    var next = rules().next(current, observation);
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
       // A cancelled move may be planned again before it has left the table.
       endedMoves.remove(move);
-      rateLimiter.moveBegan(move, now);
-      announcements.recordMove(move, now);
     }
     if (!next.equals(table.get())) {
       awaitTable(setup.placement().store(next.withVersion(current.version() + 1)));
     }
-    timers.startSingleTimer(new BalanceLeaders(), TRANSFER_DELAY);
+    if (!next.paused() && newMoves.isEmpty()) {
+      leaderPlanner(now).next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
+    }
   }
 
   private PlacementTable withoutEndedMoves(PlacementTable current) {
@@ -359,29 +283,11 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
     PlacementMessage.actorOn(getContext().getSystem(), member.address()).tell(message);
   }
 
-  /**
-   * Spreads the requests for reports over the tick interval. If all nodes answered at once, their
-   * replies and the tables that follow would delay the commands of that moment.
-   */
-  private void scheduleReportRequests() {
-    var members = reachableMembers();
-    for (var i = 0; i < members.size(); i++) {
-      var delay = TICK_INTERVAL.multipliedBy(i).dividedBy(members.size());
-      getContext().scheduleOnce(delay, getContext().getSelf(), new RequestReport(members.get(i)));
-    }
-  }
-
-  private Behavior<Message> onRequestReport(RequestReport request) {
-    send(request.member(), new GetReport(reportAdapter));
-    return this;
-  }
-
   private Behavior<Message> onReport(ReportReceived received) {
     var report = received.report();
     observer.recordReport(report, System.nanoTime());
     table
         .filter(known -> !report.knows(known))
-        .filter(known -> announcements.isDue(report.member(), System.nanoTime()))
         .filter(known -> !report.isFromOtherCluster(known) || mayRefuse(report.member()))
         .ifPresent(
             known ->
@@ -415,12 +321,6 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   }
 
   // Moves.
-
-  /** Begins the next step of each move that is waiting. */
-  private Behavior<Message> onContinueMoves() {
-    table.get().moves().forEach(this::continueMove);
-    return this;
-  }
 
   private void continueMove(Move move) {
     if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
@@ -459,20 +359,9 @@ final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
 
   // Leaders.
 
-  private Behavior<Message> onBalanceLeaders() {
-    if (setup.settings().balanceLeaders() && !table.get().paused()) {
-      var now = System.nanoTime();
-      leaderPlanner(now)
-          .nextRound(announcements.groupsWithUnknownPeers(now))
-          .forEach(this::transfer);
-    }
-    return this;
-  }
-
   private LeaderPlanner leaderPlanner(long now) {
     var current = withoutEndedMoves(table.get());
-    var readyStores = new HashSet<>(observer.presentFor(setup.settings().warmUp(), now));
-    readyStores.removeIf(store -> rateLimiter.isNew(store, now));
+    var readyStores = new HashSet<>(observer.presentFor(WARM_UP, now));
     return new LeaderPlanner(current, readyStores, observer.leaders(current, directory(), now));
   }
 

@@ -27,7 +27,7 @@ final class PlacementGroup {
   /** The error of an operation that needs the table before the first one is stored. */
   static IllegalStateException noTable() {
     return new IllegalStateException(
-        "No placement is known yet. The placement is created when an entity type has started on"
+        "No placement is known yet. The placement is created when entities have started on"
             + " enough nodes (pekko-raft.sharding.replicas).");
   }
 

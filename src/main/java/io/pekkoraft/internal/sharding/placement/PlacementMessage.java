@@ -1,9 +1,7 @@
 package io.pekkoraft.internal.sharding.placement;
 
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -47,14 +45,8 @@ sealed interface PlacementMessage
    * @param tableVersion the version of the node's table
    * @param tableId the id of that table; empty if the node has no table
    * @param ledGroups the groups that the node's peers lead
-   * @param types the entity types that the node has started
    */
-  record Report(
-      String member,
-      long tableVersion,
-      String tableId,
-      SortedSet<String> ledGroups,
-      SortedMap<String, EntityType> types)
+  record Report(String member, long tableVersion, String tableId, SortedSet<String> ledGroups)
       implements JsonSerializable {
     /** Whether the node knows this version of the table. */
     boolean knows(PlacementTable table) {

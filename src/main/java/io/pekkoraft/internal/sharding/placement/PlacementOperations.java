@@ -34,19 +34,16 @@ public final class PlacementOperations {
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
 
   private final ActorSystem<?> system;
-  private final PlacementSettings settings;
   private final PlacementView placementView;
   private final GroupClients groups;
   private final PlacementGroup placementGroup;
 
   PlacementOperations(
       ActorSystem<?> system,
-      PlacementSettings settings,
       PlacementView placementView,
       GroupClients groups,
       PlacementGroup placementGroup) {
     this.system = system;
-    this.settings = settings;
     this.placementView = placementView;
     this.groups = groups;
     this.placementGroup = placementGroup;
@@ -132,7 +129,7 @@ public final class PlacementOperations {
             .thenComparing(PlacementStatus.Store::peer));
     var isBalanced =
         PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
-            && (!settings.balanceLeaders() || PlacementRules.areLeadersBalanced(table, leaders));
+            && PlacementRules.areLeadersBalanced(table, leaders);
     return new PlacementStatus(table.version(), table.paused(), stores, moves, isBalanced);
   }
 

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.sharding.placement;
 
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.time.Duration;
@@ -10,8 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -27,7 +24,6 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    * The state of the cluster, as the placement driver observes it.
    *
    * @param stores the stores that are present
-   * @param types the entity types that the nodes have started
    * @param away for how long each store that is not present has been away, by the store's number
    * @param departed the stores whose nodes have left the cluster, and the drained stores whose
    *     nodes have left and joined again
@@ -35,7 +31,6 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
    */
   record Observation(
       Collection<Store> stores,
-      SortedMap<String, EntityType> types,
       Map<Integer, Duration> away,
       Set<Integer> departed,
       Map<String, Integer> leaders) {}
@@ -43,37 +38,40 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
   /**
    * The first table, for the first stores of a cluster.
    *
-   * @param stores the candidates for the replicas of {@link PlacementTable#GROUP}
-   * @param replicas the number of replicas of that group
+   * @param stores at least {@code replicas} stores
+   * @param groups the number of entity groups
+   * @param replicas the number of replicas of each group
    */
-  static PlacementTable firstTable(String id, List<Store> stores, int replicas) {
+  static PlacementTable firstTable(String id, List<Store> stores, int groups, int replicas) {
     var table = PlacementTable.create(id);
     for (var store : byName(stores)) {
       table = table.withNewStore(store);
     }
-    var members =
-        new MovePlanner(table, table.stores().keySet(), 1)
-            .membersOfNewGroups(PlacementTable.GROUP, new EntityType(1, replicas))
-            .orElseThrow();
-    return table.withGroup(PlacementTable.GROUP, members.get(0));
+    var planner = new MovePlanner(table, table.stores().keySet(), 1);
+    table =
+        table.withGroup(PlacementTable.GROUP, planner.foundersOf(PlacementTable.GROUP, replicas));
+    for (var number = 0; number < groups; number++) {
+      var group = Placement.groupName(number);
+      table = table.withGroup(group, planner.foundersOf(group, replicas));
+    }
+    return table;
   }
 
   /**
    * The next table; equal to {@code table} if nothing has to change. The caller increases the
    * version.
    */
-  PlacementTable next(PlacementTable table, Observation observation, MoveLimits limits) {
+  PlacementTable next(PlacementTable table, Observation observation) {
     var next = withPresentStores(table, observation.stores());
     next = withLostStores(next, observation.away());
     next = withoutDeparted(next, observation.departed());
     var present = storeNumbers(next, observation.stores());
-    next = withTypes(next, observation.types(), present);
     return next.paused()
         ? next
         : next.withMoves(
             new MovePlanner(next, present, movesPerStore)
-                .withLeaders(observation.leaders(), observation.types().keySet())
-                .next(limits));
+                .withLeaders(observation.leaders())
+                .next());
   }
 
   /** The numbers of the given stores. Stores that are not in the table are omitted. */
@@ -103,10 +101,7 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
                 store ->
                     store.getValue().state() == StoreState.UP
                         && presentNumbers.contains(store.getKey()))
-        && new MovePlanner(table, presentNumbers, 1)
-            .withLeaders(leaders, Set.of())
-            .next(MoveLimits.UNLIMITED)
-            .isEmpty();
+        && new MovePlanner(table, presentNumbers, 1).withLeaders(leaders).next().isEmpty();
   }
 
   /**
@@ -174,22 +169,5 @@ record PlacementRules(Duration lostAfter, int movesPerStore) {
     var notLostCount =
         table.stores().values().stream().filter(store -> !store.state().isLost()).count();
     return 2L * presentCount > notLostCount;
-  }
-
-  /** Adds the types for which there are enough stores. */
-  private static PlacementTable withTypes(
-      PlacementTable table, SortedMap<String, EntityType> types, Set<Integer> present) {
-    var next = table;
-    var missingTypes = new TreeMap<>(types);
-    missingTypes.keySet().removeAll(table.types().keySet());
-    for (var missingType : missingTypes.entrySet()) {
-      var name = missingType.getKey();
-      var type = missingType.getValue();
-      var members = new MovePlanner(next, present, 1).membersOfNewGroups(name, type);
-      if (members.isPresent()) {
-        next = next.withType(name, type, members.get());
-      }
-    }
-    return next;
   }
 }

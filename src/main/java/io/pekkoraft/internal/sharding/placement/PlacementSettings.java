@@ -16,10 +16,7 @@ record PlacementSettings(
     String zone,
     int capacity,
     Duration lostAfter,
-    int movesPerStore,
-    Duration moveInterval,
-    Duration warmUp,
-    boolean balanceLeaders) {
+    int movesPerStore) {
   private static final int MAX_CAPACITY = 1_000_000;
   private static final int MAX_MOVES_PER_STORE = 100;
 
@@ -27,19 +24,11 @@ record PlacementSettings(
     requireInRange("capacity", capacity, MAX_CAPACITY);
     requireInRange("moves-per-store", movesPerStore, MAX_MOVES_PER_STORE);
     requirePositive("lost-after", lostAfter);
-    requireNotNegative("move-interval", moveInterval);
-    requireNotNegative("warm-up", warmUp);
   }
 
   private static void requireInRange(String key, int value, int max) {
     if (value < 1 || value > max) {
       throw invalid(key, value + ": it must be from 1 to " + max + ".");
-    }
-  }
-
-  private static void requireNotNegative(String key, Duration value) {
-    if (value.isNegative()) {
-      throw invalid(key, SettingsReader.text(value) + ": it must not be negative.");
     }
   }
 
@@ -60,18 +49,14 @@ record PlacementSettings(
    */
   static PlacementSettings create(Config raft, Address node) {
     var config = raft.getConfig("sharding");
-    var directory = config.getString("dir");
     var name = config.getString("node-name");
     return new PlacementSettings(
         config.getString("role"),
-        directory.isEmpty() ? raft.getString("journal.dir") + "/sharding" : directory,
+        raft.getString("journal.dir") + "/sharding",
         name.isEmpty() ? node.getHost().get() + ":" + node.getPort().get() : name,
         config.getString("zone"),
         config.getInt("capacity"),
         config.getDuration("lost-after"),
-        config.getInt("moves-per-store"),
-        config.getDuration("move-interval"),
-        config.getDuration("warm-up"),
-        config.getBoolean("balance-leaders"));
+        config.getInt("moves-per-store"));
   }
 }

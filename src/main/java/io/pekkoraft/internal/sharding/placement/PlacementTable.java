@@ -28,7 +28,6 @@ import java.util.stream.Stream;
  * @param paused whether moving replicas and leaders is paused
  * @param highestStoreNumber the highest number of a store so far
  * @param stores the stores by their numbers
- * @param types the entity types by name
  * @param groups the stores of each group, by the name of the group
  * @param moves the replicas that are being moved; the target store of a move is not in {@code
  *     groups} yet
@@ -39,7 +38,6 @@ record PlacementTable(
     boolean paused,
     int highestStoreNumber,
     SortedMap<Integer, Store> stores,
-    SortedMap<String, EntityType> types,
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves)
     implements JsonSerializable {
@@ -50,7 +48,6 @@ record PlacementTable(
 
   PlacementTable {
     stores = Collections.unmodifiableSortedMap(new TreeMap<>(stores));
-    types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     moves = List.copyOf(moves);
   }
@@ -104,31 +101,12 @@ record PlacementTable(
     }
   }
 
-  /**
-   * An entity type.
-   *
-   * @param groups the number of its groups
-   * @param replicas the number of peers of each group
-   */
-  record EntityType(int groups, int replicas) {}
-
   /** A replica that is being moved from one store to another. */
   record Move(String group, int from, int to) {}
 
   /** An empty table with version 0. */
   static PlacementTable create(String id) {
-    return new PlacementTable(
-        id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), List.of());
-  }
-
-  /** The name of a type's group. */
-  static String groupName(String type, int number) {
-    return type + "-" + number;
-  }
-
-  /** The name of a group's entity type; for {@link #GROUP}, which has no type, the group's name. */
-  static String typeOf(String group) {
-    return group.equals(GROUP) ? GROUP : group.substring(0, group.lastIndexOf('-'));
+    return new PlacementTable(id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), List.of());
   }
 
   /** The id of the peers on a store, which is the same in all groups. */
@@ -137,6 +115,11 @@ record PlacementTable(
   }
 
   // Reading.
+
+  /** The number of groups besides {@link #GROUP}. It never changes. */
+  int entityGroupCount() {
+    return groups.size() - 1;
+  }
 
   /** The number of the store with this id. */
   Optional<Integer> storeNumberOf(String id) {
@@ -188,23 +171,22 @@ record PlacementTable(
       SortedMap<String, SortedSet<Integer>> newGroups,
       List<Move> newMoves) {
     return new PlacementTable(
-        id, version, paused, highestStoreNumber, newStores, types, newGroups, newMoves);
+        id, version, paused, highestStoreNumber, newStores, newGroups, newMoves);
   }
 
   PlacementTable withVersion(long next) {
-    return new PlacementTable(id, next, paused, highestStoreNumber, stores, types, groups, moves);
+    return new PlacementTable(id, next, paused, highestStoreNumber, stores, groups, moves);
   }
 
   PlacementTable withPaused(boolean next) {
-    return new PlacementTable(id, version, next, highestStoreNumber, stores, types, groups, moves);
+    return new PlacementTable(id, version, next, highestStoreNumber, stores, groups, moves);
   }
 
   /** Adds a store under the next number. */
   PlacementTable withNewStore(Store store) {
     var next = new TreeMap<>(stores);
     next.put(highestStoreNumber + 1, store);
-    return new PlacementTable(
-        id, version, paused, highestStoreNumber + 1, next, types, groups, moves);
+    return new PlacementTable(id, version, paused, highestStoreNumber + 1, next, groups, moves);
   }
 
   PlacementTable withStore(int number, UnaryOperator<Store> change) {
@@ -222,22 +204,6 @@ record PlacementTable(
     var next = new TreeMap<>(stores);
     next.remove(number);
     return with(next, groups, moves);
-  }
-
-  /**
-   * Adds an entity type.
-   *
-   * @param members the stores of each group, by the group's number
-   */
-  PlacementTable withType(String name, EntityType type, List<SortedSet<Integer>> members) {
-    var nextTypes = new TreeMap<>(types);
-    nextTypes.put(name, type);
-    var nextGroups = new TreeMap<>(groups);
-    for (var number = 0; number < members.size(); number++) {
-      nextGroups.put(groupName(name, number), members.get(number));
-    }
-    return new PlacementTable(
-        id, version, paused, highestStoreNumber, stores, nextTypes, nextGroups, moves);
   }
 
   PlacementTable withGroup(String name, SortedSet<Integer> members) {

@@ -9,6 +9,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -19,7 +21,12 @@ final class PlacementView implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), NodeDirectory.EMPTY);
   private volatile Optional<Integer> ownStore = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
-      Optional.of(ReadinessProblem.external("the placement of the groups is not known yet."));
+      Optional.of(
+          ReadinessProblem.external("The placement of the entity groups is not known yet."));
+
+  private final CompletableFuture<Done> placed = new CompletableFuture<>();
+  private final CompletableFuture<Done> opened = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
 
   private record State(
       Optional<PlacementTable> table, Map<PeerId, Address> nodes, NodeDirectory directory) {}
@@ -57,6 +64,21 @@ final class PlacementView implements PeerLocator {
 
   Optional<ReadinessProblem> problem() {
     return problem;
+  }
+
+  /** See {@link Placement#placed}. */
+  CompletableFuture<Done> placed() {
+    return placed;
+  }
+
+  /** See {@link Placement#opened}. */
+  CompletableFuture<Done> opened() {
+    return opened;
+  }
+
+  /** See {@link Placement#refused}. */
+  CompletableFuture<Throwable> refused() {
+    return refused;
   }
 
   Optional<Integer> ownStore() {

@@ -87,14 +87,7 @@ final class SavedPlacement {
   void recordDeleted(RemovedPeer peer) {
     var remaining = removedNames();
     remaining.remove(peer.toString());
-    var next = new Saved(table().orElseThrow(), remaining);
-    if (next.table().moves().isEmpty()) {
-      save(next);
-    } else {
-      // Another table follows, and is saved together with this change. After a crash before that,
-      // the peer is deleted again, which does no harm.
-      saved = Optional.of(next);
-    }
+    save(new Saved(table().orElseThrow(), remaining));
   }
 
   private void save(Saved next) {

@@ -33,7 +33,7 @@ final class StoreFiles {
    * The placement as the node last knew it.
    *
    * @param removed the peers that no longer belong on this store, but whose data may still exist.
-   *     Each name consists of the group and the store's number, such as {@code Show-0/3}
+   *     Each name consists of the group and the store's number, such as {@code entities-0/3}
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
     Saved {
@@ -87,6 +87,9 @@ final class StoreFiles {
         .map(
             text -> {
               try {
+                if (JSON.readTree(text).path("table").has("types")) {
+                  throw earlierFormat(file.toString());
+                }
                 return JSON.readValue(text, Saved.class);
               } catch (JsonProcessingException e) {
                 throw damaged(file, e.getOriginalMessage());
@@ -132,5 +135,13 @@ final class StoreFiles {
     } catch (IOException e) {
       throw new UncheckedIOException("Can't write " + file + ": " + e + CHECK_DISK, e);
     }
+  }
+
+  static IllegalStateException earlierFormat(String data) {
+    return new IllegalStateException(
+        data
+            + " was written by an earlier version, in which each entity type had its own groups."
+            + " This version can't read these entities. Run the earlier version, or start all nodes"
+            + " with empty data directories.");
   }
 }

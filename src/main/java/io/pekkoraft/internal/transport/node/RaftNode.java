@@ -45,6 +45,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -356,12 +357,14 @@ public final class RaftNode implements Extension {
    * <p>A request may arrive after later ones in two cases: Artery sends it as a large message, or
    * it has already failed with an unknown outcome and is still on its way.
    *
-   * @return a {@link org.apache.pekko.pattern.StatusReply} with the peer that served the request,
-   *     or with the failure; fails like {@link #ask}
+   * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply, or with the
+   *     failure; fails like {@link #ask}
    */
-  public CompletableFuture<Object> call(
+  @SuppressWarnings("unchecked") // A service replies with this type.
+  public CompletableFuture<StatusReply<byte[]>> call(
       Address node, String service, byte[] content, Duration timeout) {
-    return outboundRequests.call(node, service, content, timeout);
+    return (CompletableFuture<StatusReply<byte[]>>)
+        (CompletableFuture<?>) outboundRequests.call(node, service, content, timeout);
   }
 
   /** Whether another small request to {@code node} would be sent at once. */

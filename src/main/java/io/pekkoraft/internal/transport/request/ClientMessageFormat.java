@@ -72,6 +72,7 @@ public final class ClientMessageFormat {
       Map.ofEntries(
           Map.entry("result", Result.class),
           Map.entry("result-with-index", ResultWithIndex.class),
+          Map.entry("bytes", byte[].class),
           Map.entry("session-id", SessionId.class),
           Map.entry("peer-id", PeerId.class),
           Map.entry("log-position", LogPosition.class),
@@ -145,7 +146,8 @@ public final class ClientMessageFormat {
   }
 
   private static boolean hasOwnFormat(Object value) {
-    return value instanceof SessionId
+    return value instanceof byte[]
+        || value instanceof SessionId
         || value instanceof PeerId
         || value instanceof LogPosition
         || value instanceof VersionedConfiguration;

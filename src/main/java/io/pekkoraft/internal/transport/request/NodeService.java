@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.transport.request;
 
-import io.pekkoraft.PeerId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -16,10 +15,10 @@ public interface NodeService {
    *
    * @param content the request, in the format of the service
    * @param timeout how long the requester waits for the reply
-   * @return a future reply with the id of the peer that served the request, or with a {@link
+   * @return a future reply in the format of the service, or with a {@link
    *     io.pekkoraft.RaftException} that describes the failure; empty if the service declines the
    *     request without any effect. The requester then gets the same reply as if the service did
    *     not run on this node
    */
-  Optional<CompletionStage<StatusReply<PeerId>>> call(byte[] content, Duration timeout);
+  Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout);
 }

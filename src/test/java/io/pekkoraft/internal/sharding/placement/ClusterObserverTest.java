@@ -14,14 +14,10 @@ import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
 import io.pekkoraft.internal.sharding.placement.PlacementRules.Observation;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -32,11 +28,10 @@ import org.junit.jupiter.api.Test;
 class ClusterObserverTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
   private static final long TABLE_VERSION = 1;
-  private static final EntityType TYPE = new EntityType(1, 3);
 
   private final ClusterObserver observer = new ClusterObserver(0);
   private final PlacementTable table =
-      tableWithStores(4).withType("Show", TYPE, List.of(new TreeSet<>(Set.of(1, 2, 3))));
+      tableWithStores(4).withGroup("entities-0", new TreeSet<>(Set.of(1, 2, 3)));
 
   private static Address address(int node) {
     return new Address("pekko", "shop", "h" + node, 1);
@@ -50,19 +45,14 @@ class ClusterObserverTest {
   }
 
   private void report(int node, long now, String... ledGroups) {
-    var types = new TreeMap<>(Map.of("Show", TYPE));
     observer.recordReport(
         new Report(
-            "m" + node,
-            TABLE_VERSION,
-            TABLE_ID,
-            new TreeSet<>(Stream.of(ledGroups).toList()),
-            types),
+            "m" + node, TABLE_VERSION, TABLE_ID, new TreeSet<>(Stream.of(ledGroups).toList())),
         now);
   }
 
-  private static Report reportWithoutTypes(int node, String tableId) {
-    return new Report("m" + node, TABLE_VERSION, tableId, new TreeSet<>(), new TreeMap<>());
+  private static Report reportOfTable(int node, String tableId) {
+    return new Report("m" + node, TABLE_VERSION, tableId, new TreeSet<>());
   }
 
   private Observation observe(NodeDirectory directory, long now) {
@@ -180,41 +170,29 @@ class ClusterObserverTest {
   @DisplayName("a store with the data of another cluster is not present")
   void otherCluster() {
     IntStream.of(1, 2, 3).forEach(node -> report(node, 0));
-    observer.recordReport(reportWithoutTypes(4, OTHER_CLUSTER_TABLE_ID), 0);
+    observer.recordReport(reportOfTable(4, OTHER_CLUSTER_TABLE_ID), 0);
     assertThat(observe(members(1, 2, 3, 4), 0).stores())
         .containsExactly(store(1), store(2), store(3));
-  }
-
-  @Test
-  @DisplayName("a new entity type is observed only when all nodes with a store have started it")
-  void types() {
-    report(1, 0);
-    observer.recordReport(reportWithoutTypes(2, TABLE_ID), 0);
-    var tableWithoutType = tableWithStores(2);
-    assertThat(observer.observe(tableWithoutType, members(1, 2), 0).types()).isEmpty();
-    report(2, 1);
-    assertThat(observer.observe(tableWithoutType, members(1, 2), 1).types())
-        .containsOnlyKeys("Show");
   }
 
   @Test
   @DisplayName(
       "after a leadership transfer, an older report that names the former leader is ignored")
   void leaders() {
-    report(1, 0, "Show-0");
+    report(1, 0, "entities-0");
     var directory = members(1, 2, 3, 4);
-    assertThat(observer.leaders(table, directory, 0)).containsEntry("Show-0", 1);
-    observer.recordTransfer(new Transfer("Show-0", 2), 1);
-    assertThat(observer.leaders(table, directory, 1)).containsEntry("Show-0", 2);
+    assertThat(observer.leaders(table, directory, 0)).containsEntry("entities-0", 1);
+    observer.recordTransfer(new Transfer("entities-0", 2), 1);
+    assertThat(observer.leaders(table, directory, 1)).containsEntry("entities-0", 2);
   }
 
   @Test
   @DisplayName(
       "a group has no known leader after the report and the leadership transfer have expired")
   void leaderExpires() {
-    report(1, 0, "Show-0");
+    report(1, 0, "entities-0");
     var directory = members(1, 2, 3, 4);
-    observer.recordTransfer(new Transfer("Show-0", 2), 1);
+    observer.recordTransfer(new Transfer("entities-0", 2), 1);
 
     assertThat(observe(directory, 5 * SECOND).leaders()).as("no recent report").isEmpty();
   }

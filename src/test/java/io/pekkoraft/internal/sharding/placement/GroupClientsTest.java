@@ -22,11 +22,9 @@ class GroupClientsTest {
   @DisplayName("quiescence applies to entity groups, but not to the placement group")
   void placementGroupStaysAwake() {
     var system = kit.system();
-    var groups =
-        new GroupClients(
-            system, new PlacementView(), new StartedTypes(), RaftSettings.create(system));
+    var groups = new GroupClients(system, new PlacementView(), RaftSettings.create(system));
 
-    assertThat(groups.settingsOf("Show-0").quiescence().isOn()).isTrue();
+    assertThat(groups.settingsOf("entities-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();
   }
 }

@@ -16,8 +16,14 @@ import org.junit.jupiter.api.Test;
 class LeaderPlannerTest {
   private static final int NO_LIMIT = 1000;
   private static final Set<String> SEVEN_GROUPS =
-      Set.of("Show-0", "Show-1", "Show-2", "Show-3", "Show-4", "Show-5", "Show-6");
-  private static final Set<String> OTHER_GROUP_JUST_MOVED = Set.of("Other-0");
+      Set.of(
+          "entities-0",
+          "entities-1",
+          "entities-2",
+          "entities-3",
+          "entities-4",
+          "entities-5",
+          "entities-6");
 
   private static PlacementTable table(int stores, Map<String, Set<Integer>> groups) {
     var table = tableWithStores(stores);
@@ -93,12 +99,6 @@ class LeaderPlannerTest {
   }
 
   @Test
-  @DisplayName("a group in which a move has just begun keeps its leader")
-  void skipsRecentlyMovedGroups() {
-    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).nextRound(SEVEN_GROUPS)).isEmpty();
-  }
-
-  @Test
   @DisplayName("leaders are balanced through a third store if two stores have no group in common")
   void balancesThroughThirdStore() {
     assertThat(plannerThatNeedsChain().next(NO_LIMIT))
@@ -108,56 +108,10 @@ class LeaderPlannerTest {
   }
 
   @Test
-  @DisplayName("while replicas move, leadership goes to a store that leads less than its share")
-  void transfersDirectly() {
-    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2)).nextRound(OTHER_GROUP_JUST_MOVED))
-        .containsExactly(new Transfer("Show-0", 2));
-  }
-
-  @Test
-  @DisplayName("while replicas move, leadership is not transferred along a chain of stores")
-  void noChainWhileReplicasMove() {
-    assertThat(plannerThatNeedsChain().nextRound(OTHER_GROUP_JUST_MOVED)).isEmpty();
-  }
-
-  @Test
   @DisplayName("a move that is stuck does not prevent transfers along a chain of stores")
   void chainBesideStuckMove() {
     var planner = plannerThatNeedsChain(new Move("a-3", 2, 3));
 
-    assertThat(planner.nextRound(Set.of())).hasSize(2).contains(new Transfer("a-2", 3));
-  }
-
-  @Test
-  @DisplayName("beside a move that is stuck, a round has only one direct transfer")
-  void oneTransferBesideStuckMove() {
-    var planner = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3), new Move("Show-0", 3, 4));
-
-    assertThat(planner.nextRound(Set.of())).hasSize(1);
-  }
-
-  @Test
-  @DisplayName("while no replica moves, a round has several transfers")
-  void severalTransfersWithoutMoves() {
-    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).nextRound(Set.of()))
-        .hasSize(LeaderPlanner.MAX_TRANSFERS_PER_ROUND);
-  }
-
-  @Test
-  @DisplayName("while replicas move, a store that already leads its share gets no further leader")
-  void noTransferBeyondShare() {
-    // Stores 3 and 4 have no replicas yet. The share of each store is 7 / 4 leaders.
-    var groups = new TreeMap<String, Set<Integer>>();
-    var leaders = new TreeMap<String, Integer>();
-    for (var group : SEVEN_GROUPS) {
-      groups.put(group, Set.of(1, 2));
-      leaders.put(group, 1);
-    }
-    leaders.putAll(Map.of("Show-0", 2, "Show-1", 2));
-
-    assertThat(
-            new LeaderPlanner(table(4, groups), Set.of(1, 2, 3, 4), leaders)
-                .nextRound(OTHER_GROUP_JUST_MOVED))
-        .isEmpty();
+    assertThat(planner.next(NO_LIMIT)).hasSize(2).contains(new Transfer("a-2", 3));
   }
 }

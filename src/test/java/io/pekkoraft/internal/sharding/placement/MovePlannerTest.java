@@ -3,7 +3,6 @@ package io.pekkoraft.internal.sharding.placement;
 import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
@@ -13,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -21,12 +19,11 @@ import org.junit.jupiter.api.Test;
 
 class MovePlannerTest {
   private static final int HIGH_LIMIT = 1000;
-  private static final MoveLimits NO_MOVES = new MoveLimits(0, store -> 0);
 
   /**
-   * A table with one store for each element of {@code zones}, and with an entity type whose groups
-   * are on the first {@code storesInUse} stores. Each group has 3 replicas, and each store has the
-   * capacity 100. An empty string stands for a store without a zone.
+   * A table with one store for each element of {@code zones}, and with groups on the first {@code
+   * storesInUse} stores. Each group has 3 replicas, and each store has the capacity 100. An empty
+   * string stands for a store without a zone.
    */
   private static PlacementTable table(int groups, int storesInUse, String... zones) {
     var table = PlacementTable.create(TABLE_ID);
@@ -34,16 +31,21 @@ class MovePlannerTest {
       table = table.withNewStore(new Store("disk-" + i, "n" + i, zones[i], 100, StoreState.UP));
     }
     var first = IntStream.rangeClosed(1, storesInUse).boxed().collect(Collectors.toSet());
-    return table.withType(
-        "Show",
-        new EntityType(groups, 3),
-        new MovePlanner(table, first, 1)
-            .membersOfNewGroups("Show", new EntityType(groups, 3))
-            .orElseThrow());
+    return withGroups(table, first, groups, 3);
+  }
+
+  private static PlacementTable withGroups(
+      PlacementTable table, Set<Integer> stores, int groups, int replicas) {
+    var planner = new MovePlanner(table, stores, 1);
+    for (var number = 0; number < groups; number++) {
+      var group = Placement.groupName(number);
+      table = table.withGroup(group, planner.foundersOf(group, replicas));
+    }
+    return table;
   }
 
   private static List<Move> moves(PlacementTable table) {
-    return new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(MoveLimits.UNLIMITED);
+    return new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next();
   }
 
   private static PlacementTable afterAllMoves(PlacementTable table) {
@@ -84,13 +86,7 @@ class MovePlannerTest {
     var first =
         PlacementTable.create(TABLE_ID).withNewStore(new Store("a", "n1", "", 10, StoreState.UP));
     var before =
-        first
-            .withType(
-                "Show",
-                new EntityType(10, 1),
-                new MovePlanner(first, Set.of(1), 1)
-                    .membersOfNewGroups("Show", new EntityType(10, 1))
-                    .orElseThrow())
+        withGroups(first, Set.of(1), 10, 1)
             .withNewStore(new Store("b", "n2", "", 10, StoreState.UP))
             .withNewStore(new Store("c", "n3", "", 1, StoreState.UP));
     assertThat(loads(before)).containsExactly(10, 0, 0);
@@ -112,11 +108,10 @@ class MovePlannerTest {
   @DisplayName("a store takes part in a limited number of moves at a time")
   void limitsConcurrentMoves() {
     var table = table(16, 3, "", "", "", "");
-    var moves = new MovePlanner(table, table.stores().keySet(), 2).next(MoveLimits.UNLIMITED);
+    var moves = new MovePlanner(table, table.stores().keySet(), 2).next();
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
     var inProgress = table.withMoves(moves);
-    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next(MoveLimits.UNLIMITED))
-        .isEmpty();
+    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next()).isEmpty();
   }
 
   @Test
@@ -158,53 +153,25 @@ class MovePlannerTest {
     assertThat(afterAllMoves(draining).groupsOn(2)).isEmpty();
 
     var lost = table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var moves = new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(MoveLimits.UNLIMITED);
+    var moves = new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next();
     assertThat(moves).isNotEmpty().allMatch(move -> move.from() == 2);
-  }
-
-  @Test
-  @DisplayName("the rate limit delays moves from a draining store, but not from a lost store")
-  void limitsNewMoves() {
-    var draining =
-        table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
-    var planned = moves(draining);
-    assertThat(planned).hasSizeGreaterThan(1);
-    assertThat(new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT).next(NO_MOVES)).isEmpty();
-    assertThat(
-            new MovePlanner(draining, Set.of(1, 2, 3, 4), HIGH_LIMIT)
-                .next(new MoveLimits(1, store -> HIGH_LIMIT)))
-        .containsExactly(planned.get(0));
-
-    var lost = draining.withStore(2, store -> store.withState(StoreState.LOST));
-    assertThat(new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next(NO_MOVES))
-        .hasSameSizeAs(planned);
   }
 
   @Test
   @DisplayName("a replica of a group without a leader is not moved from a draining store")
   void leaderless() {
     var table = table(8, 4, "", "", "", "");
-    var started = Set.of("Show");
+
     var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(
-            plannerWithoutStore2(draining)
-                .withLeaders(Map.of(), started)
-                .next(MoveLimits.UNLIMITED))
-        .isEmpty();
+    assertThat(plannerWithoutStore2(draining).withLeaders(Map.of()).next()).isEmpty();
   }
 
   @Test
-  @DisplayName(
-      "a replica of a group without a leader leaves a lost store only if its type is started")
+  @DisplayName("a replica of a group without a leader leaves a lost store")
   void leaderlessOnLostStore() {
     var lost = table(8, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var started = Set.of("Show");
 
-    assertThat(
-            plannerWithoutStore2(lost).withLeaders(Map.of(), Set.of()).next(MoveLimits.UNLIMITED))
-        .isEmpty();
-    var moves =
-        plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(MoveLimits.UNLIMITED);
+    var moves = plannerWithoutStore2(lost).withLeaders(Map.of()).next();
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
   }
 
@@ -212,44 +179,12 @@ class MovePlannerTest {
   @DisplayName("a move counts towards the limit of concurrent moves only if its group has a leader")
   void leaderlessMoveDelaysNoOtherMove() {
     var lost = table(8, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
-    var started = Set.of("Show");
-    var moves =
-        plannerWithoutStore2(lost).withLeaders(Map.of(), started).next(MoveLimits.UNLIMITED);
+
+    var moves = plannerWithoutStore2(lost).withLeaders(Map.of()).next();
     var inProgress = lost.withMoves(moves);
 
-    assertThat(
-            plannerWithoutStore2(inProgress)
-                .withLeaders(Map.of(), started)
-                .next(MoveLimits.UNLIMITED))
-        .isNotEmpty();
-    assertThat(
-            plannerWithoutStore2(inProgress)
-                .withLeaders(SamplePlacement.leadersOf(lost), started)
-                .next(MoveLimits.UNLIMITED))
-        .isEmpty();
-  }
-
-  @Test
-  @DisplayName("a store that has reached its rate limit does not delay the moves of other stores")
-  void limitsEachStore() {
-    var table = table(12, 3, "", "", "", "", "", "");
-
-    var moves =
-        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
-            .next(new MoveLimits(HIGH_LIMIT, store -> store == 4 ? 0 : 1));
-
-    assertThat(moves).extracting(Move::to).containsExactlyInAnyOrder(5, 6);
-  }
-
-  @Test
-  @DisplayName("a drain waits for the rate limit of an empty store instead of filling other stores")
-  void drainWaitsForEmptyStore() {
-    var table =
-        table(12, 4, "", "", "", "", "")
-            .withStore(1, store -> store.withState(StoreState.DRAINING));
-    var withoutStore5 = new MoveLimits(HIGH_LIMIT, store -> store == 5 ? 0 : 1);
-
-    assertThat(new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next(withoutStore5))
+    assertThat(plannerWithoutStore2(inProgress).withLeaders(Map.of()).next()).isNotEmpty();
+    assertThat(plannerWithoutStore2(inProgress).withLeaders(SamplePlacement.leadersOf(lost)).next())
         .isEmpty();
   }
 
@@ -261,9 +196,7 @@ class MovePlannerTest {
     table.groups().keySet().forEach(group -> leaders.put(group, 1 + leaders.size() % 3));
 
     var moves =
-        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
-            .withLeaders(leaders, Set.of("Show"))
-            .next(MoveLimits.UNLIMITED);
+        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).withLeaders(leaders).next();
 
     assertThat(moves).hasSize(9).noneMatch(move -> leaders.get(move.group()) == move.from());
   }
@@ -276,10 +209,12 @@ class MovePlannerTest {
 
     var moves =
         new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
-            .withLeaders(Map.of("Show-0", 1, "Show-1", 2, "Show-2", 3), Set.of("Show"))
-            .next(MoveLimits.UNLIMITED);
+            .withLeaders(Map.of("entities-0", 1, "entities-1", 2, "entities-2", 3))
+            .next();
 
-    assertThat(moves).extracting(Move::group).containsExactly("Show-1", "Show-2", "Show-0");
+    assertThat(moves)
+        .extracting(Move::group)
+        .containsExactly("entities-1", "entities-2", "entities-0");
   }
 
   /** A planner with one move at a time for each store, while store 2 is away. */
@@ -291,16 +226,6 @@ class MovePlannerTest {
   @DisplayName("while a store of a group is away, no other replica of that group is moved")
   void awayStore() {
     var table = table(16, 3, "", "", "", "", "", "");
-    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next(MoveLimits.UNLIMITED))
-        .isEmpty();
-  }
-
-  @Test
-  @DisplayName("an entity type is not placed until there are enough stores")
-  void needsEnoughStores() {
-    var table = table(4, 3, "", "", "");
-    var present = new TreeSet<>(Set.of(1, 2));
-    assertThat(new MovePlanner(table, present, 1).membersOfNewGroups("Other", new EntityType(4, 3)))
-        .isEmpty();
+    assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next()).isEmpty();
   }
 }

@@ -5,14 +5,12 @@ import static io.pekkoraft.internal.sharding.placement.SamplePlacement.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.PlacementRules.Observation;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -29,35 +27,21 @@ class PlacementRulesTest {
 
   private static PlacementTable next(
       PlacementTable table, List<Store> present, Map<Integer, Duration> away) {
-    var types = new TreeMap<>(Map.of("Show", new EntityType(4, 3)));
     return RULES.next(
-        table,
-        new Observation(present, types, away, away.keySet(), SamplePlacement.leadersOf(table)),
-        MoveLimits.UNLIMITED);
+        table, new Observation(present, away, away.keySet(), SamplePlacement.leadersOf(table)));
   }
 
   private static PlacementTable fourStores() {
-    var first = PlacementRules.firstTable(TABLE_ID, stores(1, 2, 3, 4), 3);
+    var first = PlacementRules.firstTable(TABLE_ID, stores(1, 2, 3, 4), 4, 3);
     return next(first, stores(1, 2, 3, 4), Map.of());
   }
 
   @Test
-  @DisplayName("the first table has the given stores, and only the placement group")
+  @DisplayName("the first table has the given stores, the placement group and the entity groups")
   void first() {
-    var first = PlacementRules.firstTable(TABLE_ID, stores(3, 2, 1), 3);
-    assertThat(first.groups()).containsOnlyKeys(PlacementTable.GROUP);
+    var first = PlacementRules.firstTable(TABLE_ID, stores(3, 2, 1), 4, 3);
+    assertThat(first.groups()).containsKeys(PlacementTable.GROUP, "entities-3").hasSize(5);
     assertThat(first.stores().get(2).node()).isEqualTo("n2");
-  }
-
-  @Test
-  @DisplayName("an entity type is added once enough stores are present")
-  void addsEntityType() {
-    var first = PlacementRules.firstTable(TABLE_ID, stores(3, 2, 1), 3);
-
-    assertThat(next(first, stores(1, 2), Map.of(3, Duration.ZERO)).types()).isEmpty();
-    assertThat(next(first, stores(1, 2, 3), Map.of()).groupsOn(1))
-        .as("the 4 entity groups and the placement group")
-        .hasSize(5);
   }
 
   @Test

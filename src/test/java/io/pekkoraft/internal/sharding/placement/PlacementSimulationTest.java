@@ -4,7 +4,6 @@ import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.PlacementRules.Observation;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
@@ -26,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates the placement driver. Each step represents one second. */
 class PlacementSimulationTest {
-  private static final Duration STEP = Duration.ofSeconds(1);
+
   private static final int GROUPS = 500;
   private static final int REPLICAS = 3;
   private static final int STEPS_PER_MOVE = 3;
@@ -36,8 +35,7 @@ class PlacementSimulationTest {
 
   private final PlacementRules rules =
       new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), CONCURRENT_MOVES_PER_STORE);
-  private final MoveRateLimiter rateLimiter =
-      new MoveRateLimiter(new MoveRateLimiter.Settings(STEP, Duration.ZERO, STEP));
+
   private SplittableRandom random;
   private PlacementTable table;
 
@@ -85,21 +83,11 @@ class PlacementSimulationTest {
                 away.put(number, Duration.ofSeconds(step - since));
               }
             });
-    var now = Duration.ofSeconds(step).toNanos();
     table =
-        rules.next(
-            table,
-            new Observation(
-                runningStores.values(),
-                new TreeMap<>(Map.of("Show", new EntityType(GROUPS, REPLICAS))),
-                away,
-                away.keySet(),
-                leaders()),
-            rateLimiter.limits(table, now));
+        rules.next(table, new Observation(runningStores.values(), away, away.keySet(), leaders()));
     for (var move : table.moves()) {
       if (completionSteps.putIfAbsent(move, step + STEPS_PER_MOVE) == null) {
         assertSafe(move);
-        rateLimiter.moveBegan(move, now);
       }
     }
     for (var move : List.copyOf(completionSteps.keySet())) {
@@ -168,7 +156,7 @@ class PlacementSimulationTest {
     do {
       step();
       assertThat(step - begin).as("steps %s", phase).isLessThan(MAX_STEPS);
-    } while (!isBalanced() || !table.types().containsKey("Show"));
+    } while (!isBalanced());
   }
 
   /**
@@ -213,7 +201,8 @@ class PlacementSimulationTest {
   void balances(long seed) {
     random = new SplittableRandom(seed);
     addNodes(20);
-    table = PlacementRules.firstTable(TABLE_ID, List.copyOf(runningStores.values()), REPLICAS);
+    table =
+        PlacementRules.firstTable(TABLE_ID, List.copyOf(runningStores.values()), GROUPS, REPLICAS);
     runUntilBalanced("after the first start");
 
     completedMoves = 0;

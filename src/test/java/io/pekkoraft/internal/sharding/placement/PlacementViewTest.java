@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.ClusterMember;
 import io.pekkoraft.internal.sharding.placement.NodeDirectory.NodeInfo;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,27 +42,25 @@ class PlacementViewTest {
 
   private static PlacementTable table() {
     return tableWithStores(4)
-        .withType(
-            "Show",
-            new EntityType(2, 3),
-            List.of(new TreeSet<>(Set.of(1, 2, 3)), new TreeSet<>(Set.of(1, 2, 3))))
-        .withMoves(List.of(new Move("Show-0", 1, 4)));
+        .withGroup("entities-0", new TreeSet<>(Set.of(1, 2, 3)))
+        .withGroup("entities-1", new TreeSet<>(Set.of(1, 2, 3)))
+        .withMoves(List.of(new Move("entities-0", 1, 4)));
   }
 
   @Test
   @DisplayName("a peer is on the node that has opened its store")
   void locates() {
     view.update(Optional.of(table()), directory());
-    assertThat(view.of("Show-0", S1)).contains(address(1));
-    assertThat(view.of("Show-0", PeerId.of("s3"))).isEmpty();
+    assertThat(view.of("entities-0", S1)).contains(address(1));
+    assertThat(view.of("entities-0", PeerId.of("s3"))).isEmpty();
   }
 
   @Test
   @DisplayName("the peers of a group include the peer that a move adds")
   void peers() {
     view.update(Optional.of(table()), directory());
-    assertThat(view.peers("Show-0")).contains(S1, S4).hasSize(4);
-    assertThat(view.peers("Show-1")).doesNotContain(S4).hasSize(3);
+    assertThat(view.peers("entities-0")).contains(S1, S4).hasSize(4);
+    assertThat(view.peers("entities-1")).doesNotContain(S4).hasSize(3);
   }
 
   @Test
@@ -72,10 +69,10 @@ class PlacementViewTest {
           + " group")
   void moving() {
     view.update(Optional.of(table()), directory());
-    assertThat(view.isMoving("Show-0", S1)).isTrue();
-    assertThat(view.isMoving("Show-0", S4)).isTrue();
-    assertThat(view.isMoving("Show-0", PeerId.of("s2"))).isFalse();
-    assertThat(view.isMoving("Show-1", S1)).isFalse();
-    assertThat(view.isMoving("Show-1", S4)).as("s4 is not in the group Show-1").isTrue();
+    assertThat(view.isMoving("entities-0", S1)).isTrue();
+    assertThat(view.isMoving("entities-0", S4)).isTrue();
+    assertThat(view.isMoving("entities-0", PeerId.of("s2"))).isFalse();
+    assertThat(view.isMoving("entities-1", S1)).isFalse();
+    assertThat(view.isMoving("entities-1", S4)).as("s4 is not in the group entities-1").isTrue();
   }
 }

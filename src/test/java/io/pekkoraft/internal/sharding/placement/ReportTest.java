@@ -5,14 +5,13 @@ import static io.pekkoraft.internal.sharding.placement.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.sharding.placement.PlacementMessage.Report;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
   private static Report report(long tableVersion, String tableId) {
-    return new Report("m1", tableVersion, tableId, new TreeSet<>(), new TreeMap<>());
+    return new Report("m1", tableVersion, tableId, new TreeSet<>());
   }
 
   @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.files.ChecksummedFile;
-import io.pekkoraft.internal.sharding.placement.PlacementTable.EntityType;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Move;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.Store;
 import io.pekkoraft.internal.sharding.placement.PlacementTable.StoreState;
@@ -43,10 +42,10 @@ class StoreFilesTest {
         PlacementTable.create(TABLE_ID)
             .withNewStore(new Store("d1", "n1", "zone", 100, StoreState.DRAINING))
             .withNewStore(new Store("d2", "n2", "", 50, StoreState.UP))
-            .withType("Show", new EntityType(1, 1), List.of(new TreeSet<>(Set.of(1))))
-            .withMoves(List.of(new Move("Show-0", 1, 2)))
+            .withGroup("entities-0", new TreeSet<>(Set.of(1)))
+            .withMoves(List.of(new Move("entities-0", 1, 2)))
             .withVersion(7);
-    var saved = new Saved(table, new TreeSet<>(Set.of("Show-1/1")));
+    var saved = new Saved(table, new TreeSet<>(Set.of("entities-1/1")));
     files().save(saved);
     assertThat(files().saved()).contains(saved);
   }

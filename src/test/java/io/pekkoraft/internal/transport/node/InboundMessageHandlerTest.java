@@ -226,7 +226,7 @@ class InboundMessageHandlerTest {
   @DisplayName("the requester gets the reply of a service, or its error")
   void returnsReplyOfService() throws Exception {
     receiver.serve("test-service", InboundMessageHandlerTest::testService);
-    assertThat(call(sender, "test-service", SUCCEEDS).getValue()).isEqualTo(P1);
+    assertThat(call(sender, "test-service", SUCCEEDS).getValue()).isEqualTo(new byte[] {7});
     assertThat(call(sender, "test-service", FAILS).getError())
         .isInstanceOf(RaftException.Overloaded.class)
         .hasMessage("The service is full.");
@@ -261,10 +261,11 @@ class InboundMessageHandlerTest {
   }
 
   /** A service that succeeds, fails or declines, depending on the first byte of the request. */
-  private static Optional<CompletionStage<StatusReply<PeerId>>> testService(
+  private static Optional<CompletionStage<StatusReply<byte[]>>> testService(
       byte[] content, Duration timeout) {
     return switch (content[0]) {
-      case SUCCEEDS -> Optional.of(CompletableFuture.completedStage(StatusReply.success(P1)));
+      case SUCCEEDS ->
+          Optional.of(CompletableFuture.completedStage(StatusReply.success(new byte[] {7})));
       case FAILS ->
           Optional.of(
               CompletableFuture.completedStage(
@@ -274,9 +275,8 @@ class InboundMessageHandlerTest {
   }
 
   private StatusReply<?> call(RaftNode from, String service, byte content) throws Exception {
-    return (StatusReply<?>)
-        from.call(receiver.address(), service, new byte[] {content}, Duration.ofSeconds(10))
-            .get(10, TimeUnit.SECONDS);
+    return from.call(receiver.address(), service, new byte[] {content}, Duration.ofSeconds(10))
+        .get(10, TimeUnit.SECONDS);
   }
 
   @Test

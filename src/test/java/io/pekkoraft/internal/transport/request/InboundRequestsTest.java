@@ -52,7 +52,7 @@ class InboundRequestsTest {
   private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
 
   /** The replies of the service, which the test completes. */
-  private final List<CompletableFuture<StatusReply<PeerId>>> serviceReplies = new ArrayList<>();
+  private final List<CompletableFuture<StatusReply<byte[]>>> serviceReplies = new ArrayList<>();
 
   private final ManualScheduler timers = new ManualScheduler();
   private final DropCounters dropCounters = new DropCounters();
@@ -87,7 +87,7 @@ class InboundRequestsTest {
     inboundRequests.serve(
         "service",
         (content, timeout) -> {
-          var reply = new CompletableFuture<StatusReply<PeerId>>();
+          var reply = new CompletableFuture<StatusReply<byte[]>>();
           serviceReplies.add(reply);
           return Optional.of(reply);
         });
@@ -122,8 +122,8 @@ class InboundRequestsTest {
     assertThat(awaitReply(3).getError()).isInstanceOf(Overloaded.class);
     assertThat(serviceReplies).hasSize(MAX_REQUESTS);
 
-    serviceReplies.get(0).complete(StatusReply.success(P1));
-    assertThat(awaitReply(1).getValue()).isEqualTo(P1);
+    serviceReplies.get(0).complete(StatusReply.success(new byte[] {7}));
+    assertThat(awaitReply(1).getValue()).isEqualTo(new byte[] {7});
     assertThat(timers.all().get(0).isCancelled()).isTrue();
 
     call(inboundRequests, 4);
@@ -180,11 +180,11 @@ class InboundRequestsTest {
     assertThat(inboundRequests.hasRequestsInFlight()).isFalse();
 
     // A later reply of the service is not sent.
-    serviceReplies.get(0).complete(StatusReply.success(P1));
+    serviceReplies.get(0).complete(StatusReply.success(new byte[] {7}));
     assertThat(inboundRequests.hasRequestsInFlight()).isFalse();
     call(inboundRequests, 2);
-    serviceReplies.get(1).complete(StatusReply.success(P1));
-    assertThat(awaitReply(2).getValue()).isEqualTo(P1);
+    serviceReplies.get(1).complete(StatusReply.success(new byte[] {7}));
+    assertThat(awaitReply(2).getValue()).isEqualTo(new byte[] {7});
     assertThat(replies).isEmpty();
   }
 }

@@ -53,7 +53,7 @@ public final class PekkoRaftEntityPeer implements RaftPeer {
 
   @Override
   public boolean isLeader() {
-    return system.leads(RaftSharding.groupName(EntityCounter.KEY, 0));
+    return system.leads(RaftSharding.groupName(0));
   }
 
   @Override

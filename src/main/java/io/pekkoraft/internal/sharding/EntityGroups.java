@@ -1,0 +1,240 @@
+package io.pekkoraft.internal.sharding;
+
+import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.health.Health;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.runtime.GroupPeers;
+import io.pekkoraft.internal.runtime.LeaderRouter;
+import io.pekkoraft.internal.sharding.placement.ClusterPlacement;
+import io.pekkoraft.internal.sharding.placement.LocalPlacement;
+import io.pekkoraft.internal.sharding.placement.Placement;
+import io.pekkoraft.internal.sharding.placement.StartupRequest;
+import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.ExtensionKey;
+import io.pekkoraft.internal.util.MessageBatcher;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.ShardingSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * The entity groups as this node uses them: their placement, a processor for each group, and the
+ * region that routes commands. All entity types share the groups, which start without any type at
+ * the first call of {@link #get}. Thread-safe.
+ */
+public final class EntityGroups implements Extension {
+  private static final ExtensionKey<EntityGroups> ID = new ExtensionKey<>(EntityGroups::new);
+
+  /** Separates the entity type from the entity id in a persistence id, as in Pekko. */
+  private static final char SEPARATOR = '|';
+
+  /** The idle time before quiescence, unless {@code quiescence.after} sets one. */
+  private static final Duration QUIESCENT_AFTER = Duration.ofMillis(250);
+
+  private static final Duration REGION_START_TIMEOUT = Duration.ofSeconds(30);
+
+  private final ActorSystem<?> system;
+  private final Map<String, Entity<?>> types = new ConcurrentHashMap<>();
+  private final Placement placement;
+  private final List<RaftGroup> groups;
+  private final ActorRef<EntityRegion.Message> region;
+  private final MessageBatcher<CommandDelivery> commands;
+  private final ToldCommands toldCommands;
+  private final CompletableFuture<Done> ready = new CompletableFuture<>();
+
+  private EntityGroups(ActorSystem<?> system) {
+    this.system = system;
+    var settings = ShardingSettings.create(system);
+    var raft = raftSettings(system);
+    var setup =
+        new Placement.Setup(settings.groups(), settings.replicas(), EntityStateMachine::new, raft);
+    this.placement =
+        Placement.isClusterNode(system)
+            ? new ClusterPlacement(system, setup)
+            : new LocalPlacement(system, setup);
+    this.region =
+        spawnRegion(
+            IntStream.range(0, settings.groups())
+                .mapToObj(number -> spawnProcessor(number, settings, raft))
+                .toList());
+    this.commands = EntityRegion.batcherFor(region);
+    this.toldCommands = new ToldCommands(system);
+    this.groups = placement.start();
+    observeStart();
+  }
+
+  /**
+   * Returns the groups, and starts them at the first call, which blocks while the journal opens.
+   * After a failed start, the node is not ready, and each call throws the same exception.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalStateException if the data directory is damaged or has an earlier format
+   */
+  public static EntityGroups get(ActorSystem<?> system) {
+    try {
+      return ID.apply(system);
+    } catch (RuntimeException e) {
+      reportFailure(system, e);
+      throw e;
+    }
+  }
+
+  /** The groups, if they were started. */
+  public static Optional<EntityGroups> find(ActorSystem<?> system) {
+    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+  }
+
+  private static RaftSettings raftSettings(ActorSystem<?> system) {
+    var config = system.settings().config().getConfig("pekko-raft");
+    var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
+    return RaftSettings.create(
+        config.withValue(
+            "quiescence.after", ConfigValueFactory.fromAnyRef(SettingsReader.text(after))));
+  }
+
+  private ActorRef<GroupProcessor.Message> spawnProcessor(
+      int number, ShardingSettings settings, RaftSettings raft) {
+    var name = Placement.groupName(number);
+    var router = new LeaderRouter(new GroupPeers(system, name, PeerId.setOf()), raft);
+    return system.systemActorOf(
+        GroupProcessor.create(
+            router, this::handlersOf, settings, raft.proposals().maxCommandBytes()),
+        "raft-processor-" + name,
+        RaftDispatchers.PEERS);
+  }
+
+  private EntityHandlers<?, ?, ?> handlersOf(String persistenceId) {
+    var type = typeOf(persistenceId);
+    return EntityHandlers.of(types.get(type)).apply(persistenceId.substring(type.length() + 1));
+  }
+
+  /** Returns when the region has subscribed to the events of the peers, which may then start. */
+  private ActorRef<EntityRegion.Message> spawnRegion(
+      List<ActorRef<GroupProcessor.Message>> processors) {
+    var subscribed = new CompletableFuture<Done>();
+    Runnable onStart = () -> subscribed.complete(Done.done());
+    var router =
+        Placement.isClusterNode(system)
+            ? new ClusterCommandRouter(system, placement, onStart)
+            : new LocalCommandRouter(onStart);
+    var spawned =
+        system.systemActorOf(
+            EntityRegion.create(
+                Placement.GROUP_PREFIX,
+                processors,
+                router,
+                delivery -> types.containsKey(typeOf(delivery.persistenceId()))),
+            "raft-region",
+            RaftDispatchers.REGION);
+    subscribed.orTimeout(REGION_START_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    return spawned;
+  }
+
+  private void observeStart() {
+    Health.get(system).require("entities", placement::problems);
+    placement.refused().thenAccept(this::fail);
+    placement.placed().thenRun(() -> region.tell(new EntityRegion.Started(Optional.empty())));
+    placement
+        .opened()
+        .thenCompose(done -> whenAllGroupsAnswer())
+        .whenCompleteAsync(Ask.completing(ready), RaftDispatchers.clients(system));
+    system
+        .getWhenTerminated()
+        .thenRunAsync(
+            () ->
+                ready.completeExceptionally(
+                    new IllegalStateException(
+                        "The actor system terminated before the entities were available.")),
+            RaftDispatchers.clients(system));
+  }
+
+  private CompletionStage<Done> whenAllGroupsAnswer() {
+    return CompletableFuture.allOf(
+            groups.stream()
+                .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> Done.done());
+  }
+
+  private void fail(Throwable reason) {
+    reportFailure(system, reason);
+    region.tell(new EntityRegion.Started(Optional.of(reason)));
+    RaftDispatchers.clients(system).execute(() -> ready.completeExceptionally(reason));
+  }
+
+  private static void reportFailure(ActorSystem<?> system, Throwable reason) {
+    var problem = ReadinessProblem.local("Entities can't start: " + reason.getMessage());
+    Health.get(system).require("entities", () -> List.of(problem));
+  }
+
+  /**
+   * Completes when this node has opened its store, if it has one, and the leader of each group has
+   * answered it. Fails with an {@link IllegalStateException} if this node must not use the groups.
+   * Callbacks may block.
+   */
+  public CompletionStage<Done> ready() {
+    return ready;
+  }
+
+  /** The groups by their numbers. */
+  public List<RaftGroup> groups() {
+    return groups;
+  }
+
+  public Placement placement() {
+    return placement;
+  }
+
+  /**
+   * Lets this node run the entities of a type.
+   *
+   * @return the first definition that was registered under the type's name
+   */
+  public Entity<?> register(Entity<?> entity) {
+    return types.computeIfAbsent(entity.typeKey().name(), name -> entity);
+  }
+
+  /** The definition of an entity type; empty while this node has not registered it. */
+  public Optional<Entity<?>> entityType(String name) {
+    return Optional.ofNullable(types.get(name));
+  }
+
+  /** The persistence id of an entity, like Pekko's {@code PersistenceId.of}. */
+  public static String persistenceId(String type, String entityId) {
+    return type + SEPARATOR + entityId;
+  }
+
+  private static String typeOf(String persistenceId) {
+    return persistenceId.substring(0, Math.max(0, persistenceId.indexOf(SEPARATOR)));
+  }
+
+  public ActorRef<EntityRegion.Message> region() {
+    return region;
+  }
+
+  /** Sends a command to the leader of its group. The delivery's listener gets the outcome. */
+  public void send(CommandDelivery delivery) {
+    commands.tell(delivery);
+  }
+
+  /** Sends a command that becomes a dead letter if it fails. */
+  public void tell(String persistenceId, Object command) {
+    send(toldCommands.deliveryOf(persistenceId, command));
+  }
+}
