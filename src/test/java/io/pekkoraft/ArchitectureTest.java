@@ -222,7 +222,11 @@ class ArchitectureTest {
           .resideInAnyPackage(PURE_PACKAGES)
           .should()
           .onlyDependOnClassesThat(
-              resideInAnyPackage("java..", "io.pekkoraft", "io.pekkoraft.internal.util")
+              resideInAnyPackage(
+                      "java..",
+                      "com.fasterxml.jackson.annotation",
+                      "io.pekkoraft",
+                      "io.pekkoraft.internal.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 
   static final ArchRule ONLY_THE_RUNTIME_USES_THE_PARTS_OF_A_PEER =

@@ -13,7 +13,6 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
-import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.Configuration;
@@ -22,9 +21,9 @@ import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.membership.ConfigurationFormat;
+import io.pekkoraft.internal.util.CborFormat;
 import java.io.IOException;
 import java.util.function.Function;
 
@@ -41,7 +40,7 @@ public final class RaftCbor {
 
   /** Creates a mapper. The caller may change its configuration. */
   public static ObjectMapper mapper() {
-    return CBORMapper.builder()
+    return CborFormat.strictMapper()
         .addModule(new Jdk8Module())
         .addMixIn(Term.class, LongValueMixIn.class)
         .addMixIn(LogIndex.class, LongValueMixIn.class)
@@ -51,11 +50,6 @@ public final class RaftCbor {
         .addMixIn(EntryBatch.class, EntryBatchMixIn.class)
         .addModule(new BinaryValues())
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-        .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-        .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-        .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
         .build();
   }
@@ -98,10 +92,6 @@ public final class RaftCbor {
       registerAsByteString(Bytes.class, Function.identity(), Function.identity());
       registerAsByteString(
           Configuration.class, ConfigurationFormat::encode, ConfigurationFormat::decode);
-      registerAsByteString(
-          VersionedConfiguration.class,
-          ConfigurationFormat::encode,
-          ConfigurationFormat::decodeVersioned);
     }
 
     private <T> void registerAsByteString(

@@ -108,7 +108,8 @@ final class SessionEntryFormat {
       case OPEN_SESSION ->
           new SessionEntry.Open(
               SessionId.of(in.getLong()),
-              SessionLimitsFormat.read(in, problem -> malformed(kind, problem)),
+              new StoredLimits(in.getLong(), in.getInt(), in.getLong(), in.getInt())
+                  .validated(problem -> malformed(kind, problem)),
               timestampMillis);
       case SESSION_COMMAND -> {
         var session = SessionId.of(in.getLong());

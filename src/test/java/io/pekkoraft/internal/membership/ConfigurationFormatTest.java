@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.Configuration;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -14,6 +15,8 @@ import java.util.HexFormat;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigurationFormatTest {
   private static final Configuration JOINT =
@@ -28,23 +31,22 @@ class ConfigurationFormatTest {
    * not change.
    */
   private static final String GOLDEN =
-      "0000000000000007" // index
-          + "01" // format version
-          + "0201620163" // voters: b, c
-          + "0201610162" // outgoing voters: a, b
-          + "020161026464" // learners: a, dd
-          + "02" // number of incarnations
-          + "0161fffffffffffffffe" // a: -2
-          + "026464000000000000012c"; // dd: 300
+      "02" // format version
+          + "9f0507" // group 5, index 7
+          + "9f8261626163" // voters: b, c
+          + "8261616162" // outgoing voters: a, b
+          + "826161626464" // learners: a, dd
+          + "bf61612162646419012cff" // incarnations: a is -2, dd is 300
+          + "ffff";
 
   @Test
   @DisplayName("the binary format is unchanged")
   void golden() {
     var versioned = new VersionedConfiguration(LogIndex.of(7), JOINT);
-    var encoded = ConfigurationFormat.encode(versioned);
+    var encoded = ConfigurationFormat.encode(GroupId.of(5), versioned);
 
     assertThat(HexFormat.of().formatHex(bytes(encoded))).isEqualTo(GOLDEN);
-    assertThat(ConfigurationFormat.decodeVersioned(encoded)).isEqualTo(versioned);
+    assertThat(ConfigurationFormat.decode(GroupId.of(5), encoded)).isEqualTo(versioned);
   }
 
   @Test
@@ -74,17 +76,35 @@ class ConfigurationFormatTest {
 
     assertThatThrownBy(
             () -> ConfigurationFormat.decode(Bytes.wrap(Arrays.copyOf(whole, whole.length + 1))))
-        .hasMessageContaining("unexpected bytes");
+        .hasMessageContaining("truncated or damaged");
   }
 
   @Test
   @DisplayName("a configuration with an unknown format version is rejected")
   void rejectsUnknownFormatVersion() {
     var whole = bytes(ConfigurationFormat.encode(JOINT));
-    whole[0] = 2; // The first byte is the format version.
+    whole[0] = 1; // The first byte is the format version.
 
     assertThatThrownBy(() -> ConfigurationFormat.decode(Bytes.wrap(whole)))
-        .hasMessageContaining("format version 2, but this peer supports only 1");
+        .hasMessageContaining("format version 1, but this peer supports only 2");
+  }
+
+  @ParameterizedTest
+  @DisplayName("valid CBOR that is not a configuration is rejected with the reason")
+  @CsvSource({
+    "02f6, is empty",
+    "02838161618080, incarnations",
+    "028481f68080a0, null",
+    "028482616161618080a0, contains peer a twice",
+    "02848161618080a2616101616102, Duplicate",
+    "02848161618080a16161f6, null",
+    "02848161618080a001, Trailing"
+  })
+  void rejectsOtherContent(String hex, String reason) {
+    assertThatThrownBy(() -> ConfigurationFormat.decode(Bytes.wrap(HexFormat.of().parseHex(hex))))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageStartingWith("The configuration ")
+        .hasMessageContaining(reason);
   }
 
   private static byte[] bytes(Bytes encoded) {

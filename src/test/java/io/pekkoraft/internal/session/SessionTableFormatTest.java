@@ -8,8 +8,8 @@ import io.pekkoraft.SerialNumber;
 import io.pekkoraft.SessionId;
 import io.pekkoraft.SessionLimits;
 import io.pekkoraft.internal.session.SessionTable.SessionDecision;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -17,52 +17,18 @@ import org.junit.jupiter.api.Test;
 class SessionTableFormatTest {
   private static final SessionLimits LIMITS = new SessionLimits(1000, 5, 300, 16);
 
-  // Offsets in the encoded table.
-  private static final int VERSION = 0;
-  private static final int CLOCK = 1;
-  private static final int EXPIRE_AFTER = 9;
-  private static final int MAX_TOTAL_REPLY_BYTES = 21;
-  private static final int SESSION_COUNT = 33;
-  private static final int FIRST_SESSION = 37;
-
-  // Offsets in a session, which begins with its id.
-  private static final int LAST_USED = 8;
-  private static final int LOWEST_UNANSWERED = 16;
-  private static final int REPLY_COUNT = 24;
-  private static final int REPLIES = 28;
-
-  /** The first session has no replies. */
-  private static final int SECOND_SESSION = FIRST_SESSION + REPLIES;
-
-  private static final int REPLY_OFFSET = SECOND_SESSION + REPLIES;
-  private static final int REPLY_SIZE = REPLY_OFFSET + 4;
+  /** The result of {@link #encoded}. In CBOR, 9f begins a record and ff ends it. */
+  private static final String GOLDEN =
+      "02 9f 1828" // format version, clock
+          + " 9f 1903e8 05 19012c 10 ff" // limits
+          + " 82 9f 04 14 01 80 ff" // two sessions; id, last use, lowest unanswered, no replies
+          + " 9f 03 1828 02 82" // id, last use, lowest unanswered, two replies
+          + " 9f 00 420708 ff 9f 03 40 ff ff ff"; // offset and content of each reply
 
   @Test
   @DisplayName("the binary format is unchanged")
   void layout() {
-    var expected =
-        ByteBuffer.allocate(REPLY_OFFSET + 8 + 2 + 8)
-            .put((byte) 1) // version
-            .putLong(40) // clock
-            .putLong(1000) // expire after
-            .putInt(5) // max sessions
-            .putLong(300) // max total reply size
-            .putInt(16) // max in flight
-            .putInt(2) // sessions
-            .putLong(4) // id
-            .putLong(20) // last used
-            .putLong(1) // lowest unanswered
-            .putInt(0) // replies
-            .putLong(3) // id
-            .putLong(40) // last used
-            .putLong(2) // lowest unanswered
-            .putInt(2) // replies
-            .putInt(0) // offset of the reply
-            .putInt(2) // size
-            .put(new byte[] {7, 8})
-            .putInt(3) // offset of the reply
-            .putInt(0); // size
-    assertThat(encoded()).isEqualTo(expected.array());
+    assertThat(HexFormat.of().formatHex(encoded())).isEqualTo(GOLDEN.replace(" ", ""));
   }
 
   @Test
@@ -85,7 +51,6 @@ class SessionTableFormatTest {
   @DisplayName("an empty table can be encoded and decoded")
   void empty() {
     var emptyTable = new SessionTable().encode();
-    assertThat(emptyTable.size()).isEqualTo(FIRST_SESSION);
     assertThat(SessionTable.decode(emptyTable).encode()).isEqualTo(emptyTable);
   }
 
@@ -102,36 +67,30 @@ class SessionTableFormatTest {
   @Test
   @DisplayName("a table with an invalid value in a field is rejected")
   void invalidValues() {
-    assertRejected(withByte(VERSION, (byte) 2), "format version 2, but this peer supports only 1");
-    assertRejected(withLong(CLOCK, -1), "has a negative clock: -1.");
-    assertRejected(withLong(CLOCK, 39), "out of order");
-    assertRejected(withInt(SESSION_COUNT, -1), "number of sessions: -1");
-    assertRejected(withInt(SESSION_COUNT, 6), "number of sessions: 6");
-    assertRejected(
-        withLong(MAX_TOTAL_REPLY_BYTES, 129),
-        "has 130 bytes of replies, more than its limit of 129.");
-    assertRejected(withLong(FIRST_SESSION, 0), "must be at least 1");
-    assertRejected(withLong(FIRST_SESSION, 3), "contains session 3 twice.");
-    assertRejected(withLong(FIRST_SESSION + LAST_USED, 41), "out of order");
-    assertRejected(withLong(SECOND_SESSION + LAST_USED, 19), "out of order");
-    assertRejected(
-        withLong(FIRST_SESSION + LOWEST_UNANSWERED, 0), "lowest unanswered sequence number: 0");
-    assertRejected(withLong(SECOND_SESSION + LOWEST_UNANSWERED, Long.MAX_VALUE - 2), "overflows");
-    assertRejected(withInt(FIRST_SESSION + REPLY_COUNT, -1), "number of replies: -1");
-    assertRejected(withInt(REPLY_OFFSET, 4), "invalid offset: 3");
-    assertRejected(withInt(REPLY_OFFSET, 1 << 16), "invalid offset: 65536");
-    assertRejected(withInt(REPLY_SIZE, Integer.MAX_VALUE), "invalid size");
-    assertRejected(withInt(REPLY_SIZE, -1), "invalid size");
+    assertRejected(with("02 9f", "01 9f"), "format version 1, but this peer supports only 2");
+    assertRejected(with("9f 1828", "9f 20"), "has a negative clock: -1.");
+    assertRejected(with("9f 1828", "9f 1827"), "out of order");
+    assertRejected(with(" 05 ", " 01 "), "number of sessions: 2");
+    assertRejected(with("19012c", "1881"), "has 130 bytes of replies, more than its limit of 129.");
+    assertRejected(with("04 14", "00 14"), "must be at least 1");
+    assertRejected(with("04 14", "03 14"), "contains session 3 twice.");
+    assertRejected(with("04 14", "04 1829"), "out of order");
+    assertRejected(with("03 1828", "03 13"), "out of order");
+    assertRejected(with("14 01", "14 00"), "lowest unanswered sequence number: 0");
+    assertRejected(with("02 82", "1b7ffffffffffffffd 82"), "overflows");
+    assertRejected(with("01 80", "01 f6"), "truncated or damaged");
+    assertRejected(with("01 80", "01 81f6"), "truncated or damaged");
+    assertRejected(with("9f 00", "9f 04"), "invalid offset: 3");
+    assertRejected(with("9f 00", "9f 1a00010000"), "invalid offset: 65536");
+    assertRejected(with("420708", "5a7fffffff"), "truncated or damaged");
+    assertRejected(with("420708", "5affffffff"), "truncated or damaged");
   }
 
   @Test
   @DisplayName("invalid limits are reported as damage of the table, not as a wrong setting")
   void invalidLimits() {
     for (var damaged :
-        List.of(
-            withLong(EXPIRE_AFTER, 0),
-            withLong(EXPIRE_AFTER, Long.MIN_VALUE),
-            withLong(MAX_TOTAL_REPLY_BYTES, -1))) {
+        List.of(with("1903e8", "00"), with("1903e8", "3b7fffffffffffffff"), with("19012c", "20"))) {
       assertThatThrownBy(() -> SessionTable.decode(Bytes.wrap(damaged)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("The session table has invalid limits")
@@ -166,15 +125,9 @@ class SessionTableFormatTest {
         .hasMessageContaining(message);
   }
 
-  private static byte[] withByte(int at, byte value) {
-    return ByteBuffer.wrap(encoded()).put(at, value).array();
-  }
-
-  private static byte[] withInt(int at, int value) {
-    return ByteBuffer.wrap(encoded()).putInt(at, value).array();
-  }
-
-  private static byte[] withLong(int at, long value) {
-    return ByteBuffer.wrap(encoded()).putLong(at, value).array();
+  /** The encoded table, with one part replaced. */
+  private static byte[] with(String part, String replacement) {
+    assertThat(GOLDEN).containsOnlyOnce(part);
+    return HexFormat.of().parseHex(GOLDEN.replace(part, replacement).replace(" ", ""));
   }
 }
