@@ -176,8 +176,8 @@ public sealed interface ClientMessage extends RaftMessage {
 
   /**
    * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does
-   * not become leader until {@code pekko-raft.leadership.transfer-timeout} has passed. If the peer
-   * is still running after that time, it takes part in elections again.
+   * not become leader for 2 s. If the peer is still running after that time, it takes part in
+   * elections again.
    *
    * @param leaving the peers that will be stopped at the same time; leadership is not transferred
    *     to them

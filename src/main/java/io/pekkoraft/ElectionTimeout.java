@@ -24,9 +24,7 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   public ElectionTimeout {
     if (maxExtensionFactor < 1) {
       throw new IllegalArgumentException(
-          "pekko-raft.election-timeout.max-extension-factor = "
-              + maxExtensionFactor
-              + ": it must be at least 1.");
+          "maxExtensionFactor = " + maxExtensionFactor + ": it must be at least 1.");
     }
     if (min.isNegative() || min.isZero() || min.compareTo(max) >= 0) {
       throw new IllegalArgumentException(

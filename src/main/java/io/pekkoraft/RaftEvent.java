@@ -446,9 +446,9 @@ public sealed interface RaftEvent {
 
   /**
    * The leader has refused proposals (commands that it was asked to append to the log). For each
-   * reason, the first refusal is published at once. Further refusals within {@code
-   * pekko-raft.monitoring.refusals-interval} are only counted. Their number is published with the
-   * first refusal or heartbeat after that interval, or when the leader steps down.
+   * reason, the first refusal is published at once. Further refusals within a second are only
+   * counted. Their number is published with the first refusal or heartbeat after that interval, or
+   * when the leader steps down.
    *
    * @param count the number of refused proposals since the last such event
    */

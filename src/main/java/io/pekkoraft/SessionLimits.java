@@ -1,7 +1,5 @@
 package io.pekkoraft;
 
-import static io.pekkoraft.internal.util.Records.with;
-
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
 import org.apache.pekko.annotation.InternalApi;
@@ -73,21 +71,5 @@ public record SessionLimits(
             + ", but was "
             + value
             + ".");
-  }
-
-  public SessionLimits withExpireAfter(Duration expireAfter) {
-    return with(this, "expireAfter", expireAfter);
-  }
-
-  public SessionLimits withMaxSessions(int maxSessions) {
-    return with(this, "maxSessions", maxSessions);
-  }
-
-  public SessionLimits withMaxTotalReplyBytes(long maxTotalReplyBytes) {
-    return with(this, "maxTotalReplyBytes", maxTotalReplyBytes);
-  }
-
-  public SessionLimits withMaxInFlight(int maxInFlight) {
-    return with(this, "maxInFlight", maxInFlight);
   }
 }

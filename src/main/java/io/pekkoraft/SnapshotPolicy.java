@@ -1,7 +1,5 @@
 package io.pekkoraft;
 
-import static io.pekkoraft.internal.util.Records.with;
-
 import java.util.Collection;
 import org.apache.pekko.annotation.InternalApi;
 
@@ -12,9 +10,9 @@ import org.apache.pekko.annotation.InternalApi;
  *     minEntries}
  * @param maxBytes the number of bytes of applied entries after which a snapshot is taken; at least
  *     1. If a quarter of the last snapshot's size is larger, that quarter is used instead
- * @param minEntries the minimum number of applied entries between two snapshots; at least 1. This
- *     minimum does not apply when the peer has to free memory, because its log or the memory budget
- *     of its node is full
+ * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
+ *     maxEntries} if that is lower. This minimum does not apply when the peer has to free memory,
+ *     because its log or the memory budget of its node is full
  * @param keepEntries the number of entries before the snapshot that stay in the log, so that
  *     followers that are slightly behind do not need the snapshot; at least 0. A peer that has to
  *     free memory keeps none of these entries
@@ -23,12 +21,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   private static final int SNAPSHOT_SIZE_DIVISOR = 4;
 
   public SnapshotPolicy {
-    if (minEntries < 1 || maxEntries < minEntries || maxBytes < 1 || keepEntries < 0) {
+    if (maxEntries < 1 || maxBytes < 1 || keepEntries < 0) {
       throw new IllegalArgumentException(
-          "pekko-raft.snapshots: min-entries and max-size must be at least 1, max-entries at least"
-              + " min-entries, and keep-entries at least 0, but min-entries = "
-              + minEntries
-              + ", max-size = "
+          "pekko-raft.snapshots: max-entries and max-size must be at least 1, and keep-entries at"
+              + " least 0, but max-size = "
               + maxBytes
               + " bytes, max-entries = "
               + maxEntries
@@ -76,21 +72,5 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
       through = through.min(index);
     }
     return through;
-  }
-
-  public SnapshotPolicy withMaxEntries(long maxEntries) {
-    return with(this, "maxEntries", maxEntries);
-  }
-
-  public SnapshotPolicy withMaxBytes(long maxBytes) {
-    return with(this, "maxBytes", maxBytes);
-  }
-
-  public SnapshotPolicy withMinEntries(long minEntries) {
-    return with(this, "minEntries", minEntries);
-  }
-
-  public SnapshotPolicy withKeepEntries(long keepEntries) {
-    return with(this, "keepEntries", keepEntries);
   }
 }

@@ -54,7 +54,7 @@ class JournalPluginTest {
     var config =
         ConfigFactory.parseString(
                 """
-                pekko-raft.snapshots { min-entries = 5, max-entries = 5, keep-entries = 2 }
+                pekko-raft.snapshots { max-entries = 5, keep-entries = 2 }
                 pekko-raft.snapshots.dir = "%s"
                 """
                     .formatted(directory.resolve("snapshots")))

@@ -285,21 +285,27 @@ class PeerFailureTest {
   @Test
   @DisplayName("a peer that can't be started logs the same reason at each attempt")
   void failsToStartTwice() {
-    var settings = TestSettings.of(kit.system(), "snapshots.dispatcher-id = missing");
-    var probe = kit.<StatusReply<Long>>createTestProbe();
-    LoggingTestKit.error("Dispatcher [missing] not configured")
-        .withOccurrences(2)
-        .expect(
-            kit.system(),
-            () -> {
-              for (var i = 0; i < 2; i++) {
-                probe.expectTerminated(
-                    kit.spawn(
-                        Raft.create(
-                            "unstartable", P1, PeerId.setOf("p1"), SumMachine::new, settings)));
-              }
-              return null;
-            });
+    var broken =
+        ActorTestKit.create(
+            ConfigFactory.parseString("pekko-raft.blocking-dispatcher = null")
+                .withFallback(ConfigFactory.load("in-memory.conf")));
+    try {
+      var probe = broken.<StatusReply<Long>>createTestProbe();
+      LoggingTestKit.error("Dispatcher [pekko-raft.blocking-dispatcher] not configured")
+          .withOccurrences(2)
+          .expect(
+              broken.system(),
+              () -> {
+                for (var i = 0; i < 2; i++) {
+                  probe.expectTerminated(
+                      broken.spawn(
+                          Raft.create("unstartable", P1, PeerId.setOf("p1"), SumMachine::new)));
+                }
+                return null;
+              });
+    } finally {
+      broken.shutdownTestKit();
+    }
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.protocol.Envelope;
 import io.pekkoraft.internal.protocol.PeerNetwork;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,6 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -149,7 +149,7 @@ final class RealTimeCluster {
                 new RecordingStateMachine(id),
                 settings,
                 environment),
-            DispatcherSelector.fromConfig(settings.dispatcherId()));
+            RaftDispatchers.PEERS);
     running.put(id, peer);
   }
 

@@ -3,7 +3,6 @@ package io.pekkoraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.SnapshotPolicy.AppliedEntries;
 import java.util.Arrays;
 import org.junit.jupiter.api.DisplayName;
@@ -12,14 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SnapshotPolicyTest {
-  private static final SnapshotPolicy POLICY =
-      RaftSettings.create(ConfigFactory.load().getConfig("pekko-raft"))
-          .snapshots()
-          .policy()
-          .withMaxEntries(1000)
-          .withMaxBytes(4096)
-          .withMinEntries(10)
-          .withKeepEntries(50);
+  private static final SnapshotPolicy POLICY = new SnapshotPolicy(1000, 4096, 10, 50);
 
   @ParameterizedTest(
       name = "{0} entries, {1} bytes, last snapshot {2} bytes, must free memory {3}: {4}")
@@ -65,11 +57,10 @@ class SnapshotPolicyTest {
   }
 
   @Test
-  @DisplayName("a max-entries below min-entries is rejected, and the error names both settings")
-  void contradictoryLimits() {
-    assertThatThrownBy(() -> POLICY.withMaxEntries(5))
+  @DisplayName("a max-entries of 0 is rejected, and the error names the setting")
+  void invalidLimit() {
+    assertThatThrownBy(() -> new SnapshotPolicy(0, 4096, 0, 50))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("min-entries = 10")
-        .hasMessageContaining("max-entries = 5");
+        .hasMessageContaining("max-entries = 0");
   }
 }

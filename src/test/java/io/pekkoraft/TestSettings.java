@@ -1,6 +1,7 @@
 package io.pekkoraft;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.testkit.SettingsWithLimits;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The settings of an actor system, with changes for a test. */
@@ -13,7 +14,7 @@ public final class TestSettings {
    * @param overrides settings in HOCON, without the prefix {@code pekko-raft}
    */
   public static RaftSettings of(ActorSystem<?> system, String overrides) {
-    return RaftSettings.create(
+    return SettingsWithLimits.of(
         ConfigFactory.parseString(overrides)
             .withFallback(system.settings().config().getConfig("pekko-raft")));
   }

@@ -61,7 +61,6 @@ public final class Dashboard {
    * @param features the other routes of the server that the page can use
    * @param label returns the label of a command, or empty for no label. Every user of the page can
    *     see the labels. A label is cut after 48 characters
-   * @throws IllegalArgumentException when a setting of {@code pekko-raft.dashboard} is out of range
    */
   public static Route of(
       ActorSystem<?> system,
@@ -69,7 +68,16 @@ public final class Dashboard {
       RaftGroup group,
       Set<Feature> features,
       Function<Object, Optional<String>> label) {
-    var settings = DashboardSettings.create(system.settings().config());
+    return of(system, name, group, features, label, DashboardSettings.DEFAULT);
+  }
+
+  static Route of(
+      ActorSystem<?> system,
+      String name,
+      RaftGroup group,
+      Set<Feature> features,
+      Function<Object, Optional<String>> label,
+      DashboardSettings settings) {
     var setup = new Setup(group, name, Set.copyOf(features), RaftSettings.create(system), settings);
     var labels = new EntryLabels(SerializationExtension.get(system), label);
     var observer =

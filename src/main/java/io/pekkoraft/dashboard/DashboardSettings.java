@@ -1,11 +1,9 @@
 package io.pekkoraft.dashboard;
 
-import com.typesafe.config.Config;
-import io.pekkoraft.PeerDetails;
 import java.time.Duration;
 
 /**
- * Settings of the dashboard, from the section {@code pekko-raft.dashboard}.
+ * The intervals and limits of the dashboard. Only tests use others than {@link #DEFAULT}.
  *
  * @param frameInterval the time between two frames, which update the peers' states
  * @param messagesInterval the time between two samples of messages
@@ -25,53 +23,14 @@ record DashboardSettings(
     int pageBuffer,
     Duration pageTimeout,
     int keptEvents) {
-  private static final Duration MIN_DURATION = Duration.ofMillis(20);
-
-  DashboardSettings {
-    requireMinDuration("frame-interval", frameInterval);
-    requireMinDuration("messages-interval", messagesInterval);
-    requireAtLeast("max-messages", maxMessages, 1);
-    requireAtLeast("log-entries", logEntries, 1);
-    requireAtLeast("max-pages", maxPages, 1);
-    requireAtLeast("page-buffer", pageBuffer, 2);
-    requireMinDuration("page-timeout", pageTimeout);
-    requireAtLeast("kept-events", keptEvents, 1);
-    if (logEntries > PeerDetails.MAX_ENTRIES) {
-      throw outOfRange("log-entries", logEntries, "at most " + PeerDetails.MAX_ENTRIES);
-    }
-  }
-
-  /**
-   * @throws IllegalArgumentException when a value is out of range; the message names the key
-   */
-  static DashboardSettings create(Config config) {
-    var section = config.getConfig("pekko-raft.dashboard");
-    return new DashboardSettings(
-        section.getDuration("frame-interval"),
-        section.getDuration("messages-interval"),
-        section.getInt("max-messages"),
-        section.getInt("log-entries"),
-        section.getInt("max-pages"),
-        section.getInt("page-buffer"),
-        section.getDuration("page-timeout"),
-        section.getInt("kept-events"));
-  }
-
-  private static void requireAtLeast(String key, long value, long min) {
-    if (value < min) {
-      throw outOfRange(key, value, "at least " + min);
-    }
-  }
-
-  private static void requireMinDuration(String key, Duration value) {
-    if (value.compareTo(MIN_DURATION) < 0) {
-      throw outOfRange(
-          key, value.toMillis() + " ms", "at least " + MIN_DURATION.toMillis() + " ms");
-    }
-  }
-
-  private static IllegalArgumentException outOfRange(String key, Object value, String range) {
-    return new IllegalArgumentException(
-        "pekko-raft.dashboard." + key + " = " + value + ": it must be " + range + ".");
-  }
+  static final DashboardSettings DEFAULT =
+      new DashboardSettings(
+          Duration.ofMillis(250),
+          Duration.ofMillis(100),
+          6,
+          40,
+          32,
+          64,
+          Duration.ofSeconds(20),
+          400);
 }

@@ -29,6 +29,7 @@ import io.pekkoraft.internal.runtime.LeaderRouter;
 import io.pekkoraft.internal.runtime.PeerRegistry;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.InternalLimits;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
 import java.util.Optional;
@@ -303,7 +304,7 @@ public final class RaftAdmin {
   /**
    * Stops a peer that {@link RaftGroup#spawn} or {@link #spawnPeer} has spawned. A leader first
    * tries to transfer leadership, so that clients do not have to wait for an election timeout. The
-   * transfer may take up to {@code leadership.transfer-timeout}.
+   * transfer may take up to 2 s.
    *
    * @return completes when the peer has stopped; fails if the stop takes longer than {@code
    *     client.timeout}
@@ -363,7 +364,7 @@ public final class RaftAdmin {
 
   private CompletionStage<Done> prepareToStop(SortedSet<PeerId> leaving) {
     return PeerRegistry.get(peers.system())
-        .prepareToStop(peers.group(), leaving, settings.leadership().transferTimeout());
+        .prepareToStop(peers.group(), leaving, InternalLimits.TRANSFER_TIMEOUT);
   }
 
   private CompletionStage<Done> askGuardian(

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.client.ClientSetup;
 import io.pekkoraft.internal.client.RaftClientActor;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -26,7 +27,6 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +90,7 @@ public final class RaftClient {
         system.systemActorOf(
             RaftClient.create(group, peers, settings),
             "raft-client-" + group + "-" + ACTOR_COUNTER.incrementAndGet(),
-            DispatcherSelector.fromConfig(settings.dispatcherId()));
+            RaftDispatchers.PEERS);
     return new RaftClient(system, group, client, settings.client());
   }
 
@@ -193,7 +193,7 @@ public final class RaftClient {
    * waits for the replies to requests in flight, closes its session and stops.
    *
    * @return completes when the client has stopped, at the latest after twice the sum of {@code
-   *     pekko-raft.client.timeout} and {@code pekko-raft.client.resend-after}
+   *     pekko-raft.client.timeout} and 1 s
    */
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();

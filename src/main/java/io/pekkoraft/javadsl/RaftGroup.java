@@ -23,6 +23,7 @@ import io.pekkoraft.internal.runtime.PeerStorage;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.journal.JournalException;
 import java.time.Duration;
 import java.util.Map;
@@ -39,7 +40,6 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -268,7 +268,7 @@ public final class RaftGroup {
             GroupGuardian.create(name, ownPeers, founders, machine, settings),
             // The number makes the name unique: a stopped actor's name is not available at once.
             "raft-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
-            DispatcherSelector.fromConfig(settings.dispatcherId()));
+            RaftDispatchers.PEERS);
     return new RaftGroup(peers, ownPeers, settings, Optional.of(guardian));
   }
 

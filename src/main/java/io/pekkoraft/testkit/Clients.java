@@ -94,7 +94,7 @@ final class Clients {
    */
   private void requirePendingWithinLimit(Node node) {
     var settings = shared.settings();
-    var maxPending = settings.proposals().maxPending() + settings.reads().maxPending();
+    var maxPending = settings.proposals().maxPending() + settings.limits().maxPendingReads();
     var unanswered = pending.getOrDefault(node, 0);
     if (!node.hasParkedTasks() && unanswered > maxPending) {
       shared

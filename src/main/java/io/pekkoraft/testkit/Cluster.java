@@ -62,7 +62,7 @@ public final class Cluster {
     this.network = new Network(world, trace, oracles, this.ids);
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
-    var settings = RaftSettings.create(config);
+    var settings = SettingsWithLimits.of(config);
     settings
         .monitoring()
         .stateCheck()

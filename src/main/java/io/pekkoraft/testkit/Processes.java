@@ -138,7 +138,7 @@ final class Processes {
   }
 
   private RaftSettings settingsWith(Config changes) {
-    return RaftSettings.create(changes.withFallback(settings));
+    return SettingsWithLimits.of(changes.withFallback(settings));
   }
 
   /** Sets the virtual time that this peer's command handler takes for each command. */

@@ -71,6 +71,6 @@ public final class ArteryTls {
             SSL_SETTINGS + "rotating-keys-engine.ca-cert-file",
             files.authority().toString(),
             SSL_SETTINGS + "rotating-keys-engine.ssl-context-cache-ttl",
-            tls.reloadAfter()));
+            TlsSettings.RELOAD_AFTER));
   }
 }

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the current TLS context for a node's certificate. When {@code
- * pekko-raft.tls.reload-after} has passed, the next new connection triggers a reload of the PEM
- * files, so that certificates can be replaced while the node runs. If the files can't be read, the
- * previous context stays in use and a warning is logged. Thread-safe.
+ * Provides the current TLS context for a node's certificate. When 5 minutes have passed, the next
+ * new connection triggers a reload of the PEM files, so that certificates can be replaced while the
+ * node runs. If the files can't be read, the previous context stays in use and a warning is logged.
+ * Thread-safe.
  */
 @InternalApi
 public final class TlsContexts {
@@ -49,7 +49,7 @@ public final class TlsContexts {
   static TlsContexts of(TlsSettings settings, Executor reloadExecutor) {
     return new TlsContexts(
         settings.files()::context,
-        settings.reloadAfter().toNanos(),
+        TlsSettings.RELOAD_AFTER.toNanos(),
         System::nanoTime,
         reloadExecutor);
   }

@@ -2,7 +2,6 @@ package io.pekkoraft.tls;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.util.OptionalDependency;
-import io.pekkoraft.internal.util.SettingsReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,29 +15,20 @@ import org.apache.pekko.annotation.InternalApi;
  * @param files this node's certificate, its private key and the trusted authorities
  * @param http whether HTTP uses TLS and requires client certificates
  * @param betweenNodes whether nodes communicate over TLS
- * @param reloadAfter the time after which the files are read again; at least 1 s
  */
 @InternalApi
-public record TlsSettings(
-    TlsFiles files, boolean http, boolean betweenNodes, Duration reloadAfter) {
-  private static final String SECTION = "pekko-raft.tls";
+public record TlsSettings(TlsFiles files, boolean http, boolean betweenNodes) {
+  /** The time after which the files are read again. */
+  static final Duration RELOAD_AFTER = Duration.ofMinutes(5);
 
-  public TlsSettings {
-    if (reloadAfter.compareTo(Duration.ofSeconds(1)) < 0) {
-      throw new IllegalArgumentException(
-          SECTION
-              + ".reload-after = "
-              + SettingsReader.text(reloadAfter)
-              + ": it must be at least 1 s.");
-    }
-  }
+  private static final String SECTION = "pekko-raft.tls";
 
   /**
    * Reads the settings. Returns empty if none of the three files is configured.
    *
    * @param config the configuration of the actor system
    * @throws IllegalArgumentException when only some of the files are configured, a file can't be
-   *     read, or {@code reload-after} is out of range
+   *     read
    * @throws IllegalStateException when the optional dependency {@code pekko-pki} is not on the
    *     class path
    */
@@ -64,8 +54,7 @@ public record TlsSettings(
                 readableFile(tls, "private-key"),
                 readableFile(tls, "authority")),
             tls.getBoolean("http"),
-            tls.getBoolean("between-nodes"),
-            tls.getDuration("reload-after")));
+            tls.getBoolean("between-nodes")));
   }
 
   private static Path readableFile(Config tls, String key) {

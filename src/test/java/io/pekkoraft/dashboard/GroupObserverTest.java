@@ -43,11 +43,7 @@ class GroupObserverTest {
   private Dashboard.Setup setup() {
     var raft = RaftSettings.create(system);
     return new Dashboard.Setup(
-        RaftGroup.located(system, "kv", raft),
-        "kv",
-        Set.of(),
-        raft,
-        DashboardSettings.create(system.settings().config()));
+        RaftGroup.located(system, "kv", raft), "kv", Set.of(), raft, DashboardSettings.DEFAULT);
   }
 
   private EntryLabels labels() {

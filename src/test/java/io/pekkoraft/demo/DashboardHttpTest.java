@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.dashboard.SmallDashboard;
 import io.pekkoraft.demo.Demo.DemoRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.BufferedReader;
@@ -43,19 +44,17 @@ class DashboardHttpTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final ActorTestKit kit =
-      ActorTestKit.create(
-          "kv-dashboard",
-          ConfigFactory.parseString(
-                  "pekko-raft.dashboard { max-pages = 2, page-timeout = 2s, frame-interval ="
-                      + " 50ms }")
-              .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+      ActorTestKit.create("kv-dashboard", ConfigFactory.load("in-memory-long-timeouts.conf"));
   private HttpTestClient http;
 
   @BeforeAll
   void serve() {
     RaftGroup group =
         RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    http = HttpTestClient.serve(kit.system(), DemoRoutes.of(kit.system(), "kv", group));
+    var dashboard = SmallDashboard.of(kit.system(), "kv", group, KeyValueLabels::of);
+    http =
+        HttpTestClient.serve(
+            kit.system(), dashboard.orElse(DemoRoutes.of(kit.system(), "kv", group)));
     http.putWithRetries("/kv/first", "x");
   }
 
@@ -262,7 +261,7 @@ class DashboardHttpTest {
 
   @Test
   @DisplayName(
-      "while max-pages pages are open, another page is refused until one of them is closed")
+      "while all allowed pages are open, another page is refused until one of them is closed")
   void refusesPageAboveLimit() throws Exception {
     try (var one = openPage();
         var two = openPage();

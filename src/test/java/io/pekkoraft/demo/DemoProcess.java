@@ -23,7 +23,6 @@ final class DemoProcess implements AutoCloseable {
     "-Dpekko-raft.election-timeout.min=1s",
     "-Dpekko-raft.election-timeout.max=2s",
     "-Dpekko-raft.heartbeat-interval=250ms",
-    "-Dpekko-raft.node.ping-interval=500ms",
     "-Dpekko-raft.node.unreachable-after=2s",
     "-Dpekko-raft.leadership.disk-timeout=10s",
     "-Dpekko-raft.client.timeout=15s"

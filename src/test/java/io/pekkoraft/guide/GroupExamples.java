@@ -1,12 +1,12 @@
 package io.pekkoraft.guide;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
@@ -26,11 +26,8 @@ final class GroupExamples {
 
   static RaftGroup spawnWithSettings(ActorSystem<?> system) {
     var peers = PeerId.setOf("p1", "p2", "p3");
-    var defaults = RaftSettings.create(system);
-    var settings =
-        defaults
-            .withMaxApplyBatch(256)
-            .withClient(defaults.client().withTimeout(Duration.ofMinutes(1)));
+    var overrides = ConfigFactory.parseString("client.timeout = 1 minute");
+    var settings = RaftSettings.create(system, overrides);
     var counter = RaftGroup.spawn(system, "counter", peers, Counter::new, settings);
 
     return counter;

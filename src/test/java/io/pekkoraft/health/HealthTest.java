@@ -21,9 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HealthTest {
   private final ActorTestKit kit =
-      ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.group.restart-backoff { min = 100ms, max = 500ms }")
-              .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+      ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
   private final Health health = Health.get(kit.system());
 
   @AfterEach

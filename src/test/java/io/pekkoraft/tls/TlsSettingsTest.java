@@ -52,18 +52,6 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("a reload-after below 1 s is rejected")
-  void shortReloadAfter() {
-    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
-    assertThatThrownBy(
-            () ->
-                TlsSettings.of(
-                    configWith(certificates.settings("n1") + ", pekko-raft.tls.reload-after = 0s")))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("reload-after");
-  }
-
-  @Test
   @DisplayName("with files, remoting uses TLS unless between-nodes is off")
   void remotingUsesTls() {
     var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
@@ -77,7 +65,7 @@ class TlsSettingsTest {
 
   @Test
   @DisplayName(
-      "certificates are read again after reload-after; the previous ones stay in use if they can't"
+      "certificates are read again periodically; the previous ones stay in use if they can't"
           + " be read")
   void reloads() throws Exception {
     var reloadAfterNanos = 100L;

@@ -103,8 +103,7 @@ final class SessionApplier {
               new Overloaded(
                   "Session "
                       + number.session()
-                      + " has more commands in flight than pekko-raft.sessions.max-in-flight"
-                      + " allows ("
+                      + " has more commands in flight than the limit ("
                       + sessions.limits().maxInFlight()
                       + "). Send the command again when the session has fewer commands in"
                       + " flight."));

@@ -62,7 +62,7 @@ final class ClientCommands {
     }
     var commandSequence = session.current().get();
     while (!waiting.isEmpty()
-        && commandSequence.hasCapacity(setup.settings().client().maxInFlight())) {
+        && commandSequence.hasCapacity(setup.settings().limits().clientMaxInFlight())) {
       send(commandSequence, waiting.remove(waiting.firstKey()));
     }
   }

@@ -8,6 +8,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.client.ClientEvent.TimerKey;
+import io.pekkoraft.internal.util.InternalLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +24,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The actor behind a {@code RaftClient}. It accepts up to {@code pekko-raft.client.max-pending}
- * requests, passes them to {@link ClientCommands} and {@link ClientReads}, and runs the timers for
- * retries and keep-alives.
+ * The actor behind a {@code RaftClient}. It accepts a limited number of requests, passes them to
+ * {@link ClientCommands} and {@link ClientReads}, and runs the timers for retries and keep-alives.
  */
 public final class RaftClientActor extends AbstractBehavior<Object> {
   private static final int KEEP_ALIVES_PER_EXPIRY = 3;
@@ -33,6 +33,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   private final TimerScheduler<Object> timers;
   private final ClientSetup setup;
   private final RaftSettings.Client settings;
+  private final int maxPending;
   private final RequestRetrier requests;
   private final ClientSession session;
   private final ClientReads reads;
@@ -46,6 +47,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     this.timers = timers;
     this.setup = setup;
     this.settings = setup.settings().client();
+    this.maxPending = setup.settings().limits().clientMaxPending();
     this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::ensureTickTimer);
     this.session = new ClientSession(setup, requests);
     this.reads = new ClientReads(requests);
@@ -61,7 +63,9 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   private Duration keepAliveInterval() {
     var interval = setup.settings().sessions().expireAfter().dividedBy(KEEP_ALIVES_PER_EXPIRY);
-    return interval.compareTo(settings.retryBackoff()) > 0 ? interval : settings.retryBackoff();
+    return interval.compareTo(InternalLimits.RETRY_BACKOFF) > 0
+        ? interval
+        : InternalLimits.RETRY_BACKOFF;
   }
 
   @Override
@@ -99,16 +103,15 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
       replyTo.tell(StatusReply.error(clientClosedError(setup.group())));
       return false;
     }
-    if (pendingCount() >= settings.maxPending()) {
+    if (pendingCount() >= maxPending) {
       replyTo.tell(
           StatusReply.error(
               new Overloaded(
                   "The client of group "
                       + setup.group()
                       + " has "
-                      + settings.maxPending()
-                      + " pending requests, the limit of pekko-raft.client.max-pending. Send fewer"
-                      + " at once, or raise the limit.")));
+                      + maxPending
+                      + " pending requests, which is its limit. Send fewer at once.")));
       return false;
     }
     return true;
@@ -160,7 +163,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   private void ensureTickTimer() {
     if (!timers.isTimerActive(TimerKey.TICK)) {
-      timers.startTimerWithFixedDelay(TimerKey.TICK, TimerKey.TICK, settings.retryBackoff());
+      timers.startTimerWithFixedDelay(TimerKey.TICK, TimerKey.TICK, InternalLimits.RETRY_BACKOFF);
     }
   }
 

@@ -12,6 +12,7 @@ import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.client.PendingRequest.Retry;
 import io.pekkoraft.internal.client.PendingRequest.Target;
+import io.pekkoraft.internal.util.InternalLimits;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +54,7 @@ public final class RequestRetrier {
     this.onReply = onReply;
     this.scheduleTick = scheduleTick;
     this.peers = setup.peers().get();
-    this.leaderCache = new LeaderCache(() -> peers, settings.retryBackoff().toNanos());
+    this.leaderCache = new LeaderCache(() -> peers, InternalLimits.RETRY_BACKOFF.toNanos());
   }
 
   /** The number of requests that have not ended. */
@@ -134,7 +135,7 @@ public final class RequestRetrier {
         leaderCache.markSilent(to.get(), now);
       }
     }
-    request.schedule(now + settings.retryBackoff().toNanos());
+    request.schedule(now + InternalLimits.RETRY_BACKOFF.toNanos());
   }
 
   /**
@@ -298,7 +299,7 @@ public final class RequestRetrier {
       return backoff(request);
     }
     return request.needsKnownLeader() && request.failedAttempts() > 0
-        ? settings.retryBackoff().toNanos()
+        ? InternalLimits.RETRY_BACKOFF.toNanos()
         : 0;
   }
 
@@ -313,7 +314,7 @@ public final class RequestRetrier {
   private long backoff(PendingRequest<?> request) {
     var longest = settings.resendAfter().toNanos();
     var wait =
-        settings.retryBackoff().toNanos() << Math.min(request.failedAttempts(), MAX_DOUBLINGS);
+        InternalLimits.RETRY_BACKOFF.toNanos() << Math.min(request.failedAttempts(), MAX_DOUBLINGS);
     var bound = wait > 0 ? Math.min(wait, longest) : longest;
     return bound / 2 + (long) (setup.random().nextDouble() * bound / 2);
   }

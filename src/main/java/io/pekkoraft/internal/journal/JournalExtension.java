@@ -5,10 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.typesafe.config.Config;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.AbstractExtensionId;
@@ -30,6 +34,9 @@ import scala.concurrent.Promise;
  * wait until their recovery times out.
  */
 public final class JournalExtension implements Extension {
+  /** The least time between two attempts to reopen a failed journal. */
+  private static final Duration REOPEN_BACKOFF = Duration.ofSeconds(1);
+
   private static final Id ID = new Id();
 
   /**
@@ -49,8 +56,8 @@ public final class JournalExtension implements Extension {
     var executors =
         new JournalExecutors(
             system.dispatchers().lookup(config.getString("plugin-dispatcher")),
-            system.dispatchers().lookup("pekko-raft.journal-writer-dispatcher"),
-            system.dispatchers().lookup("pekko-raft.journal-dispatcher"));
+            writerThread(system),
+            system.dispatchers().lookup("pekko-raft.blocking-dispatcher"));
     ReopeningEventStore openedStore = null;
     RuntimeException failureToOpen = null;
     long loss = 0;
@@ -62,7 +69,7 @@ public final class JournalExtension implements Extension {
               (failed, onFailure) ->
                   EventStore.open(settings, failed, executors, metrics, onFailure),
               executors.readers(),
-              config.getDuration("reopen-backoff"),
+              REOPEN_BACKOFF,
               error ->
                   log.error(
                       error,
@@ -106,6 +113,21 @@ public final class JournalExtension implements Extension {
         MAINTENANCE_PAUSE_MILLIS,
         MAINTENANCE_PAUSE_MILLIS,
         TimeUnit.MILLISECONDS);
+  }
+
+  /** One thread that ends when it is idle. On a shared pool, commits could wait for snapshots. */
+  private static Executor writerThread(ExtendedActorSystem system) {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        1,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        task -> {
+          var thread = system.threadFactory().newThread(task);
+          thread.setName(system.name() + "-journal-writer");
+          return thread;
+        });
   }
 
   private static JournalMetrics metrics(ExtendedActorSystem system) {

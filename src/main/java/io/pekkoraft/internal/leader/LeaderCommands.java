@@ -26,6 +26,7 @@ import io.pekkoraft.internal.peer.PeerSnapshots;
 import io.pekkoraft.internal.peer.PeerState;
 import io.pekkoraft.internal.storage.StoreWriter;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,8 @@ import org.apache.pekko.pattern.StatusReply;
  * when they are applied (§5.3, §8).
  */
 public final class LeaderCommands {
+  private static final Duration REFUSALS_INTERVAL = Duration.ofSeconds(1);
+
   private final PeerContext context;
   private final PeerState state;
   private final StoreWriter store;
@@ -207,7 +210,7 @@ public final class LeaderCommands {
           stagedBytes
               + " bytes wait for the disk of the leader, "
               + state.id()
-              + "; pekko-raft.proposals.max-pending-size allows "
+              + "; the limit is "
               + max
               + ". Try again later.");
     }
@@ -284,8 +287,8 @@ public final class LeaderCommands {
   }
 
   /**
-   * Publishes the number of refused commands, for each reason at most once per {@code
-   * pekko-raft.monitoring.refusals-interval}, and once more when the leader steps down.
+   * Publishes the number of refused commands, for each reason at most once per second, and once
+   * more when the leader steps down.
    */
   public static final class RefusalReporter {
     private final PeerContext context;
@@ -318,7 +321,7 @@ public final class LeaderCommands {
 
     /** Publishes the unreported refusals of each reason whose interval has passed. */
     public void publishDue() {
-      var interval = context.settings().monitoring().refusalsInterval().toNanos();
+      var interval = REFUSALS_INTERVAL.toNanos();
       publishIf(refusals -> context.nanoTime() - refusals.reportedAt() >= interval);
     }
 

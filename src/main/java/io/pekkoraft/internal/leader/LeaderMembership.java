@@ -40,6 +40,9 @@ import org.apache.pekko.pattern.StatusReply;
  * </pre>
  */
 public final class LeaderMembership {
+  /** The slow rounds after which a new voter is refused, as in thesis §4.2.1. */
+  private static final int MAX_CATCH_UP_ROUNDS = 10;
+
   private final PeerContext context;
   private final PeerState state;
   private final LeaderContact leaderContact;
@@ -188,7 +191,7 @@ public final class LeaderMembership {
   private CatchUpMonitor.Limits catchUpLimits() {
     var membership = context.settings().membership();
     return new CatchUpMonitor.Limits(
-        membership.maxCatchUpRounds(),
+        MAX_CATCH_UP_ROUNDS,
         leaderContact.electionTimeout().min().toNanos(),
         membership.catchUpTimeout().toNanos());
   }
@@ -397,8 +400,7 @@ public final class LeaderMembership {
     removedPeers.put(
         removed,
         new RemovedPeerNotifier(
-            state.membership().version(),
-            context.settings().membership().removalNoticeHeartbeats()));
+            state.membership().version(), context.settings().limits().removalNoticeHeartbeats()));
   }
 
   /** Stops replicating to a removed peer once its reply shows that it knows of its removal. */

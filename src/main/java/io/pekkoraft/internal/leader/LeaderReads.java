@@ -78,7 +78,7 @@ public final class LeaderReads {
   }
 
   public boolean isFull() {
-    return reads.size() >= context.settings().reads().maxPending();
+    return reads.size() >= context.settings().limits().maxPendingReads();
   }
 
   /**

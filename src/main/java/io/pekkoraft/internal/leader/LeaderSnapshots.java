@@ -69,7 +69,7 @@ public final class LeaderSnapshots {
               var transfer = new SnapshotTransfer(state.term(), ++lastTransferNumber);
               var sender =
                   new SnapshotSender(
-                      transfer, meta, context.settings().snapshots().transferLimits());
+                      transfer, meta, context.settings().limits().snapshotTransfer());
               senders.put(follower, sender);
               sendNextChunks(follower, sender);
             });
@@ -202,8 +202,8 @@ public final class LeaderSnapshots {
 
   /**
    * The last index of each snapshot that a follower is receiving. The follower needs the entries
-   * after that index. A follower that has been silent for {@code resend-after-heartbeats}
-   * heartbeats does not count, because it may never return.
+   * after that index. A follower that has been silent for {@code resendAfterHeartbeats} heartbeats
+   * does not count, because it may never return.
    */
   Collection<LogIndex> logNeededAfter() {
     return senders.values().stream()

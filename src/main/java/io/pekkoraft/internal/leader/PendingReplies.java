@@ -49,7 +49,7 @@ final class PendingReplies {
               + bytes
               + " bytes; with "
               + size
-              + " more, they would exceed pekko-raft.proposals.max-pending-size = "
+              + " more, they would exceed the limit of "
               + limits.maxPendingBytes()
               + ". Try again later.");
     }

@@ -117,7 +117,7 @@ public final class Replicator {
   private void startReplication(PeerId follower) {
     lastHeardAt.put(follower, leaderContact.clock().now());
     followers.put(
-        follower, new Progress(lastBatchedIndex.next(), context.settings().replication()));
+        follower, new Progress(lastBatchedIndex.next(), context.settings().limits().replication()));
   }
 
   /**
@@ -155,7 +155,7 @@ public final class Replicator {
     // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
     // wait for it.
     unbatchedBytes += entry.payload().size();
-    if (unbatchedBytes >= context.settings().replication().maxBatchBytes()) {
+    if (unbatchedBytes >= context.settings().limits().replication().maxBatchBytes()) {
       endBatch();
     }
     return index;
@@ -188,7 +188,7 @@ public final class Replicator {
   }
 
   private EntryBatch pack(LogIndex first, LogIndex last) {
-    return state.log().pack(first, last, context.settings().replication().maxBatchBytes());
+    return state.log().pack(first, last, context.settings().limits().replication().maxBatchBytes());
   }
 
   /**
@@ -432,7 +432,7 @@ public final class Replicator {
    * The indexes after which followers still need the log, because they are installing a snapshot or
    * have just done so. If those entries were discarded meanwhile, the followers would need another
    * snapshot, and might never catch up. A follower that has been silent for {@code
-   * resend-after-heartbeats} heartbeats does not count, because it may never return.
+   * resendAfterHeartbeats} heartbeats does not count, because it may never return.
    */
   public Collection<LogIndex> logNeededAfter() {
     var needed = new ArrayList<>(snapshots.logNeededAfter());
@@ -453,7 +453,7 @@ public final class Replicator {
   }
 
   private boolean isResponsive(PeerId follower) {
-    var heartbeats = context.settings().snapshots().transferLimits().resendAfterHeartbeats();
+    var heartbeats = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
     var maxSilence = context.settings().heartbeatInterval().multipliedBy(heartbeats);
     return leaderContact.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
   }

@@ -120,7 +120,7 @@ public final class ApplyLoop {
         applier.applyCommitted(
             state.log(),
             appliedCount ->
-                appliedCount < context.settings().maxApplyBatch()
+                appliedCount < context.settings().limits().maxApplyBatch()
                     && context.nanoTime() - startNanos < limitNanos,
             (index, entry, outcome) -> {
               snapshots.applied(entry);

@@ -95,7 +95,7 @@ public final class ApplyRetry {
   }
 
   private void scheduleRetry() {
-    var wait = context.settings().restartBackoff().delayAfterFailure(failedAttempts);
+    var wait = context.settings().limits().restartBackoff().delayAfterFailure(failedAttempts);
     context.timers().startSingleTimer(this, new RetryApply(), wait);
   }
 

@@ -72,7 +72,8 @@ public final class ConsistencyCheck {
    * after its start from computing a digest at every old no-op.
    */
   private boolean isNearCommitIndex(LogIndex index) {
-    return state.log().committed().value() - index.value() <= context.settings().maxApplyBatch();
+    return state.log().committed().value() - index.value()
+        <= context.settings().limits().maxApplyBatch();
   }
 
   public void digestComputed() {

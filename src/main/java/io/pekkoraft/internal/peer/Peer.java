@@ -10,6 +10,7 @@ import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreWriter;
+import io.pekkoraft.internal.util.InternalLimits;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -59,7 +60,7 @@ public final class Peer {
     this.store =
         new StoreWriter(
             storeRef,
-            context.settings().store().maxWriteBytes(),
+            context.settings().limits().maxWriteBytes(),
             recovered.base().index().plus(recovered.entries().size()),
             setup.environment().nanoTime());
     this.state =
@@ -163,8 +164,8 @@ public final class Peer {
   }
 
   /**
-   * Prepares this peer to be stopped: for the duration of {@code transfer-timeout} it does not
-   * become a candidate.
+   * Prepares this peer to be stopped: for the duration of {@link InternalLimits#TRANSFER_TIMEOUT}
+   * it does not become a candidate.
    */
   public void prepareToStop() {
     preparingToStopSince = Optional.of(context.nanoTime());
@@ -172,10 +173,7 @@ public final class Peer {
 
   public boolean isPreparingToStop() {
     return preparingToStopSince
-        .map(
-            since ->
-                context.nanoTime() - since
-                    < context.settings().leadership().transferTimeout().toNanos())
+        .map(since -> context.nanoTime() - since < InternalLimits.TRANSFER_TIMEOUT.toNanos())
         .orElse(false);
   }
 

@@ -129,7 +129,7 @@ public final class PeerSnapshots {
   }
 
   private boolean hasRetryDelayPassed() {
-    var retryAfter = context.settings().snapshots().retryAfter().toNanos();
+    var retryAfter = context.settings().limits().snapshotRetryAfter().toNanos();
     return failedAtNanos.map(at -> context.nanoTime() - at >= retryAfter).orElse(true);
   }
 

@@ -5,8 +5,8 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.storage.CancellationFlag;
 import io.pekkoraft.internal.storage.SnapshotReader;
 import io.pekkoraft.internal.storage.SnapshotWriter;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
@@ -23,7 +23,7 @@ public record SnapshotWorkers(
     var cancellationFlag = new CancellationFlag();
     var self = context.getSelf();
     var store = setup.environment().snapshots();
-    var dispatcher = DispatcherSelector.fromConfig(setup.settings().snapshots().dispatcherId());
+    var dispatcher = RaftDispatchers.BLOCKING;
     @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
     var format = (SnapshotFormat<Object>) setup.format();
     var peerName = setup.group() + "/" + setup.id();

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.replication;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.log.RaftLog;
+import io.pekkoraft.internal.util.InternalLimits;
 
 /**
  * A leader's record of the replication to one follower ({@code nextIndex} and {@code matchIndex} of
@@ -40,7 +40,7 @@ public final class Progress {
    *
    * @param next the first index to send; initially the leader's last index plus one
    */
-  public Progress(LogIndex next, RaftSettings.Replication settings) {
+  public Progress(LogIndex next, InternalLimits.Replication settings) {
     this.next = next;
     this.window = new InflightWindow(settings.maxInFlightMessages(), settings.maxInFlightBytes());
   }

@@ -51,7 +51,7 @@ final class FollowerReads {
   }
 
   boolean isFull() {
-    return reads.size() >= context.settings().reads().maxPending();
+    return reads.size() >= context.settings().limits().maxPendingReads();
   }
 
   /** Whether reads wait for a read index or for its entries. */

@@ -478,7 +478,7 @@ final class Leader extends Role {
 
   /**
    * Transfers leadership, because this leader will have to refuse commands once the entries that
-   * wait for its disk exceed {@code proposals.max-pending-size}.
+   * wait for its disk exceed {@code maxPendingBytes}.
    */
   @Override
   Role onDiskStalled() {

@@ -24,6 +24,7 @@ import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.SnapshotWriter;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -66,7 +67,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     setup.environment().network().register(context.getSelf());
     try {
       this.store =
-          setup.store().spawn(context, context.getSelf().narrow(), setup.settings().dispatcherId());
+          setup.store().spawn(context, context.getSelf().narrow(), RaftDispatchers.PEERS_ID);
       this.workers = SnapshotWorkers.spawn(context, setup);
     } catch (RuntimeException e) {
       // No behavior exists yet whose PostStop handler would unregister the peer.

@@ -563,7 +563,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** Refuses a read, because the limit of pending reads is reached. */
   protected final void refuseAsOverloaded(ReadRequest<?> read) {
-    var max = context.settings().reads().maxPending();
+    var max = context.settings().limits().maxPendingReads();
     read.replyTo()
         .tell(
             StatusReply.error(
@@ -571,7 +571,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
                     state.id()
                         + " has "
                         + max
-                        + " pending reads, the limit of pekko-raft.reads.max-pending. Try again"
+                        + " pending reads, which is its limit. Try again"
                         + " later.")));
   }
 }

@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.util.InternalLimits;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.util.Collection;
@@ -102,7 +103,8 @@ public final class CatchUpWait {
     }
     system
         .scheduler()
-        .scheduleOnce(settings.retryBackoff(), () -> poll(target), RaftDispatchers.clients(system));
+        .scheduleOnce(
+            InternalLimits.RETRY_BACKOFF, () -> poll(target), RaftDispatchers.clients(system));
   }
 
   private void fail(String reason) {

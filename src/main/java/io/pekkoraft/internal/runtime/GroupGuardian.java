@@ -8,6 +8,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.PrintableText;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.internal.util.SafetyViolation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +23,6 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
@@ -191,7 +191,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
             .spawn(
                 PeerFactory.create(group, peer, initialConfiguration, machineFactory, settings),
                 peer + "-" + ++spawnCount,
-                DispatcherSelector.fromConfig(settings.dispatcherId()));
+                RaftDispatchers.PEERS);
     getContext().watch(ref);
     expectedPeers.add(new PeerKey(group, peer));
     running.put(ref, peer);
@@ -219,7 +219,9 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     // not appear healthy between two failures.
     var consecutiveFailures = restarts.get(peer).consecutiveFailures();
     var retention =
-        consecutiveFailures > 1 ? wait.plus(settings.restartBackoff().max()) : Duration.ZERO;
+        consecutiveFailures > 1
+            ? wait.plus(settings.limits().restartBackoff().max())
+            : Duration.ZERO;
     expectedPeers.recordFailure(new PeerKey(group, peer), reason, retention);
     logAndPublish(new PeerFailed(group, peer, reason, Optional.of(wait)));
     timers.startSingleTimer(peer, new RestartPeer(peer), wait);
@@ -259,7 +261,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
    * long as the maximum backoff.
    */
   private Duration countFailureAndComputeBackoff(PeerId peer) {
-    var backoff = settings.restartBackoff();
+    var backoff = settings.limits().restartBackoff();
     var before = restarts.get(peer);
     var isStable = System.nanoTime() - before.startedNanos() > backoff.max().toNanos();
     var consecutiveFailures = isStable ? 0 : before.consecutiveFailures();

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.client.PendingRequest.Target;
 import io.pekkoraft.internal.client.RequestRetrier;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Ask.Deadline;
+import io.pekkoraft.internal.util.InternalLimits;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,7 +159,7 @@ public final class LeaderRouter {
       peers
           .system()
           .scheduler()
-          .scheduleOnce(settings.retryBackoff(), this::tick, clientDispatcher());
+          .scheduleOnce(InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher());
     } catch (RuntimeException e) {
       // The actor system is terminating, which ends all requests.
     }

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.NameRule;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.journal.JournalException;
 import java.security.SecureRandom;
 import java.util.Set;
@@ -22,7 +23,6 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -57,7 +57,7 @@ public final class PeerFactory {
       RaftSettings settings) {
     return Behaviors.<RaftMessage>setup(
             context -> {
-              warnIfOnWrongDispatcher(context, group, id, settings);
+              warnIfOnWrongDispatcher(context, group, id);
               return createPeer(
                   context.getSystem(),
                   group,
@@ -69,13 +69,8 @@ public final class PeerFactory {
         .narrow();
   }
 
-  private static void warnIfOnWrongDispatcher(
-      ActorContext<?> context, String group, PeerId id, RaftSettings settings) {
-    var configured =
-        context
-            .getSystem()
-            .dispatchers()
-            .lookup(DispatcherSelector.fromConfig(settings.dispatcherId()));
+  private static void warnIfOnWrongDispatcher(ActorContext<?> context, String group, PeerId id) {
+    var configured = RaftDispatchers.peers(context.getSystem());
     if (!context.getExecutionContext().equals(configured)) {
       context
           .getLog()
@@ -85,8 +80,8 @@ public final class PeerFactory {
                   + " peer with DispatcherSelector.fromConfig(\"{}\").",
               group,
               id,
-              settings.dispatcherId(),
-              settings.dispatcherId());
+              RaftDispatchers.PEERS_ID,
+              RaftDispatchers.PEERS_ID);
     }
   }
 
@@ -189,7 +184,7 @@ public final class PeerFactory {
           context.spawn(
               GroupGuardian.create(group, PeerId.sorted(Set.of(self)), founders, machine, settings),
               "guardian",
-              DispatcherSelector.fromConfig(settings.dispatcherId()));
+              RaftDispatchers.PEERS);
           return Behaviors.empty();
         });
   }

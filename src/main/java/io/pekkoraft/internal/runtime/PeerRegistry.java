@@ -23,6 +23,7 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Ask.Deadline;
 import io.pekkoraft.internal.util.ExtensionKey;
+import io.pekkoraft.internal.util.InternalLimits;
 import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
@@ -300,7 +301,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   private CompletionStage<Done> prepareToStop() {
-    var timeout = system.settings().config().getDuration("pekko-raft.leadership.transfer-timeout");
+    var timeout = InternalLimits.TRANSFER_TIMEOUT;
     var groups =
         peers.keySet().stream()
             .collect(

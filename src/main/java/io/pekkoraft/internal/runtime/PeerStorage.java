@@ -22,6 +22,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Locates, checks and deletes the journal and the snapshots of a peer. */
 public final class PeerStorage {
+  /** Small enough that a journal on the same disk hardly waits for the sync of a snapshot. */
+  private static final int SNAPSHOT_SYNC_BYTES = 1 << 20;
+
+  /** A snapshot pauses as long as it writes, which leaves half of the disk to the journal. */
+  private static final int SNAPSHOT_PAUSE_FACTOR = 1;
+
   private static final String EMBEDDED_JOURNAL_PLUGIN_ID = "pekko-raft.journal";
   private static final AtomicLong ERASER_COUNT = new AtomicLong();
 
@@ -53,8 +59,8 @@ public final class PeerStorage {
           var directory = snapshotDirectory(group, id, settings);
           var pause =
               new WriteThrottle.Pause(
-                  settings.snapshots().pauseFactor(), System::nanoTime, LockSupport::parkNanos);
-          opened = FileSnapshotStore.open(directory, settings.snapshots().syncBytes(), pause);
+                  SNAPSHOT_PAUSE_FACTOR, System::nanoTime, LockSupport::parkNanos);
+          opened = FileSnapshotStore.open(directory, SNAPSHOT_SYNC_BYTES, pause);
         }
         return opened;
       }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.snapshot;
 
-import io.pekkoraft.SnapshotTransferLimits;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
+import io.pekkoraft.internal.util.SnapshotTransferLimits;
 import java.util.Optional;
 
 /**

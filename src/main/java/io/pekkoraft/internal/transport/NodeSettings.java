@@ -3,11 +3,12 @@ package io.pekkoraft.internal.transport;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.util.SettingsReader;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * The settings under {@code pekko-raft.node}; see {@code reference.conf}. This record is public
- * only so that {@link SettingsReader} can create it.
+ * The settings under {@code pekko-raft.node}, and the limits that follow from them.
  *
  * @param pingInterval the time between two pings to a node
  * @param unreachableAfter the time without a reply after which a node counts as unreachable
@@ -29,25 +30,16 @@ public record NodeSettings(
     int maxPending,
     boolean acceptNewcomers,
     Optional<Duration> heartbeatWait) {
+  private static final Duration MAX_PING_INTERVAL = Duration.ofMillis(200);
+  private static final Duration MAX_EXTENSION = Duration.ofSeconds(2);
+  private static final int MAX_PENDING = 16_384;
+
   public NodeSettings {
     if (shutdownTimeout.isNegative()) {
       throw invalidSetting("shutdown-timeout", shutdownTimeout, "must not be negative");
     }
-    if (pingInterval.isNegative() || pingInterval.isZero()) {
-      throw invalidSetting("ping-interval", pingInterval, "must be positive");
-    }
-    if (unreachableAfter.compareTo(pingInterval.multipliedBy(2)) < 0) {
-      throw invalidSetting(
-          "unreachable-after",
-          unreachableAfter,
-          "must be at least twice ping-interval, which is " + SettingsReader.text(pingInterval));
-    }
-    maxUnreachableAfter =
-        maxUnreachableAfter.compareTo(unreachableAfter) > 0
-            ? maxUnreachableAfter
-            : unreachableAfter;
-    if (maxPending < 1) {
-      throw invalidSetting("max-pending", maxPending, "must be positive");
+    if (unreachableAfter.isNegative() || unreachableAfter.isZero()) {
+      throw invalidSetting("unreachable-after", unreachableAfter, "must be positive");
     }
     if (heartbeatWait.filter(wait -> wait.isNegative() || wait.isZero()).isPresent()) {
       throw invalidSetting("heartbeat-wait", heartbeatWait.get(), "must be positive, or off");
@@ -55,7 +47,16 @@ public record NodeSettings(
   }
 
   public static NodeSettings of(Config config) {
-    return SettingsReader.read(NodeSettings.class, config.getConfig("pekko-raft"), "node");
+    var node = config.getConfig("pekko-raft.node");
+    var unreachableAfter = node.getDuration("unreachable-after");
+    return new NodeSettings(
+        Collections.min(List.of(unreachableAfter.dividedBy(4), MAX_PING_INTERVAL)),
+        unreachableAfter,
+        Collections.max(List.of(unreachableAfter, MAX_EXTENSION)),
+        node.getDuration("shutdown-timeout"),
+        MAX_PENDING,
+        node.getBoolean("accept-newcomers"),
+        SettingsReader.durationOrOff(node, "heartbeat-wait"));
   }
 
   /**

@@ -9,11 +9,15 @@ import scala.concurrent.ExecutionContextExecutor;
  * application that blocks the default dispatcher does not stall any group.
  */
 public final class RaftDispatchers {
-  /** For peers, and for other actors and callbacks that must not block. */
-  public static final DispatcherSelector PEERS =
-      DispatcherSelector.fromConfig("pekko-raft.dispatcher");
+  public static final String PEERS_ID = "pekko-raft.dispatcher";
 
-  /** For tasks that block briefly. Snapshots take longer and have a dispatcher of their own. */
+  /** For peers, and for other actors and callbacks that must not block. */
+  public static final DispatcherSelector PEERS = DispatcherSelector.fromConfig(PEERS_ID);
+
+  /**
+   * For tasks that block, such as snapshots. The pool is bounded, so they must not wait for each
+   * other.
+   */
   public static final DispatcherSelector BLOCKING =
       DispatcherSelector.fromConfig("pekko-raft.blocking-dispatcher");
 

@@ -23,7 +23,7 @@ public final class SettingsReader {
 
   /**
    * Reads a record. The key of a record component is derived from its name: {@code maxPending} is
-   * read from {@code max-pending}, and {@code maxPendingBytes} from {@code max-pending-size}. A
+   * read from {@code max-pending}, and {@code maxFrameBytes} from {@code max-frame-size}. A
    * component that is a record is read from a subsection. An {@code Optional} component is a
    * duration that can be {@code off}.
    *
@@ -38,7 +38,9 @@ public final class SettingsReader {
           var name = component.getName().replaceFirst("Bytes$", "Size");
           var key = section + "." + name.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
           if (component.getName().endsWith("Bytes")) {
-            return bytes(raftConfig, key, component.getType());
+            return component.getType() == int.class
+                ? (Object) intBytes(raftConfig, key)
+                : raftConfig.getBytes(key);
           }
           return component.getType().isRecord()
               ? read(component.getType().asSubclass(Record.class), raftConfig, key)
@@ -46,11 +48,9 @@ public final class SettingsReader {
         });
   }
 
-  private static Number bytes(Config raftConfig, String key, Class<?> type) {
+  /** Reads a size below 2 GiB. */
+  public static int intBytes(Config raftConfig, String key) {
     var bytes = raftConfig.getBytes(key);
-    if (type != int.class) {
-      return bytes;
-    }
     if (bytes > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
           "pekko-raft." + key + " = " + bytes + " bytes: it must be below 2 GiB.");

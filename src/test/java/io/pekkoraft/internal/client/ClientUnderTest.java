@@ -11,11 +11,11 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftClientRequest;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.SessionId;
 import io.pekkoraft.internal.apply.TextCodec.Text;
 import io.pekkoraft.internal.client.ClientEvent.TimerKey;
+import io.pekkoraft.testkit.SettingsWithLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ final class ClientUnderTest {
    */
   ClientUnderTest(String settings) {
     var config =
-        RaftSettings.create(
+        SettingsWithLimits.of(
             ConfigFactory.parseString(settings)
                 .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")));
     var transport =

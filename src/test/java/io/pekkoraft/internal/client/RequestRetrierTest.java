@@ -37,7 +37,7 @@ class RequestRetrierTest {
   private static final List<PeerId> PEERS = List.of(PeerId.of("p1"), PeerId.of("p2"));
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** The default of {@code pekko-raft.client.retry-backoff}. */
+  /** The value of {@code InternalLimits.RETRY_BACKOFF}. */
   private static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
 
   /** The requests without a reply, oldest first. */

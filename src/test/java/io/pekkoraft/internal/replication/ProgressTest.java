@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.log.RaftLog;
+import io.pekkoraft.internal.util.InternalLimits;
 import java.util.Collections;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,7 @@ class ProgressTest {
 
   /** The follower's log ends at index 3, and the leader has discarded the entry at index 4. */
   private static Progress awaitingSnapshot() {
-    var progress = new Progress(LogIndex.of(21), new RaftSettings.Replication(100, 2, 1000));
+    var progress = new Progress(LogIndex.of(21), new InternalLimits.Replication(100, 2, 1000));
     progress.rejected(LogIndex.of(20), new LogPosition(Term.of(1), LogIndex.of(3)), 0, LEADER_LOG);
     progress.becomeSnapshot();
     return progress;

@@ -19,7 +19,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftMetrics;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.TextCodec;
 import io.pekkoraft.internal.log.EntryList;
@@ -34,6 +33,7 @@ import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.internal.storage.MemoryBudget;
+import io.pekkoraft.testkit.SettingsWithLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -226,7 +226,7 @@ public final class GivenPeer {
         "group",
         P1,
         founders,
-        RaftSettings.create(
+        SettingsWithLimits.of(
             ConfigFactory.parseString(settings)
                 .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"))),
         new Concatenation(),

@@ -7,7 +7,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.ResultLost;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.TestSettings;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.runtime.LeaderRouter;
 import io.pekkoraft.internal.sharding.GroupCommand.InitGroupCount;
@@ -201,8 +201,8 @@ public final class SimulatedEntities {
       this.envelopeCodec =
           new CommandEnvelopeCodec((ExtendedActorSystem) Adapter.toClassic(process.system()));
       var peers = new GroupPeers(process.system(), process.group(), PeerId.sorted(cluster.peers()));
-      var raft = RaftSettings.create(process.system());
-      var router = new LeaderRouter(peers, raft.withClient(raft.client().withTimeout(TIMEOUT)));
+      var raft = TestSettings.of(process.system(), "client.timeout = " + TIMEOUT.toMillis() + "ms");
+      var router = new LeaderRouter(peers, raft);
       var settings =
           ShardingSettings.create(process.system())
               .withGroups(1)

@@ -8,11 +8,11 @@ import static io.pekkoraft.internal.snapshot.SampleSnapshots.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Bytes;
-import io.pekkoraft.SnapshotTransferLimits;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Step;
+import io.pekkoraft.internal.util.SnapshotTransferLimits;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

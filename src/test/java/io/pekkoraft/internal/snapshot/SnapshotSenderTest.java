@@ -7,10 +7,10 @@ import static io.pekkoraft.internal.snapshot.SampleSnapshots.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.SnapshotTransferLimits;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
+import io.pekkoraft.internal.util.SnapshotTransferLimits;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;

@@ -7,10 +7,10 @@ import static io.pekkoraft.internal.snapshot.SampleSnapshots.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Bytes;
-import io.pekkoraft.SnapshotTransferLimits;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.snapshot.SnapshotReceiver.Step;
+import io.pekkoraft.internal.util.SnapshotTransferLimits;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

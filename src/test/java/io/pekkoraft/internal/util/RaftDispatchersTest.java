@@ -7,7 +7,6 @@ import io.pekkoraft.RaftSettings;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -19,8 +18,7 @@ class RaftDispatchersTest {
     var releaseSnapshots = new CompletableFuture<Void>();
     try {
       var settings = RaftSettings.create(kit.system()).snapshots();
-      var snapshotDispatcher =
-          kit.system().dispatchers().lookup(DispatcherSelector.fromConfig(settings.dispatcherId()));
+      var snapshotDispatcher = kit.system().dispatchers().lookup(RaftDispatchers.PEERS);
       for (var i = 0; i < 100; i++) {
         snapshotDispatcher.execute(releaseSnapshots::join);
       }

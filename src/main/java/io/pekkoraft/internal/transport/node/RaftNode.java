@@ -407,9 +407,5 @@ public final class RaftNode implements Extension {
     var frameLimits = nodeTransport.frameLimits();
     frameLimits.requireCapacityFor(
         "pekko-raft.proposals.max-command-size", group.proposals().maxCommandBytes());
-    frameLimits.requireCapacityFor(
-        "pekko-raft.replication.max-batch-size", group.replication().maxBatchBytes());
-    frameLimits.requireCapacityFor(
-        "pekko-raft.snapshots.chunk-size", group.snapshots().transferLimits().chunkBytes());
   }
 }

@@ -111,7 +111,7 @@ public final class InboundRequests {
                       + " has "
                       + maxRequests
                       + " requests from other nodes in flight,"
-                      + " the limit of pekko-raft.node.max-pending. Try again later.")));
+                      + " which is its limit. Try again later.")));
     } else {
       execute(from, nodeRequest);
     }

@@ -194,8 +194,7 @@ public final class OutboundRequests {
           new Overloaded(
               "This node has "
                   + maxRequests
-                  + " requests to other nodes in flight, the limit of"
-                  + " pekko-raft.node.max-pending. Send fewer at once, or raise the limit."));
+                  + " requests to other nodes in flight, which is its limit. Send fewer at once."));
     }
     return nodeTransport.errorIfTooLarge(content.length);
   }

@@ -17,10 +17,11 @@ import org.apache.pekko.actor.Address;
  * @param portOffset the number that is added to a node's Artery port to get the port of its TCP
  *     transport; from -65534 to 65534, and not 0
  * @param maxFrameBytes the maximum size of a message, in bytes; from 1 MiB to 1 GiB
- * @param sendBufferBytes the maximum number of bytes that wait to be sent to a node; from 1 MiB to
- *     1 GiB
  */
-public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes) {
+public record TcpSettings(int portOffset, int maxFrameBytes) {
+  /** The maximum number of bytes that wait to be sent to a node. */
+  static final int SEND_BUFFER_BYTES = 4 << 20;
+
   private static final String TRANSPORT = "pekko-raft.node.transport";
   private static final String TCP = "pekko-raft.node.tcp";
   private static final String ARTERY = "pekko.remote.artery.";
@@ -34,7 +35,6 @@ public record TcpSettings(int portOffset, int maxFrameBytes, int sendBufferBytes
 
   public TcpSettings {
     requireSizeInRange("max-frame-size", maxFrameBytes);
-    requireSizeInRange("send-buffer-size", sendBufferBytes);
     if (portOffset == 0 || Math.abs(portOffset) > 65_534) {
       throw new IllegalArgumentException(
           TCP + ".port-offset = " + portOffset + ": it must be from -65534 to 65534, and not 0.");

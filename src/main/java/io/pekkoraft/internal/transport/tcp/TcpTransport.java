@@ -212,7 +212,7 @@ public final class TcpTransport implements NodeTransport {
         new OutboundConnection(
             connection -> connect(node, connection),
             reason -> warnUnreachable(node, reason),
-            settings.sendBufferBytes(),
+            TcpSettings.SEND_BUFFER_BYTES,
             System::nanoTime);
     if (isClosed.get()) {
       newConnection.close();
@@ -247,7 +247,8 @@ public final class TcpTransport implements NodeTransport {
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .option(
             ChannelOption.WRITE_BUFFER_WATER_MARK,
-            new WriteBufferWaterMark(settings.sendBufferBytes() / 2, settings.sendBufferBytes()))
+            new WriteBufferWaterMark(
+                TcpSettings.SEND_BUFFER_BYTES / 2, TcpSettings.SEND_BUFFER_BYTES))
         .handler(initializer(this::setUpOutbound))
         .connect(socketAddress, localAddress.orElse(null))
         .addListener(

@@ -3,10 +3,10 @@ package io.pekkoraft.internal.transport.liveness;
 import static java.time.Duration.ofNanos;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeSettings;
 import java.time.Duration;
+import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -26,14 +26,14 @@ class NodeLivenessTest {
   private final NodeLiveness liveness = new NodeLiveness(settings());
 
   private static NodeSettings settings() {
-    var overrides =
-        """
-        pekko-raft.node.ping-interval = 100ns
-        pekko-raft.node.unreachable-after = %sns
-        pekko-raft.node.max-unreachable-after = %sns
-        """
-            .formatted(UNREACHABLE_AFTER, MAX_UNREACHABLE_AFTER);
-    return NodeSettings.of(ConfigFactory.parseString(overrides).withFallback(ConfigFactory.load()));
+    return new NodeSettings(
+        Duration.ofNanos(100),
+        Duration.ofNanos(UNREACHABLE_AFTER),
+        Duration.ofNanos(MAX_UNREACHABLE_AFTER),
+        Duration.ofSeconds(2),
+        1,
+        false,
+        Optional.empty());
   }
 
   private static Pong pong(long uid, Duration sentAt) {

@@ -63,7 +63,7 @@ class TcpTransportTest {
               ConfigFactory.parseString(
                       """
                       pekko-raft.node.transport = tcp
-                      pekko-raft.node.tcp { max-frame-size = 1 MiB, send-buffer-size = 1 MiB }
+                      pekko-raft.node.tcp { max-frame-size = 1 MiB }
                       """)
                   .withFallback(ConfigFactory.load()))
           .orElseThrow();

@@ -1,6 +1,4 @@
-package io.pekkoraft;
-
-import static io.pekkoraft.internal.util.Records.with;
+package io.pekkoraft.internal.util;
 
 /**
  * Limits for sending one snapshot to a follower.
@@ -16,7 +14,7 @@ public record SnapshotTransferLimits(int chunkBytes, long windowBytes, int resen
   public SnapshotTransferLimits {
     if (chunkBytes < 1 || windowBytes < chunkBytes || resendAfterHeartbeats < 1) {
       throw new IllegalArgumentException(
-          "pekko-raft.snapshots: chunk-size and resend-after-heartbeats must be at least 1, and"
+          "Snapshot transfer: chunk-size and resend-after-heartbeats must be at least 1, and"
               + " window-size at least chunk-size, but chunk-size = "
               + chunkBytes
               + " bytes, window-size = "
@@ -25,17 +23,5 @@ public record SnapshotTransferLimits(int chunkBytes, long windowBytes, int resen
               + resendAfterHeartbeats
               + ".");
     }
-  }
-
-  public SnapshotTransferLimits withChunkBytes(int chunkBytes) {
-    return with(this, "chunkBytes", chunkBytes);
-  }
-
-  public SnapshotTransferLimits withWindowBytes(long windowBytes) {
-    return with(this, "windowBytes", windowBytes);
-  }
-
-  public SnapshotTransferLimits withResendAfterHeartbeats(int resendAfterHeartbeats) {
-    return with(this, "resendAfterHeartbeats", resendAfterHeartbeats);
   }
 }
