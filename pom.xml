@@ -31,6 +31,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.5.18</logback.version>
     <pcollections.version>4.0.2</pcollections.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.16.8</micrometer.version>
     <pekko-management.version>1.1.1</pekko-management.version>
@@ -125,6 +126,13 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-cluster-sharding-typed_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <!-- Stores the events of entities. -->
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>${rocksdb.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

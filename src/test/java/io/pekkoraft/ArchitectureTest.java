@@ -94,6 +94,7 @@ class ArchitectureTest {
     "io.pekkoraft.internal.journal",
     "io.pekkoraft.internal.runtime",
     "io.pekkoraft.internal.sharding..",
+    "io.pekkoraft.internal.store..",
     "io.pekkoraft.internal.transport..",
     "io.pekkoraft.internal.util",
     "io.pekkoraft.javadsl",
@@ -311,6 +312,15 @@ class ArchitectureTest {
           .resideInAnyPackage("org.h2..", "java.sql..")
           .because("H2 is an optional dependency, which the library does not need");
 
+  static final ArchRule ONLY_THE_KEY_VALUE_STORE_USES_ROCKSDB =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.pekkoraft.internal.store.kv")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.rocksdb..")
+          .because("RocksDB is an optional dependency");
+
   static final ArchRule ONLY_METRICS_USE_MICROMETER =
       noClasses()
           .that()
@@ -341,6 +351,7 @@ class ArchitectureTest {
               "io.pekkoraft.internal.runtime",
               "io.pekkoraft.internal.sharding.placement",
               "io.pekkoraft.internal.snapshot.file",
+              "io.pekkoraft.internal.store..",
               "io.pekkoraft.tls")
           .should()
           .dependOnClassesThat()

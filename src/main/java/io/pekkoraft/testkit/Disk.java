@@ -4,6 +4,7 @@ import io.pekkoraft.Incarnation;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.membership.PeerIdentity;
 import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.store.NodeStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -13,6 +14,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializers;
 
@@ -39,6 +41,9 @@ public final class Disk {
   private long stalledUntilNanos;
   private long fullUntilNanos;
   private Node nodeWithFailedWrite;
+  private long nearlyFullUntilNanos;
+  private SimulatedStore stateStore;
+  private Node stateStoreUser;
 
   /** One serialized event in the journal. */
   static final class Record {
@@ -137,6 +142,7 @@ public final class Disk {
     this.oracles = oracles;
     this.world = world;
     this.random = world.random();
+    loseStateStore();
   }
 
   void conditions(Conditions conditions) {
@@ -157,6 +163,40 @@ public final class Disk {
     fullUntilNanos = Math.max(fullUntilNanos, world.now() + duration.toNanos());
   }
 
+  /** Leaves less than {@code state-store.min-free-space} free for {@code duration}. */
+  public void nearlyFill(Duration duration) {
+    nearlyFullUntilNanos = world.now() + duration.toNanos();
+  }
+
+  /** Empties the state store of a stopped process. Its journal and snapshots stay. */
+  public void loseStateStore() {
+    stateStore =
+        new SimulatedStore(random, () -> stateStoreFails(isFull()), () -> stateStoreFails(false));
+  }
+
+  private boolean stateStoreFails(boolean certainly) {
+    // A command causes several operations of the store for each write to the journal.
+    var fails = certainly || random.nextDouble() < conditions.failureProbability() / 4;
+    if (fails) {
+      nodeWithFailedWrite = stateStoreUser;
+    }
+    return fails;
+  }
+
+  /** Creates the state store of a process. Its queue may be so short that peers often wait. */
+  NodeStore stateStore(Node node) {
+    stateStoreUser = node;
+    Executor blocking = work -> runBlocking(node, work);
+    return new NodeStore(
+        stateStore::open,
+        new NodeStore.Environment(
+            blocking,
+            blocking,
+            1L << random.nextInt(12, 22),
+            () -> world.now() < nearlyFullUntilNanos ? -1 : Long.MAX_VALUE,
+            bytes -> {}));
+  }
+
   private boolean isFull() {
     return world.now() < fullUntilNanos;
   }
@@ -170,6 +210,7 @@ public final class Disk {
     conditions = Conditions.FAST;
     stalledUntilNanos = 0;
     fullUntilNanos = 0;
+    nearlyFullUntilNanos = 0;
   }
 
   boolean hasFailedWriteBy(Node node) {

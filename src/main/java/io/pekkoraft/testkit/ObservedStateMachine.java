@@ -12,6 +12,8 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.apply.CommandCodec;
 import io.pekkoraft.internal.digest.DifferentStateException;
 import io.pekkoraft.internal.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.storage.DiskState;
+import io.pekkoraft.internal.storage.OnDiskStateMachine;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.io.DataInputStream;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 
 /**
@@ -31,7 +34,8 @@ import org.apache.pekko.serialization.Serialization;
  * last command. When the snapshot is read, {@link AppliedOracle} provides the commands up to that
  * index.
  */
-final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>> {
+final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.ObservedState<S>>
+    implements OnDiskStateMachine {
   private final PeerId peer;
   private final StateMachine<S> machine;
   private final Oracles oracles;
@@ -70,6 +74,18 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
    */
   void restored() {
     current = lastReadFromSnapshot;
+  }
+
+  @Override
+  public void attach(ActorSystem<?> system, String group, PeerId id) {
+    if (machine instanceof OnDiskStateMachine onDisk) {
+      onDisk.attach(system, group, id);
+    }
+  }
+
+  @Override
+  public Optional<DiskState> diskState() {
+    return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.store.NodeStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -126,7 +127,8 @@ final class Processes {
                     "sim",
                     ActorSystemSetup.create(
                         BootstrapSetup.create(NodeConfig.COMPLETE).withClassloader(loader),
-                        MAPPERS))));
+                        MAPPERS,
+                        new NodeStore.Provided(() -> node.disk().stateStore(node))))));
     node.system(booted.get());
     return booted.get();
   }

@@ -38,6 +38,7 @@ final class Mutants {
             SessionMutants.all(),
             LeadershipMutants.all(),
             SnapshotMutants.all(),
+            StoreMutants.all(),
             QuiescenceMutants.all(),
             EntityMutants.all())
         .flatMap(Function.identity());

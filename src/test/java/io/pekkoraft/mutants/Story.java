@@ -1,6 +1,7 @@
 package io.pekkoraft.mutants;
 
 import io.pekkoraft.internal.sharding.SimulatedEntities;
+import io.pekkoraft.internal.store.StoreStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
@@ -54,6 +55,8 @@ enum Story implements LongFunction<String> {
   CRASHED_FOLLOWER(10, SnapshotStories::crashedFollower),
   SLOW_DISKS(10, SnapshotStories::slowDisks),
   RESTARTED_FROM_SNAPSHOTS(10, SnapshotStories::restartedFromSnapshots),
+  OUTDATED_WRITERS(5, StoreStories::outdatedWriters),
+  CRASHES_AFTER_CHECKPOINTS(20, StoreStories::crashesAfterCheckpoints),
   REPLACED_PEERS(20, MembershipStories::replacedPeers),
   CHANGE_IN_MINORITY(20, MembershipStories::changeInMinority),
   CHANGE_AFTER_ELECTION(20, MembershipStories::changeAfterElection),

@@ -24,6 +24,7 @@ import io.pekkoraft.internal.peer.ApplyRetry;
 import io.pekkoraft.internal.peer.PeerContext;
 import io.pekkoraft.internal.peer.PeerSnapshots;
 import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.storage.DiskState;
 import io.pekkoraft.internal.storage.StoreWriter;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.time.Duration;
@@ -161,6 +162,14 @@ public final class LeaderCommands {
    * client may already have received its result.
    */
   private void requireSkippable(LogIndex index) {
+    if (context.diskState().isPresent()) {
+      throw new ChangeRefused(
+          ChangeRefused.Reason.MALFORMED,
+          "Entries of "
+              + state.group()
+              + " can't be skipped, because a replica that has stored an entry's changes can't undo"
+              + " them. Remove the cause of the failure instead.");
+    }
     var failedEntry = applyRetry.failedEntry();
     if (!failedEntry.map(FailedEntry::index).equals(Optional.of(index))) {
       throw new ChangeRefused(
@@ -249,7 +258,9 @@ public final class LeaderCommands {
               + " class.",
           e.getCause());
     }
-    var max = context.settings().proposals().maxCommandBytes();
+    var max =
+        context.settings().proposals().maxCommandBytes()
+            + (context.diskState().isPresent() ? DiskState.COMMAND_ALLOWANCE : 0);
     if (payload.size() > max) {
       throw new CommandRefused(
           CommandRefused.Reason.TOO_LARGE,

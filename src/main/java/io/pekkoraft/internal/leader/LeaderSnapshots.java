@@ -11,6 +11,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkRead;
+import io.pekkoraft.internal.protocol.SnapshotProgress.CopyPrepared;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ReadResult;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
@@ -18,6 +19,7 @@ import io.pekkoraft.internal.snapshot.SnapshotSender;
 import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import io.pekkoraft.internal.storage.SnapshotReader;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,6 +29,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.slf4j.event.Level;
 
 /**
@@ -34,24 +37,37 @@ import org.slf4j.event.Level;
  * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
  */
 public final class LeaderSnapshots {
+  /** How long a copy waits for a silent follower. It keeps deleted data and the log on disk. */
+  private static final Duration MAX_SILENCE_DURING_COPY = Duration.ofMinutes(5);
+
+  /** A follower that has answered within this time is worth the preparation of a copy. */
+  private static final Duration MAX_SILENCE_BEFORE_COPY = Duration.ofSeconds(2);
+
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
   private final PeerSnapshots snapshots;
+  private final Function<PeerId, Duration> silenceOf;
   private final SortedMap<PeerId, SnapshotSender> senders = new TreeMap<>();
 
   /** The number of chunks of each transfer that are still being read from this peer's disk. */
   private final Map<SnapshotTransfer, Integer> pendingReads = new LinkedHashMap<>();
 
   /**
-   * The followers whose transfer has failed because the leader could not read its snapshot. These
-   * transfers start again with the next heartbeat.
+   * The followers whose transfer has failed because the leader could not read its snapshot, or
+   * whose copy waits for their answer. These transfers start again with the next heartbeat.
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
   private long lastTransferNumber;
 
-  LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
+  LeaderSnapshots(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      PeerSnapshots snapshots,
+      Function<PeerId, Duration> silenceOf) {
+    this.silenceOf = silenceOf;
     this.context = context;
     this.state = state;
     this.outbox = outbox;
@@ -60,6 +76,10 @@ public final class LeaderSnapshots {
 
   void begin(PeerId follower) {
     if (senders.containsKey(follower) || toRestart.contains(follower)) {
+      return;
+    }
+    if (sendsCopies() && isSilent(follower, MAX_SILENCE_BEFORE_COPY)) {
+      toRestart.add(follower);
       return;
     }
     snapshots
@@ -71,8 +91,40 @@ public final class LeaderSnapshots {
                   new SnapshotSender(
                       transfer, meta, context.settings().limits().snapshotTransfer());
               senders.put(follower, sender);
-              sendNextChunks(follower, sender);
+              if (sendsCopies()) {
+                prepareCopy(sender);
+              } else {
+                sendNextChunks(follower, sender);
+              }
             });
+  }
+
+  private boolean sendsCopies() {
+    return context.diskState().isPresent();
+  }
+
+  private boolean isSilent(PeerId follower, Duration limit) {
+    return silenceOf.apply(follower).compareTo(limit) > 0;
+  }
+
+  /**
+   * The sender of the checkpoint sends nothing. It keeps the checkpoint and the log until the
+   * sender of the copy replaces it.
+   */
+  private void prepareCopy(SnapshotSender sender) {
+    pendingReads.put(sender.transfer(), 1);
+    snapshots
+        .workers()
+        .reader()
+        .tell(new SnapshotReader.PrepareCopy(sender.meta(), sender.next().orElseThrow()));
+  }
+
+  private void sendCopy(PeerId follower, CopyPrepared copy) {
+    var sender =
+        new SnapshotSender(
+            copy.range().transfer(), copy.meta(), context.settings().limits().snapshotTransfer());
+    senders.put(follower, sender);
+    sendNextChunks(follower, sender);
   }
 
   private void sendNextChunks(PeerId follower, SnapshotSender sender) {
@@ -103,6 +155,8 @@ public final class LeaderSnapshots {
                     followerAndSender.getValue(),
                     read.range(),
                     read.content());
+              } else if (result instanceof CopyPrepared copy) {
+                sendCopy(followerAndSender.getKey(), copy);
               } else if (result instanceof ChunkNotRead failed) {
                 replaceUnreadable(
                     followerAndSender.getKey(),
@@ -177,6 +231,12 @@ public final class LeaderSnapshots {
    * lost. Called with each regular heartbeat.
    */
   void tick() {
+    for (var follower : List.copyOf(senders.keySet())) {
+      if (sendsCopies() && isSilent(follower, MAX_SILENCE_DURING_COPY)) {
+        end(follower);
+        toRestart.add(follower);
+      }
+    }
     var followers = List.copyOf(toRestart);
     toRestart.clear();
     followers.forEach(this::begin);
@@ -203,11 +263,11 @@ public final class LeaderSnapshots {
   /**
    * The last index of each snapshot that a follower is receiving. The follower needs the entries
    * after that index. A follower that has been silent for {@code resendAfterHeartbeats} heartbeats
-   * does not count, because it may never return.
+   * does not count, because it may never return. A copy is worth a longer wait.
    */
   Collection<LogIndex> logNeededAfter() {
     return senders.values().stream()
-        .filter(sender -> !sender.hasTimedOut())
+        .filter(sender -> sendsCopies() || !sender.hasTimedOut())
         .map(sender -> sender.meta().position().index())
         .toList();
   }

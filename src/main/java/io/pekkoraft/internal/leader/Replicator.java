@@ -94,7 +94,7 @@ public final class Replicator {
     this.peerSnapshots = peerSnapshots;
     this.leaderContact = leaderContact;
     this.term = state.term();
-    this.snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots);
+    this.snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots, this::silenceOf);
     this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();
@@ -456,6 +456,10 @@ public final class Replicator {
     var heartbeats = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
     var maxSilence = context.settings().heartbeatInterval().multipliedBy(heartbeats);
     return leaderContact.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
+  }
+
+  private Duration silenceOf(PeerId follower) {
+    return Duration.ofNanos(leaderContact.clock().now() - lastHeardAt.get(follower));
   }
 
   private void answered(PeerId follower, long round) {

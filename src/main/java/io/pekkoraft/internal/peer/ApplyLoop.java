@@ -111,7 +111,7 @@ public final class ApplyLoop {
    * @return whether an entry could not be applied
    */
   public boolean applyCommitted(Applier.Listener listener) {
-    if (applyRetry.isWaiting()) {
+    if (applyRetry.isWaiting() || context.isDiskStateLagging()) {
       return false;
     }
     var startNanos = context.nanoTime();
@@ -121,7 +121,8 @@ public final class ApplyLoop {
             state.log(),
             appliedCount ->
                 appliedCount < context.settings().limits().maxApplyBatch()
-                    && context.nanoTime() - startNanos < limitNanos,
+                    && context.nanoTime() - startNanos < limitNanos
+                    && !context.isDiskStateLagging(),
             (index, entry, outcome) -> {
               snapshots.applied(entry);
               consistencyCheck.applied(index, entry);

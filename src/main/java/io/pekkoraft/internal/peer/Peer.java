@@ -5,8 +5,10 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.CapturedState;
 import io.pekkoraft.internal.protocol.PeerNetwork;
+import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.storage.DiskState;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreWriter;
@@ -100,6 +102,21 @@ public final class Peer {
               new CapturedState(snapshot.position(), loaded.machineState(), loaded.sessions()));
           snapshots.publishInstalled(snapshot);
         });
+    context
+        .diskState()
+        .ifPresent(disk -> disk.start(state.groupId(), new DiskListener(actor.getSelf())));
+  }
+
+  private record DiskListener(ActorRef<RaftMessage> peer) implements DiskState.Listener {
+    @Override
+    public void caughtUp() {
+      peer.tell(new SelfMessage.ContinueApplying());
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+      peer.tell(new SelfMessage.StoreFailed(cause));
+    }
   }
 
   private Term term() {
@@ -213,6 +230,7 @@ public final class Peer {
 
   public void releaseResources() {
     context.memory().close();
+    context.diskState().ifPresent(DiskState::stop);
     context.failureDetector().unwatchAll();
     network.unregister();
     snapshots.workers().cancellationFlag().cancel();

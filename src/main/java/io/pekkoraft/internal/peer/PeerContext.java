@@ -10,8 +10,10 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.apply.CommandCodec;
 import io.pekkoraft.internal.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.storage.DiskState;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -56,6 +58,16 @@ public final class PeerContext {
   /** The founders with which this peer was started. Its group may have had other founders. */
   Configuration founders() {
     return setup.founders();
+  }
+
+  /** See {@link PeerSetup#diskState}. */
+  public Optional<DiskState> diskState() {
+    return setup.diskState();
+  }
+
+  /** Whether the peer must wait for its {@link #diskState} before it applies more entries. */
+  boolean isDiskStateLagging() {
+    return diskState().filter(DiskState::isLagging).isPresent();
   }
 
   public CommandCodec codec() {

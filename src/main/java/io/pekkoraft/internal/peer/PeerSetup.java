@@ -11,8 +11,11 @@ import io.pekkoraft.internal.apply.CommandCodec;
 import io.pekkoraft.internal.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.protocol.PeerNetwork;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.storage.DiskState;
 import io.pekkoraft.internal.storage.MemoryBudget;
+import io.pekkoraft.internal.storage.OnDiskStateMachine;
 import io.pekkoraft.internal.storage.RaftStore;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -44,6 +47,11 @@ public record PeerSetup(
       throw new IllegalArgumentException(
           "founders must contain the peer " + id + " itself, but are " + founders.peers() + ".");
     }
+  }
+
+  /** The data that the state machine keeps on disk; empty if it keeps none. */
+  public Optional<DiskState> diskState() {
+    return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
   }
 
   /**

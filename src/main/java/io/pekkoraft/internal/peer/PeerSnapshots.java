@@ -302,7 +302,7 @@ public final class PeerSnapshots {
   public boolean mustRejectEntries() {
     var cannotApply = applyRetry.failedEntry().isPresent();
     return cannotApply && context.sharedMemory().isNearlyFull()
-        || (cannotApply || taking || failedAtNanos.isPresent())
+        || (cannotApply || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
             && (state.log().bytes() / 2 > context.settings().snapshots().maxLogBytes()
                 || context.sharedMemory().isFarExceeded());
   }

@@ -29,11 +29,15 @@ public record SnapshotWorkers(
     var peerName = setup.group() + "/" + setup.id();
     var writer =
         context.spawn(
-            SnapshotWriter.create(peerName, store, format, cancellationFlag, self.narrow()),
+            SnapshotWriter.create(
+                peerName, store, format, setup.diskState(), cancellationFlag, self.narrow()),
             "snapshot-writer",
             dispatcher);
     var reader =
-        context.spawn(SnapshotReader.create(store, self.narrow()), "snapshot-reader", dispatcher);
+        context.spawn(
+            SnapshotReader.create(store, setup.diskState(), self.narrow()),
+            "snapshot-reader",
+            dispatcher);
     context.watch(writer);
     context.watch(reader);
     return new SnapshotWorkers(writer, reader, cancellationFlag);

@@ -230,6 +230,12 @@ public sealed interface PeerMessage extends RaftMessage {
       implements FromMember {}
 
   /**
+   * Tells the leader that the disk of a follower's state store is nearly full. The follower repeats
+   * the message while that is so.
+   */
+  record DiskNearlyFull(PeerId from, Term term) implements FromMember {}
+
+  /**
    * Sends a chunk of a snapshot to a follower that needs entries which the leader has discarded
    * (§7).
    */

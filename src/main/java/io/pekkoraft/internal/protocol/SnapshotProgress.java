@@ -70,6 +70,9 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** The chunk was read, and {@code content} has its bytes. */
   record ChunkRead(ChunkRange range, Bytes content) implements ReadResult {}
 
+  /** The copy with which a transfer begins at {@code range} is ready to be read. */
+  record CopyPrepared(ChunkRange range, SnapshotMeta meta) implements ReadResult {}
+
   /** The chunk could not be read. */
   record ChunkNotRead(ChunkRange range, String reason) implements ReadResult {}
 }

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
@@ -97,6 +98,9 @@ final class Follower extends Role {
     }
     peer.applyLoop().recordLeaderCommit(request.commitIndex());
     reads.repeatRequest(request.from());
+    if (context.diskState().filter(disk -> disk.spareBytes() < 0).isPresent()) {
+      peer.outbox().sendNow(request.from(), new DiskNearlyFull(state.id(), state.term()));
+    }
     if (!state.log().contains(request.previous())) {
       reject(request.from(), rejection(request));
       return this;

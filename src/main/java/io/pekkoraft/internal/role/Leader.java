@@ -20,6 +20,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.apply.Applier.Outcome;
 import io.pekkoraft.internal.apply.StateDigestComparison;
 import io.pekkoraft.internal.diagnosis.PeerFacts;
+import io.pekkoraft.internal.leader.FullDisks;
 import io.pekkoraft.internal.leader.LeaderCommands;
 import io.pekkoraft.internal.leader.LeaderMembership;
 import io.pekkoraft.internal.leader.LeaderQuiescence;
@@ -32,6 +33,7 @@ import io.pekkoraft.internal.peer.Peer;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.DiscoverGroup;
+import io.pekkoraft.internal.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
@@ -71,6 +73,7 @@ final class Leader extends Role {
   private final LeaderMembership membership;
   private final LeaderQuiescence quiescence;
   private final StateDigestComparison digests;
+  private final FullDisks fullDisks;
 
   /** How long each other voter had been silent at the last heartbeat tick. */
   private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
@@ -101,6 +104,7 @@ final class Leader extends Role {
         new LeaderMembership(
             context, state, peer.leaderContact(), replicator, transfer, quiescence);
     this.digests = new StateDigestComparison(state.id());
+    this.fullDisks = new FullDisks(state, context.diskState());
   }
 
   @Override
@@ -120,6 +124,7 @@ final class Leader extends Role {
             .onMessage(ReadIndexRequest.class, this::onReadIndexRequest)
             .onMessage(QuiesceAck.class, this::onQuiesceAck)
             .onMessage(StateDigestReply.class, this::onStateDigestReply)
+            .onMessage(DiskNearlyFull.class, awake(this::onDiskNearlyFull))
             .onMessage(PeerDown.class, this::onPeerDown)
             .onMessage(FromLeader.class, this::onOtherLeader)
             // Administer the group.
@@ -152,6 +157,7 @@ final class Leader extends Role {
   void leave() {
     commands.refusalReporter().publishAll();
     quiescence.leave();
+    fullDisks.clear();
     peer.snapshots().keepOnly(List.of());
     replicator.stageNew();
     abandonRequests();
@@ -350,6 +356,7 @@ final class Leader extends Role {
     replicator.discardUnneeded();
     transfer.giveUpIfTimedOut();
     membership.onHeartbeat();
+    fullDisks.onHeartbeat();
     if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) {
       return become.toFollowerByStepDown();
     }
@@ -437,6 +444,7 @@ final class Leader extends Role {
         && !transfer.isUnderWay()
         && !willReturnLeadership()
         && membership.isIdle()
+        && fullDisks.isEmpty()
         && replicator.areAllUpToDate();
   }
 
@@ -516,6 +524,11 @@ final class Leader extends Role {
     }
     replicator.rejected(reply);
     reads.answer(this::answer);
+    return this;
+  }
+
+  private Role onDiskNearlyFull(DiskNearlyFull report) {
+    fullDisks.reported(report.from());
     return this;
   }
 

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.role.Recovering;
 import io.pekkoraft.internal.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.storage.MemoryBudget;
+import io.pekkoraft.internal.storage.OnDiskStateMachine;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.NameRule;
@@ -134,6 +135,9 @@ public final class PeerFactory {
       RaftSettings settings,
       PeerEnvironment environment) {
     requireValidNameAndJournalConfig(system, group, settings);
+    if (machine instanceof OnDiskStateMachine onDisk) {
+      onDisk.attach(system, group, id);
+    }
     RaftStore.Factory store = PeerStorage.storeOf(group, id, settings)::spawn;
     return Recovering.create(
         new PeerSetup(

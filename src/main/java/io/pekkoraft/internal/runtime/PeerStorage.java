@@ -8,6 +8,7 @@ import io.pekkoraft.internal.snapshot.file.FileSnapshotStore;
 import io.pekkoraft.internal.snapshot.file.WriteThrottle;
 import io.pekkoraft.internal.storage.JournalEraser;
 import io.pekkoraft.internal.storage.RaftStore;
+import io.pekkoraft.internal.store.NodeStore;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.nio.file.Path;
 import java.util.SortedSet;
@@ -109,8 +110,8 @@ public final class PeerStorage {
   }
 
   /**
-   * Deletes the journal and the snapshots of a peer that has stopped and is no longer a member of
-   * its group.
+   * Deletes the journal, the snapshots and the data in the state store of a peer that has stopped
+   * and is no longer a member of its group.
    *
    * @return completes when the journal and the snapshots are deleted
    */
@@ -127,6 +128,7 @@ public final class PeerStorage {
             "raft-eraser-" + ERASER_COUNT.incrementAndGet());
     return erased.thenApplyAsync(
         done -> {
+          NodeStore.ifUsed(system).ifPresent(store -> store.erase(group, peer));
           FileSnapshotStore.delete(snapshotDirectory(group, peer, settings));
           return done;
         },

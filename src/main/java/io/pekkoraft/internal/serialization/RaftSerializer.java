@@ -56,6 +56,7 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("quiesce-ack/1", PeerMessage.QuiesceAck.class),
           Map.entry("wake/1", PeerMessage.Wake.class),
           Map.entry("state-digest-reply/1", PeerMessage.StateDigestReply.class),
+          Map.entry("disk-nearly-full/1", PeerMessage.DiskNearlyFull.class),
           Map.entry("install-snapshot/1", PeerMessage.InstallSnapshot.class),
           Map.entry("install-snapshot-reply/1", PeerMessage.InstallSnapshotReply.class),
           Map.entry("append-accepted/1", PeerMessage.AppendAccepted.class),

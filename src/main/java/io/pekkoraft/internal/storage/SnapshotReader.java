@@ -3,11 +3,14 @@ package io.pekkoraft.internal.storage;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.protocol.SnapshotProgress.ChunkRead;
+import io.pekkoraft.internal.protocol.SnapshotProgress.CopyPrepared;
 import io.pekkoraft.internal.snapshot.SnapshotException;
 import io.pekkoraft.internal.snapshot.SnapshotId;
+import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -26,6 +29,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  */
 public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Command> {
   private final Supplier<SnapshotStore> store;
+  private final Optional<DiskState> diskState;
   private final ActorRef<SelfMessage> peer;
   private final SortedMap<SnapshotId, SnapshotStore.OpenSnapshot> openSnapshots = new TreeMap<>();
 
@@ -35,25 +39,38 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   /** Reads one chunk. The reply is {@link ChunkRead} or {@link ChunkNotRead}. */
   public record Read(SnapshotId id, ChunkRange range) implements Command {}
 
-  /** Closes all open snapshots except those in {@code ids}. */
+  /**
+   * Opens a copy of a {@link DiskState}. The reply is {@link CopyPrepared} or {@link ChunkNotRead}.
+   */
+  public record PrepareCopy(SnapshotMeta checkpoint, ChunkRange range) implements Command {}
+
+  /**
+   * Closes all open snapshots except those at the positions of {@code ids}. A checkpoint thus keeps
+   * a copy open whose id the peer does not know yet.
+   */
   public record KeepOpen(Collection<SnapshotId> ids) implements Command {}
 
   private SnapshotReader(
-      ActorContext<Command> context, Supplier<SnapshotStore> store, ActorRef<SelfMessage> peer) {
+      ActorContext<Command> context,
+      Supplier<SnapshotStore> store,
+      Optional<DiskState> diskState,
+      ActorRef<SelfMessage> peer) {
     super(context);
     this.store = store;
+    this.diskState = diskState;
     this.peer = peer;
   }
 
   public static Behavior<Command> create(
-      Supplier<SnapshotStore> store, ActorRef<SelfMessage> peer) {
-    return Behaviors.setup(context -> new SnapshotReader(context, store, peer));
+      Supplier<SnapshotStore> store, Optional<DiskState> diskState, ActorRef<SelfMessage> peer) {
+    return Behaviors.setup(context -> new SnapshotReader(context, store, diskState, peer));
   }
 
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessage(Read.class, this::onRead)
+        .onMessage(PrepareCopy.class, this::onPrepareCopy)
         .onMessage(KeepOpen.class, this::onKeepOpen)
         .onSignal(PostStop.class, stop -> onStop())
         .build();
@@ -70,12 +87,30 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
     return this;
   }
 
+  private Behavior<Command> onPrepareCopy(PrepareCopy request) {
+    var checkpoint = request.checkpoint();
+    try (var file = store.get().read(checkpoint.id())) {
+      var copy = diskState.orElseThrow().copy(file.read(0, Math.toIntExact(checkpoint.length())));
+      var meta =
+          new SnapshotMeta(
+              checkpoint.position(), checkpoint.configuration(), copy.length(), copy.checksum());
+      if (openSnapshots.putIfAbsent(meta.id(), copy) != null) {
+        copy.close();
+      }
+      peer.tell(new CopyPrepared(request.range(), meta));
+    } catch (RuntimeException e) {
+      peer.tell(new ChunkNotRead(request.range(), SnapshotException.reason(e)));
+    }
+    return this;
+  }
+
   private Behavior<Command> onKeepOpen(KeepOpen request) {
+    var positions = request.ids().stream().map(SnapshotId::position).toList();
     openSnapshots
         .entrySet()
         .removeIf(
             reading -> {
-              var unwanted = !request.ids().contains(reading.getKey());
+              var unwanted = !positions.contains(reading.getKey().position());
               if (unwanted) {
                 reading.getValue().close();
               }

@@ -48,6 +48,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final String peerName;
   private final Supplier<SnapshotStore> storeSupplier;
   private final SnapshotFormat<Object> format;
+  private final Optional<DiskState> diskState;
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
   private Optional<SnapshotStore> openedStore = Optional.empty();
@@ -105,12 +106,14 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       String peerName,
       Supplier<SnapshotStore> storeSupplier,
       SnapshotFormat<Object> format,
+      Optional<DiskState> diskState,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     super(context);
     this.peerName = peerName;
     this.storeSupplier = storeSupplier;
     this.format = format;
+    this.diskState = diskState;
     this.cancellationFlag = cancellationFlag;
     this.peer = peer;
   }
@@ -125,11 +128,13 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       String peerName,
       Supplier<SnapshotStore> storeSupplier,
       SnapshotFormat<Object> format,
+      Optional<DiskState> diskState,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     return Behaviors.setup(
         context ->
-            new SnapshotWriter(context, peerName, storeSupplier, format, cancellationFlag, peer));
+            new SnapshotWriter(
+                context, peerName, storeSupplier, format, diskState, cancellationFlag, peer));
   }
 
   @Override
@@ -179,6 +184,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try (var writing = store().write(position, take.configuration())) {
       SnapshotContent.write(
           take.state(), format, cancellationFlag.wrap(new SnapshotOutputStream(writing)));
+      diskState.ifPresent(DiskState::flush);
       var meta = writing.commit();
       verify(meta.id(), take.state().machineState());
       peer.tell(new Taken(recordAsNew(meta)));
@@ -250,11 +256,25 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try {
       var file = store().receive(open.meta());
       receiving = Optional.of(file);
+      diskState.ifPresent(disk -> requireSpace(disk, 2 * open.meta().length() - file.nextOffset()));
       peer.tell(new Opened(open.attempt(), file.nextOffset()));
     } catch (RuntimeException e) {
+      closeReceiving();
       peer.tell(new NotReceived(open.attempt(), SnapshotException.reason(e)));
     }
     return this;
+  }
+
+  /** A copy is on disk twice for a moment: as the received file, and as data. */
+  private static void requireSpace(DiskState disk, long bytes) {
+    var missing = bytes - disk.spareBytes();
+    if (missing > 0) {
+      throw new SnapshotException(
+          "the disk lacks "
+              + missing
+              + " bytes for the copy, besides pekko-raft.state-store.min-free-space. Enlarge the"
+              + " disk.");
+    }
   }
 
   private Behavior<Command> onAppend(Append append) {
@@ -278,6 +298,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     try {
       var meta = receiving.get().commit();
       closeReceiving();
+      if (diskState.isPresent()) {
+        meta = restore(diskState.get(), meta);
+      }
       // Throws if the snapshot cannot be read, so the peer never uses it.
       var state = read(meta.id());
       peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));
@@ -286,6 +309,20 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       peer.tell(new NotReceived(finish.attempt(), SnapshotException.reason(e)));
     }
     return this;
+  }
+
+  /** Loads the data of a received copy, and replaces the copy's file by its checkpoint. */
+  private SnapshotMeta restore(DiskState disk, SnapshotMeta copy) throws IOException {
+    Bytes checkpoint;
+    try (var reading = store().read(copy.id())) {
+      checkpoint = disk.restore(cancellationFlag.wrap(new SnapshotInputStream(reading)));
+    } finally {
+      deleteUnneeded();
+    }
+    try (var writing = store().write(copy.position(), copy.configuration())) {
+      writing.write(checkpoint.array(), checkpoint.offset(), checkpoint.size());
+      return writing.commit();
+    }
   }
 
   private SnapshotMeta recordAsNew(SnapshotMeta meta) {

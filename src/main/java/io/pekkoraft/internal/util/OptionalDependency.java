@@ -18,7 +18,8 @@ public enum OptionalDependency {
   PEKKO_PKI("org.apache.pekko:pekko-pki_2.13", "org.apache.pekko.pki.pem.PEMDecoder"),
   PROMETHEUS(
       "io.micrometer:micrometer-registry-prometheus",
-      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry");
+      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry"),
+  ROCKSDB("org.rocksdb:rocksdbjni 11.8", "org.rocksdb.RocksDB");
 
   private final String artifact;
   private final List<String> classNames;

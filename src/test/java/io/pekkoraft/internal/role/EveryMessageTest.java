@@ -115,6 +115,7 @@ class EveryMessageTest {
         new ClientMessage.CloseSession(
             SessionId.of(1), TestInbox.<StatusReply<SessionId>>create().getRef()),
         new ClientMessage.PrepareToStop(PeerId.setOf(), TestInbox.<Done>create().getRef()),
+        new PeerMessage.DiskNearlyFull(P2, TERM),
         new PeerMessage.StateDigestReply(P2, TERM, LogIndex.of(1), 7),
         new SnapshotProgress.Digested(LogIndex.of(1), OptionalLong.of(7)),
         new PeerMessage.InstallSnapshot(P2, Term.of(2), CHUNK),
@@ -126,6 +127,7 @@ class EveryMessageTest {
         new SnapshotProgress.Appended(ATTEMPT, 0),
         new SnapshotProgress.NotReceived(ATTEMPT, "on purpose"),
         new SnapshotProgress.Received(ATTEMPT, META, new SnapshotProgress.State("", Bytes.EMPTY)),
+        new SnapshotProgress.CopyPrepared(CHUNK_RANGE, META),
         new SnapshotProgress.ChunkRead(CHUNK_RANGE, Bytes.EMPTY),
         new SnapshotProgress.ChunkNotRead(CHUNK_RANGE, "on purpose"),
         new ClientMessage.Explain(TestInbox.<Explanation>create().getRef()),

@@ -119,6 +119,7 @@ class RaftSerializerTest {
         new PeerMessage.Quiesce(P1, TERM, LAST, 300, LEASE_NANOS),
         new PeerMessage.QuiesceAck(P1, TERM, 300, INCARNATION),
         new PeerMessage.Wake(P1, TERM),
+        new PeerMessage.DiskNearlyFull(P1, TERM),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),

@@ -32,6 +32,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
@@ -90,7 +91,8 @@ class SnapshotWriterTest {
     store = FileSnapshotStore.open(directory, SYNC_BYTES, WriteThrottle.Pause.NONE);
     writer =
         BehaviorTestKit.create(
-            SnapshotWriter.create("kv/p1", () -> store, format, cancellationFlag, peer.getRef()));
+            SnapshotWriter.create(
+                "kv/p1", () -> store, format, Optional.empty(), cancellationFlag, peer.getRef()));
   }
 
   @AfterEach
@@ -335,6 +337,7 @@ class SnapshotWriterTest {
                   return store;
                 },
                 new TextFormat(),
+                Optional.empty(),
                 cancellationFlag,
                 peer.getRef()));
 

@@ -1,0 +1,73 @@
+package io.pekkoraft.internal.store;
+
+import io.pekkoraft.internal.store.kv.KeyValueStore;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+
+/** One replica's part of a view of the key-value store. */
+final class ReplicaView implements StoreView, AutoCloseable {
+  private final KeyValueStore.View view;
+  private final Consumer<StoreException> onFailure;
+  private final StoredReplica stored;
+
+  ReplicaView(KeyValueStore.View view, String name, Consumer<StoreException> onFailure) {
+    this.view = view;
+    this.onFailure = onFailure;
+    try {
+      this.stored =
+          get(StoredReplica.CATALOG, StoredReplica.key(name))
+              .map(StoredReplica::decode)
+              .orElse(StoredReplica.NONE);
+    } catch (RuntimeException e) {
+      view.close();
+      throw e;
+    }
+  }
+
+  StoredReplica stored() {
+    return stored;
+  }
+
+  @Override
+  public long lastBatch() {
+    return stored.lastBatch();
+  }
+
+  @Override
+  public Optional<byte[]> get(byte[] key) {
+    return get(stored.range(), key);
+  }
+
+  private Optional<byte[]> get(int range, byte[] key) {
+    try {
+      return view.get(range, key);
+    } catch (KeyValueStore.Failure e) {
+      throw report(e);
+    }
+  }
+
+  @Override
+  public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    scan(from, Optional.of(to), visitor);
+  }
+
+  void scan(byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+    try {
+      view.scan(stored.range(), from, to, visitor);
+    } catch (KeyValueStore.Failure e) {
+      throw report(e);
+    }
+  }
+
+  private StoreException report(KeyValueStore.Failure cause) {
+    var failure = new StoreException(cause.getMessage(), cause);
+    onFailure.accept(failure);
+    return failure;
+  }
+
+  @Override
+  public void close() {
+    view.close();
+  }
+}

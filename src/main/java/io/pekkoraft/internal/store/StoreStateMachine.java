@@ -1,0 +1,127 @@
+package io.pekkoraft.internal.store;
+
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.storage.DiskState;
+import io.pekkoraft.internal.storage.OnDiskStateMachine;
+import io.pekkoraft.internal.store.StoreCommand.Batch;
+import io.pekkoraft.internal.store.StoreCommand.Claim;
+import io.pekkoraft.internal.store.StoreCommand.ReadFence;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.Serialization;
+
+/**
+ * The state machine of a group whose data is in the state store. Its state object is only the
+ * {@link Fence}. Applying a batch queues it for the disk, and does no I/O.
+ */
+public final class StoreStateMachine extends StateMachine<Fence> implements OnDiskStateMachine {
+  /** More than the bytes that a serialized batch has besides its mutations. */
+  private static final int MAX_HEADER_BYTES = 1024;
+
+  private Attachment data;
+
+  /** The largest {@link Mutations#size} of a batch. */
+  public static int maxBatchBytes(RaftSettings settings) {
+    return settings.proposals().maxCommandBytes() + DiskState.COMMAND_ALLOWANCE - MAX_HEADER_BYTES;
+  }
+
+  @Override
+  public void attach(ActorSystem<?> system, String group, PeerId peer) {
+    attach(NodeStore.get(system), group, peer);
+  }
+
+  /** Attaches this state machine to a store that need not be that of an actor system. */
+  public DiskState attach(NodeStore store, String group, PeerId peer) {
+    data = store.attach(group, peer);
+    return data;
+  }
+
+  @Override
+  public Optional<DiskState> diskState() {
+    return Optional.of(data);
+  }
+
+  @Override
+  public Fence emptyState() {
+    return Fence.INITIAL;
+  }
+
+  @Override
+  public CommandHandler<Fence> commandHandler() {
+    return newCommandHandlerBuilder()
+        .onCommand(Batch.class, this::onBatch)
+        .onCommand(Claim.class, (fence, claim) -> become(fence.claimed()))
+        .build();
+  }
+
+  private Effect<Fence, Fence> onBatch(Fence fence, Batch batch) {
+    if (!fence.accepts(batch)) {
+      return Effect().reply(fence);
+    }
+    var next = fence.after(batch);
+    data.enqueue(next, batch.mutations());
+    return become(next);
+  }
+
+  private Effect<Fence, Fence> become(Fence next) {
+    return Effect().persist(next).thenReply(next);
+  }
+
+  @Override
+  public QueryHandler<Fence> queryHandler() {
+    return newQueryHandlerBuilder().onQuery(ReadFence.class, (fence, query) -> fence).build();
+  }
+
+  @Override
+  public SnapshotFormat<Fence> snapshotFormat(Serialization serialization) {
+    return new CheckpointFormat();
+  }
+
+  private final class CheckpointFormat implements SnapshotFormat<Fence> {
+    private static final int MAGIC = 0x43504B31; // "CPK1"
+
+    @Override
+    public void write(Fence fence, OutputStream out) throws IOException {
+      new DataOutputStream(out).writeInt(MAGIC);
+      out.write(fence.encode());
+    }
+
+    @Override
+    public Fence read(InputStream in) throws IOException {
+      var fence = decode(in);
+      data.requireStored(fence);
+      return fence;
+    }
+
+    @Override
+    public void verify(Fence written, InputStream in) throws IOException {
+      decode(in);
+    }
+
+    @Override
+    public OptionalLong digest(Fence fence, long maxSize) {
+      return OptionalLong.of(fence.digest() + fence.epoch());
+    }
+
+    private Fence decode(InputStream in) throws IOException {
+      if (new DataInputStream(in).readInt() != MAGIC) {
+        throw new IOException(
+            "The snapshot is not a checkpoint of this version of the state store.");
+      }
+      return Fence.decode(ByteBuffer.wrap(in.readAllBytes()));
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the fence and the checkpoints of the state store. */
+final class StoreMutants {
+  private static final String FENCE = "own: a batch meets the data from which it was derived";
+  private static final String CHECKPOINT = "thesis §5.2";
+
+  private StoreMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a batch of a deposed writer is accepted",
+            FENCE,
+            Story.OUTDATED_WRITERS,
+            edit("internal/store/Fence.java", "batch.epoch() == epoch", "true")),
+        mutant(
+            "a batch is accepted although an earlier one is missing",
+            FENCE,
+            Story.OUTDATED_WRITERS,
+            edit(
+                "internal/store/Fence.java",
+                "batch.number() == lastBatch + 1",
+                "batch.number() > lastBatch")),
+        mutant(
+            "a checkpoint does not wait for a flush of the state store",
+            CHECKPOINT,
+            Story.CRASHES_AFTER_CHECKPOINTS,
+            edit(
+                "internal/storage/SnapshotWriter.java",
+                "diskState.ifPresent(DiskState::flush);",
+                "")),
+        mutant(
+            "a checkpoint's flush leaves out the queued batches",
+            CHECKPOINT,
+            Story.CRASHES_AFTER_CHECKPOINTS,
+            edit("internal/store/Database.java", "writeQueued(); var needed", "var needed")));
+  }
+}
