@@ -140,6 +140,18 @@ public sealed interface Diagnostic {
   }
 
   /**
+   * The peer has lost data, and its group has not repaired it yet.
+   *
+   * @param loss which data is lost, and what the repair needs
+   */
+  record DataLost(String loss) implements Diagnostic {
+    @Override
+    public String description() {
+      return "has lost data and waits for its repair: " + loss;
+    }
+  }
+
+  /**
    * A write has been in progress for longer than {@code pekko-raft.leadership.disk-timeout}.
    *
    * @param duration the time since the write began

@@ -445,6 +445,32 @@ public sealed interface RaftEvent {
   }
 
   /**
+   * The peer has lost the end of its journal, or its snapshot. The group's leader repairs it. Until
+   * then the peer does not lead, and does not vote if its journal is affected.
+   *
+   * @param loss which data is lost, and what the repair needs
+   */
+  record DataLost(String group, PeerId peer, String loss) implements RaftEvent {
+    @Override
+    public String description() {
+      return new Diagnostic.DataLost(loss).description();
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /** The peer has everything again that {@link DataLost} reported. */
+  record DataRepaired(String group, PeerId peer) implements RaftEvent {
+    @Override
+    public String description() {
+      return "is repaired: it has received the lost data from its leader";
+    }
+  }
+
+  /**
    * The leader has refused proposals (commands that it was asked to append to the log). For each
    * reason, the first refusal is published at once. Further refusals within a second are only
    * counted. Their number is published with the first refusal or heartbeat after that interval, or

@@ -31,6 +31,8 @@ import org.apache.pekko.annotation.InternalApi;
  *     peer's name. Empty if there is no problem
  * @param diskStalled whether a write has been waiting for longer than {@code
  *     pekko-raft.leadership.disk-timeout}
+ * @param dataLoss which data the peer has lost, and what its repair needs; empty if the peer has
+ *     lost nothing or is repaired
  */
 public record RaftStatus(
     PeerId id,
@@ -50,7 +52,8 @@ public record RaftStatus(
     LogIndex catchUpTarget,
     GroupId groupId,
     Optional<String> groupProblem,
-    boolean diskStalled) {
+    boolean diskStalled,
+    Optional<String> dataLoss) {
   @InternalApi
   public RaftStatus {}
 
@@ -116,7 +119,8 @@ public record RaftStatus(
         LogIndex.ZERO,
         GroupId.NONE,
         Optional.empty(),
-        false);
+        false,
+        Optional.empty());
   }
 
   public boolean isVoter() {
@@ -203,5 +207,9 @@ public record RaftStatus(
 
   public RaftStatus withDiskStalled(boolean diskStalled) {
     return with(this, "diskStalled", diskStalled);
+  }
+
+  public RaftStatus withDataLoss(Optional<String> dataLoss) {
+    return with(this, "dataLoss", dataLoss);
   }
 }

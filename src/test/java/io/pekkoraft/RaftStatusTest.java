@@ -40,7 +40,8 @@ class RaftStatusTest {
                 .withCatchUpTarget(LogIndex.of(6))
                 .withGroupId(GroupId.of(7))
                 .withGroupProblem(Optional.of("has a problem"))
-                .withDiskStalled(true))
+                .withDiskStalled(true)
+                .withDataLoss(Optional.of("a snapshot")))
         .isEqualTo(
             new RaftStatus(
                 P1,
@@ -60,7 +61,8 @@ class RaftStatusTest {
                 LogIndex.of(6),
                 GroupId.of(7),
                 Optional.of("has a problem"),
-                true))
+                true,
+                Optional.of("a snapshot")))
         .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
   }
 }

@@ -148,7 +148,8 @@ final class RealTimeCluster {
                 Configuration.of(ids),
                 new RecordingStateMachine(id),
                 settings,
-                environment),
+                environment,
+                () -> 0),
             RaftDispatchers.PEERS);
     running.put(id, peer);
   }

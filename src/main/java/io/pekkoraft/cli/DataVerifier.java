@@ -42,7 +42,12 @@ final class DataVerifier {
       long events,
       long journalBytes,
       long snapshotBytes,
-      List<String> damages) {}
+      List<String> damages) {
+    /** Whether the peer has recovered after a loss of writes, and is not repaired yet. */
+    boolean isIncomplete() {
+      return recovered.filter(summary -> !summary.isComplete()).isPresent();
+    }
+  }
 
   /**
    * The result of verifying a data directory.
@@ -53,6 +58,11 @@ final class DataVerifier {
    */
   record Report(List<Peer> peers, List<String> damages, int otherActors, List<Path> unusedFiles) {
     boolean isIntact() {
+      return isReadable() && peers.stream().noneMatch(Peer::isIncomplete);
+    }
+
+    /** Whether no file is damaged. Peers may still be incomplete. */
+    boolean isReadable() {
       return damages.isEmpty() && peers.stream().allMatch(peer -> peer.damages().isEmpty());
     }
   }
@@ -122,7 +132,7 @@ final class DataVerifier {
   private Peer verifyPeer(ReadOnlyJournal journal, String id, PeerName name) throws IOException {
     var collector = new EventCollector();
     journal.read(id, collector);
-    var recovered = collector.recovered();
+    var recovered = collector.recovered(journal.lastLoss());
     var files = SnapshotDirectory.list(directoryOf(name));
     var currentSnapshot = recovered.flatMap(JournalVerifier.Summary::snapshot);
     currentSnapshot.ifPresent(meta -> verifySnapshot(name, meta.id(), meta.length(), collector));
@@ -200,12 +210,12 @@ final class DataVerifier {
       damages.add(reason);
     }
 
-    private Optional<JournalVerifier.Summary> recovered() {
+    private Optional<JournalVerifier.Summary> recovered(long journalLoss) {
       if (!damages.isEmpty()) {
         return Optional.empty();
       }
       try {
-        return Optional.of(journalVerifier.summary());
+        return Optional.of(journalVerifier.summary(journalLoss));
       } catch (IllegalStateException e) {
         damage(e.getMessage());
         return Optional.empty();

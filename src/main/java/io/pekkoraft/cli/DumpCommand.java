@@ -154,6 +154,11 @@ final class DumpCommand implements Callable<Integer> {
             "vote",
             "term " + term + ": votes for " + vote.candidate(),
             jsonObject().put("term", term).put("candidate", vote.candidate().value()));
+      } else if (event instanceof StoreEvent.Completeness completeness) {
+        print(
+            "completeness",
+            completeness.isComplete() ? "counts as complete" : "has lost acknowledged entries",
+            jsonObject().put("complete", completeness.isComplete()));
       } else if (event instanceof StoreEvent.LeasePromised promised) {
         var millis = promised.nanos() / 1_000_000;
         print(

@@ -1,33 +1,15 @@
 package io.pekkoraft.cli;
 
-import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.cli.DataVerifier.Peer;
-import io.pekkoraft.cli.DataVerifier.PeerName;
 import io.pekkoraft.internal.membership.PeerIdentity;
-import io.pekkoraft.internal.protocol.SelfMessage;
-import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
-import io.pekkoraft.internal.protocol.SelfMessage.Stored;
-import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreEvent;
 import java.nio.file.Files;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -46,8 +28,6 @@ import picocli.CommandLine.Option;
           + " prints what it would do."
     })
 final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
-  private static final String JOURNAL = "pekko-raft.journal";
-  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
   @Option(names = "--yes", description = "Makes the changes.")
   private boolean yes;
@@ -78,7 +58,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
 
   /** Prints what {@code --yes} would do, and adds the affected peers to {@code peers}. */
   private int selectPeers(DataVerifier.Report report, List<Peer> peers) {
-    if (!report.isIntact()) {
+    if (!report.isReadable()) {
       VerifyCommand.print(journal.out(), directory, report);
       return ExitCode.DAMAGED;
     }
@@ -141,92 +121,19 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   }
 
   private void forceNewGroups(List<Peer> peers) {
-    var config =
-        ConfigFactory.parseMap(
-                Map.of("pekko-raft.journal.dir", directory.toString(), "pekko.loglevel", "WARNING"))
-            .withFallback(ConfigFactory.load());
-    // SLF4J prints warnings if the actor system's threads log while it initializes.
-    LoggerFactory.getILoggerFactory();
-    var system = ActorSystem.create(Behaviors.<Void>empty(), "force-new-group", config);
-    try {
+    try (var offline = new OfflineJournal(directory)) {
       for (var peer : peers) {
-        journal
-            .out()
-            .println(
-                peer.name()
-                    + " is the only peer of the new group "
-                    + forceNewGroup(system, peer)
-                    + ".");
+        // Setting the lowest bit avoids 0, which is GroupId.NONE.
+        var group = GroupId.of(new SecureRandom().nextLong() | 1);
+        var former = peer.recovered().orElseThrow().identity().orElseThrow();
+        var identity = PeerIdentity.forced(PeerId.of(peer.name().peer()), former, group);
+        offline.appendAsComplete(peer.name(), new StoreEvent.GroupForced(identity));
+        journal.out().println(peer.name() + " is the only peer of the new group " + group + ".");
       }
-    } catch (CompletionException e) {
-      var reason =
-          e.getCause() instanceof TimeoutException
-              ? "no write was confirmed within " + WRITE_TIMEOUT.toMinutes() + " minutes"
-              : e.getCause().toString();
-      throw new CommandException(
-          ExitCode.FAILED,
-          "The journal in ["
-              + directory
-              + "] can't be written: "
-              + reason
-              + ". Check the permissions of its files and the free space of the disk, and repeat"
-              + " the command.");
-    } finally {
-      system.terminate();
-      system.getWhenTerminated().toCompletableFuture().join();
     }
     journal
         .out()
         .println(
             "Start the node, and then add the other nodes, each with an empty data directory.");
-  }
-
-  private static GroupId forceNewGroup(ActorSystem<?> system, Peer peer) {
-    var newGroupId = new CompletableFuture<GroupId>();
-    system.systemActorOf(
-        groupForcedWriter(peer.name(), newGroupId), "force-" + peer.name().group(), Props.empty());
-    return newGroupId.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
-  }
-
-  /**
-   * An actor that recovers the peer's journal and appends a {@code GroupForced} event. It completes
-   * {@code newGroupId} when the event is durable.
-   */
-  private static Behavior<SelfMessage> groupForcedWriter(
-      PeerName peer, CompletableFuture<GroupId> newGroupId) {
-    return Behaviors.setup(
-        context -> {
-          // Setting the lowest bit avoids 0, which is GroupId.NONE.
-          var group = GroupId.of(new SecureRandom().nextLong() | 1);
-          var self = PeerId.of(peer.peer());
-          var store =
-              new RaftStore(RaftStore.persistenceId(peer.group(), self), JOURNAL)
-                  .spawn(context, context.getSelf(), "pekko-raft.dispatcher");
-          return Behaviors.receive(SelfMessage.class)
-              .onMessage(
-                  Recovered.class,
-                  recovered -> {
-                    var formerIdentity = recovered.identity().orElseThrow();
-                    var identity = PeerIdentity.forced(self, formerIdentity, group);
-                    var lastEventNumber = 1;
-                    store.tell(
-                        new RaftStore.Write(
-                            lastEventNumber, List.of(new StoreEvent.GroupForced(identity))));
-                    return Behaviors.same();
-                  })
-              .onMessage(
-                  Stored.class,
-                  stored -> {
-                    newGroupId.complete(group);
-                    return Behaviors.stopped();
-                  })
-              .onMessage(
-                  StoreFailed.class,
-                  failure -> {
-                    newGroupId.completeExceptionally(failure.cause());
-                    return Behaviors.stopped();
-                  })
-              .build();
-        });
   }
 }

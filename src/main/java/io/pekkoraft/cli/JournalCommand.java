@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
       VerifyCommand.class,
       DumpCommand.class,
       RepairCommand.class,
+      AcceptLossCommand.class,
       ForceNewGroupCommand.class
     })
 final class JournalCommand implements Runnable {

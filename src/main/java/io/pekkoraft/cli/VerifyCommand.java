@@ -60,6 +60,11 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       peer.damages()
           .forEach(
               damage -> out.println(PrintableText.line("DAMAGED: " + peer.name() + ": " + damage)));
+      if (peer.isIncomplete()) {
+        out.println(
+            PrintableText.line(
+                "INCOMPLETE: " + peer.name() + " has lost data and waits for its repair."));
+      }
     }
     report.unusedFiles().forEach(file -> out.println(PrintableText.line("Unused: " + file)));
     var verdict = report.isIntact() ? "intact." : "damaged.\n" + RepairCommand.DAMAGE_ADVICE;
@@ -79,7 +84,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         summary.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
         peer.events(),
         peer.journalBytes() + peer.snapshotBytes(),
-        peer.damages().isEmpty() ? "intact" : "damaged");
+        peer.damages().isEmpty() ? (peer.isIncomplete() ? "incomplete" : "intact") : "damaged");
   }
 
   static ObjectNode json(Report report) {
@@ -109,6 +114,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     json.put("term", summary.term().value())
         .put("votedFor", summary.votedFor().map(PeerId::value).orElse(null))
         .put("firstIndex", summary.base().index().next().value())
+        .put("complete", summary.isComplete())
         .put("lastIndex", summary.last().index().value())
         .put("lastTerm", summary.last().term().value());
     summary

@@ -1,5 +1,6 @@
 package io.pekkoraft.health;
 
+import io.pekkoraft.Diagnostic;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import java.util.List;
@@ -90,6 +91,10 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
           report,
           "has lost its disk or was started with another data directory. Restart it with its"
               + " former data directory, or remove it from the group and add it again.");
+    }
+    if (status.dataLoss().isPresent()) {
+      return externalProblem(
+          report, new Diagnostic.DataLost(status.dataLoss().get()).description() + ".");
     }
     if (!status.isMember()) {
       return externalProblem(

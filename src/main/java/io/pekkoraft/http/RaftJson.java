@@ -50,6 +50,7 @@ public final class RaftJson {
             .put("lastIndex", status.lastIndex().value())
             .put("incarnationMismatch", status.incarnationMismatch())
             .put("quiescent", status.quiescent());
+    status.dataLoss().ifPresent(loss -> json.put("dataLoss", loss));
     json.set("configuration", of(status.configuration()));
     if (status.isLeader()) {
       var peers = json.putObject("peers");

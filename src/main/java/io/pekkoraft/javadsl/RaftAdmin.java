@@ -259,7 +259,8 @@ public final class RaftAdmin {
     if (status == null
         || status.role() == RaftStatus.Role.RECOVERING
         || status.role() == RaftStatus.Role.JOINING
-        || status.incarnationMismatch()) {
+        || status.incarnationMismatch()
+        || status.dataLoss().isPresent()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.NOT_READY,
           "Peer "

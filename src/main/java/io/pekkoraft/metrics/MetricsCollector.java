@@ -139,6 +139,7 @@ final class MetricsCollector {
 
     private final Predicate<String> isAdmitted;
     private final MultiGauge peers;
+    private final MultiGauge damaged;
     private final MultiGauge lag;
     private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
 
@@ -148,6 +149,7 @@ final class MetricsCollector {
     PeerStatusGauges(MeterRegistry registry, Predicate<String> isAdmitted) {
       this.isAdmitted = isAdmitted;
       this.peers = RaftMeter.PEERS.gauges(registry);
+      this.damaged = RaftMeter.DAMAGED.gauges(registry);
       this.lag = RaftMeter.FOLLOWER_LAG.gauges(registry);
       VALUES.keySet().forEach(meter -> gauges.put(meter, meter.gauges(registry)));
     }
@@ -156,6 +158,8 @@ final class MetricsCollector {
       var statuses = reports.stream().flatMap(report -> report.status().stream()).toList();
       peers.register(
           Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList(), true);
+      var damagedCount = statuses.stream().filter(status -> status.dataLoss().isPresent()).count();
+      damaged.register(List.of(Row.of(Tags.empty(), damagedCount)), true);
       var admittedStatuses =
           statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
       gauges.forEach(

@@ -72,6 +72,10 @@ public enum RaftMeter {
       Kind.GAUGE,
       "Entries that a follower has not acknowledged to the leader.",
       "follower"),
+  DAMAGED(
+      "damaged",
+      Kind.NODE_GAUGE,
+      "Peers on this node that have lost data and wait for their repair."),
   MEMORY(
       "memory",
       Kind.NODE_GAUGE,

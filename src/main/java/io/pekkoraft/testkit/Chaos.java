@@ -40,6 +40,7 @@ public final class Chaos {
   private final Workload workload;
   private final SplittableRandom random;
   private final MembershipChurn membershipChurn;
+  private final DiskDamage diskDamage;
   private final Map<Fault, Double> probabilities = new EnumMap<>(Fault.class);
 
   /**
@@ -127,6 +128,7 @@ public final class Chaos {
     }
     cluster.oracles().onNewLeader(this::disturbNewLeader);
     this.membershipChurn = new MembershipChurn(cluster, cluster.random());
+    this.diskDamage = new DiskDamage(cluster, membershipChurn::canLoseData);
   }
 
   private List<PeerId> peers() {
@@ -189,8 +191,11 @@ public final class Chaos {
   }
 
   static Set<String> faultNames() {
-    return Stream.concat(
-            Arrays.stream(Fault.values()).map(Enum::name), MembershipChurn.eventNames().stream())
+    return Stream.of(
+            Arrays.stream(Fault.values()).map(Enum::name),
+            MembershipChurn.eventNames().stream(),
+            DiskDamage.FAULT_NAMES.stream())
+        .flatMap(names -> names)
         .collect(Collectors.toSet());
   }
 
@@ -214,6 +219,7 @@ public final class Chaos {
         }
       }
       membershipChurn.inject();
+      diskDamage.inject();
       restartSomeStoppedPeers();
     }
     leadersToDisturb = 0;

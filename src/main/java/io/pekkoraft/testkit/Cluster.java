@@ -149,6 +149,34 @@ public final class Cluster {
     shared.record(id, "has lost its disk");
   }
 
+  /**
+   * Simulates a power loss that also destroys synced writes at the end of the peer's journal. The
+   * journal detects the loss when the peer is started again.
+   *
+   * @param writes the most writes to lose; the peer always remembers its group
+   */
+  public void loseEndOfLog(PeerId id, int writes) {
+    restoreOldCopy(id, writes);
+    disk(id).detectLoss();
+  }
+
+  /**
+   * Like {@link #loseEndOfLog}, but the journal does not detect the loss. The group loses
+   * acknowledged commands if the peer votes before its leader has noticed the loss.
+   */
+  public void restoreOldCopy(PeerId id, int writes) {
+    losePower(id);
+    disk(id).loseEnd(writes);
+    shared.record(id, "has lost up to " + writes + " synced writes");
+  }
+
+  /** Simulates a power loss after which the peer can't read any of its snapshots. */
+  public void loseSnapshots(PeerId id) {
+    losePower(id);
+    disk(id).snapshots().retain(List.of());
+    shared.record(id, "has lost its snapshots");
+  }
+
   /** Pauses the process, as with SIGSTOP, and continues it after {@code duration}. */
   public void pause(PeerId id, Duration duration) {
     processes.pause(network.requirePeer(id), duration);

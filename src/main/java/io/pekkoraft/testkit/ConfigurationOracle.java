@@ -128,12 +128,13 @@ final class ConfigurationOracle {
             });
   }
 
-  /** Whether the peers that still have their disks form a quorum of this configuration. */
+  /** Whether the peers that still have all their data form a quorum of this configuration. */
   boolean hasQuorum(Configuration configuration) {
     return isQuorum(
         configuration,
         countablePeers(
-            configuration, Stream.concat(disks.peers().stream(), configuration.peers().stream())));
+            configuration,
+            intact(Stream.concat(disks.peers().stream(), configuration.peers().stream()))));
   }
 
   /**
@@ -142,7 +143,13 @@ final class ConfigurationOracle {
    */
   boolean hasLostQuorumPermanently() {
     var inUse = inUse(disks.peers()).toList();
-    return !inUse.isEmpty() && inUse.stream().noneMatch(this::hasQuorum);
+    return !inUse.isEmpty() && inUse.stream().noneMatch(this::canElect);
+  }
+
+  /** A peer that has lost only its snapshot still votes. */
+  private boolean canElect(Configuration configuration) {
+    var complete = configuration.peers().stream().filter(peer -> !disks.of(peer).isIncomplete());
+    return isQuorum(configuration, countablePeers(configuration, complete));
   }
 
   /** Whether the group can lose the disk of {@code victim} without losing committed entries. */
@@ -151,7 +158,9 @@ final class ConfigurationOracle {
     return inUse(remaining)
             .allMatch(
                 configuration ->
-                    isQuorum(configuration, countablePeers(configuration, remaining.stream()))
+                    isQuorum(
+                            configuration,
+                            countablePeers(configuration, intact(remaining.stream())))
                         && (!configuration.isVoter(victim)
                             || configuration.incarnationOf(victim).isPresent()))
         && (!disks.isFounderThatHadData(victim)
@@ -166,6 +175,10 @@ final class ConfigurationOracle {
             .flatMap(disk -> disk.configurationsFrom(commitIndex.min(disk.lastIndex())));
     return Stream.concat(onDisk, usedAfter(commitIndex))
         .filter(configuration -> !configuration.equals(Configuration.NONE));
+  }
+
+  private Stream<PeerId> intact(Stream<PeerId> peers) {
+    return peers.filter(peer -> !disks.isDamaged(peer));
   }
 
   private Stream<Configuration> usedAfter(LogIndex index) {

@@ -45,6 +45,11 @@ public final class Disk {
   private SimulatedStore stateStore;
   private Node stateStoreUser;
 
+  /** The records of each synced write, including those that were deleted later. */
+  private final List<List<Record>> history = new ArrayList<>();
+
+  private long detectedLosses;
+
   /** One serialized event in the journal. */
   static final class Record {
     private final String persistenceId;
@@ -143,6 +148,7 @@ public final class Disk {
     this.world = world;
     this.random = world.random();
     loseStateStore();
+    oracles.disks().watchSnapshots(peer, snapshots);
   }
 
   void conditions(Conditions conditions) {
@@ -239,6 +245,7 @@ public final class Disk {
             serializer.identifier(),
             Serializers.manifestFor(serializer, event),
             serializer.toBinary(event)));
+    history.add(List.of(records.get(records.size() - 1)));
     oracles.synced(peer, event);
   }
 
@@ -306,6 +313,7 @@ public final class Disk {
 
   private void sync(Write write) {
     oracles.writeSyncing(peer);
+    history.add(write.records());
     for (var record : write.records()) {
       synced.computeIfAbsent(record.persistenceId(), id -> new ArrayList<>()).add(record);
       oracles.synced(peer, record.event());
@@ -371,6 +379,40 @@ public final class Disk {
     var lost = cached.size();
     cached.clear();
     return lost + dropInProgress();
+  }
+
+  /**
+   * Drops up to {@code writes} synced writes from the end of the journal, and undoes the deletions
+   * of events. The writes with which the peer has joined its group remain.
+   */
+  void loseEnd(int writes) {
+    for (var i = 0;
+        i < writes && !history.isEmpty() && !isFormation(history.get(history.size() - 1));
+        i++) {
+      history.remove(history.size() - 1);
+    }
+    var remaining = history.stream().flatMap(List::stream).toList();
+    synced.values().forEach(List::clear);
+    remaining.forEach(record -> synced.get(record.persistenceId()).add(record));
+    oracles.endOfLogLost(peer, remaining.stream().map(Record::event).toList());
+  }
+
+  private static boolean isFormation(List<Record> write) {
+    return write.stream()
+        .map(Record::event)
+        .anyMatch(
+            event ->
+                event instanceof StoreEvent.PeerCreated
+                    || event instanceof StoreEvent.GroupJoined
+                    || event instanceof StoreEvent.GroupForced);
+  }
+
+  void detectLoss() {
+    detectedLosses++;
+  }
+
+  long detectedLosses() {
+    return detectedLosses;
   }
 
   private int randomPrefixLength(Deque<Write> writes) {

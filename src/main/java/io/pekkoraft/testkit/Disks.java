@@ -2,6 +2,8 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.storage.StoreEvent;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -15,6 +17,8 @@ final class Disks {
   private final Configuration founders;
   private final Map<PeerId, PersistentState> states = new TreeMap<>();
   private final Set<PeerId> peersWithLostDisk = new TreeSet<>();
+
+  private final Map<PeerId, SimulatedSnapshots> snapshots = new TreeMap<>();
 
   Disks(Configuration founders) {
     this.founders = founders;
@@ -32,6 +36,26 @@ final class Disks {
   void lost(PeerId peer) {
     peersWithLostDisk.add(peer);
     states.put(peer, PersistentState.ofEmptyDisk());
+  }
+
+  /** Records that a peer's journal has only these events left. */
+  void shortened(PeerId peer, List<Object> events) {
+    var state = new PersistentState(founders);
+    events.stream()
+        .filter(StoreEvent.class::isInstance)
+        .map(StoreEvent.class::cast)
+        .forEach(state::apply);
+    state.markIncomplete();
+    states.put(peer, state);
+  }
+
+  void watchSnapshots(PeerId peer, SimulatedSnapshots files) {
+    snapshots.put(peer, files);
+  }
+
+  /** Whether the peer has lost data and is not repaired yet. */
+  boolean isDamaged(PeerId peer) {
+    return of(peer).isDamaged(snapshots.get(peer));
   }
 
   boolean hasLost(PeerId peer) {

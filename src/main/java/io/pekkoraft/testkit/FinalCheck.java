@@ -82,7 +82,9 @@ final class FinalCheck {
         && statuses.stream()
             .allMatch(
                 s ->
-                    s.commitIndex().equals(s.lastIndex()) && s.lastApplied().equals(s.lastIndex()));
+                    s.dataLoss().isEmpty()
+                        && s.commitIndex().equals(s.lastIndex())
+                        && s.lastApplied().equals(s.lastIndex()));
   }
 
   /**

@@ -91,8 +91,7 @@ final class MembershipChurn {
       }
       case LOST_DISK -> {
         var victim = oneOf(cluster.peers());
-        changesInFlight.removeIf(change -> change.get().isPresent());
-        if (changesInFlight.isEmpty() && cluster.oracles().configurations().canLoseDisk(victim)) {
+        if (canLoseData(victim)) {
           count(event);
           replaceDisk(victim);
         }
@@ -110,6 +109,12 @@ final class MembershipChurn {
         cluster.receiveFromOtherGroup(oneOf(cluster.peers()));
       }
     }
+  }
+
+  /** Whether the group keeps a quorum of intact peers if {@code victim} loses data now. */
+  boolean canLoseData(PeerId victim) {
+    changesInFlight.removeIf(change -> change.get().isPresent());
+    return changesInFlight.isEmpty() && cluster.oracles().configurations().canLoseDisk(victim);
   }
 
   private void replaceAllDisksExcept(PeerId survivor) {

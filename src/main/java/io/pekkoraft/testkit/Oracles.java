@@ -16,6 +16,7 @@ import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.storage.StoreEvent;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -215,6 +216,12 @@ final class Oracles {
     elections.diskLost(peer);
   }
 
+  void endOfLogLost(PeerId peer, List<Object> remainingEvents) {
+    configurations.diskLost(peer, disks.of(peer));
+    disks.shortened(peer, remainingEvents);
+    elections.diskLost(peer);
+  }
+
   void sent(PeerId from, PeerId to, PeerMessage message) {
     elections.sent(from, to, message);
     logs.sent(message);
@@ -222,6 +229,8 @@ final class Oracles {
       configurations.sent(append);
     } else if (message instanceof QuiesceAck) {
       coverage.count(Coverage.Kind.QUIESCENCE, "agreed");
+    } else if (message instanceof PeerMessage.RepairRequest) {
+      countRequest();
     } else if (message instanceof Wake) {
       coverage.count(Coverage.Kind.QUIESCENCE, "woken");
     } else if (message instanceof InstallSnapshotReply reply

@@ -10,6 +10,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.membership.ConfigurationFormat;
+import io.pekkoraft.internal.snapshot.SnapshotId;
 import io.pekkoraft.internal.storage.StoreEvent;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -36,6 +37,8 @@ final class PersistentState {
   private final TreeMap<LogIndex, Configuration> configurations = new TreeMap<>();
   private GroupId group = GroupId.NONE;
   private boolean hasIncarnationMismatch;
+  private boolean isIncomplete;
+  private Optional<SnapshotId> snapshot = Optional.empty();
   private Optional<Incarnation> incarnation = Optional.empty();
 
   /**
@@ -85,7 +88,10 @@ final class PersistentState {
       }
       entries.subList(offsetOf(truncated.first()), entries.size()).clear();
       configurations.tailMap(truncated.first(), true).clear();
+    } else if (event instanceof StoreEvent.Completeness completeness) {
+      isIncomplete = !completeness.isComplete();
     } else if (event instanceof StoreEvent.Compacted compacted) {
+      snapshot = Optional.of(compacted.snapshot().id());
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());
       var snapshotIndex = compacted.snapshot().position().index();
@@ -102,6 +108,19 @@ final class PersistentState {
         configurations.put(lastIndex(), ConfigurationFormat.decode(entry.payload()));
       }
     }
+  }
+
+  boolean isIncomplete() {
+    return isIncomplete;
+  }
+
+  void markIncomplete() {
+    isIncomplete = true;
+  }
+
+  /** Whether the end of the log or the snapshot in effect is lost. */
+  boolean isDamaged(SimulatedSnapshots files) {
+    return isIncomplete || snapshot.filter(id -> !files.contains(id)).isPresent();
   }
 
   boolean hasGroup() {

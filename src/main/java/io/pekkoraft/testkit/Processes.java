@@ -173,7 +173,8 @@ final class Processes {
                       foundersAt(node.peer()),
                       observedStateMachine,
                       settings,
-                      environment),
+                      environment,
+                      node.disk()::detectedLosses),
                   "peer");
           context.watch(peer);
           return Behaviors.receive(Void.class)

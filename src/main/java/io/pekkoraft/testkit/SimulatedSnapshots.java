@@ -145,6 +145,10 @@ final class SimulatedSnapshots implements SnapshotStore {
     };
   }
 
+  boolean contains(SnapshotId id) {
+    return committed.containsKey(id);
+  }
+
   List<SnapshotMeta> committed() {
     return new ArrayList<>(
         committed.descendingMap().values().stream().map(Committed::meta).toList());

@@ -186,4 +186,13 @@ class HealthReportTest {
         .asString()
         .startsWith("kv/p1 has a stalled disk.");
   }
+
+  @Test
+  @DisplayName("a node with a peer that has lost data is started, but not ready")
+  void dataLoss() {
+    var damaged = followerWith(status -> status.withDataLoss(Optional.of("a snapshot")));
+    assertThat(readinessProblems(damaged))
+        .containsExactly("kv/p1 has lost data and waits for its repair: a snapshot.");
+    assertThat(isStarted(damaged)).isTrue();
+  }
 }

@@ -39,6 +39,7 @@ final class Mutants {
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),
+            RepairMutants.all(),
             QuiescenceMutants.all(),
             EntityMutants.all())
         .flatMap(Function.identity());

@@ -22,8 +22,7 @@ import java.util.Set;
  * leader is long, so that no story succeeds only because of a heartbeat.
  */
 final class QuiescenceStories {
-  private static final String QUIESCENCE =
-      "quiescence { after = 200 ms, heartbeat-interval = 30 s }\n";
+  static final String QUIESCENCE = "quiescence { after = 200 ms, heartbeat-interval = 30 s }\n";
   private static final PeerId NEW_PEER = PeerId.of("p4");
 
   private QuiescenceStories() {}

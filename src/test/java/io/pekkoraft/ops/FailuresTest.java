@@ -52,6 +52,7 @@ class FailuresTest {
           new Diagnostic.NotAMember(),
           new Diagnostic.IncarnationMismatch(),
           new Diagnostic.DiskStalled(SECOND),
+          new Diagnostic.DataLost("a snapshot"),
           new Diagnostic.MemoryFull(8, 8),
           new Diagnostic.PreparingToStop(),
           new Diagnostic.ApplyFailing(LogIndex.of(9), "StackOverflowError", SECOND),

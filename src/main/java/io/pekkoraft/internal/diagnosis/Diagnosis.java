@@ -58,6 +58,7 @@ public final class Diagnosis {
     facts
         .otherGroups()
         .forEach((from, id) -> diagnostics.add(new Diagnostic.OtherGroupDetected(from, id)));
+    status.dataLoss().map(Diagnostic.DataLost::new).ifPresent(diagnostics::add);
     if (!status.isMember()) {
       diagnostics.add(new Diagnostic.NotAMember());
       return;

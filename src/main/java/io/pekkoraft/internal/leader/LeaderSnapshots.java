@@ -127,6 +127,10 @@ public final class LeaderSnapshots {
     sendNextChunks(follower, sender);
   }
 
+  boolean isSendingTo(PeerId follower) {
+    return senders.containsKey(follower);
+  }
+
   private void sendNextChunks(PeerId follower, SnapshotSender sender) {
     for (var range = sender.next(); range.isPresent(); range = sender.next()) {
       if (range.get().size() == 0) {
@@ -169,7 +173,7 @@ public final class LeaderSnapshots {
   private void replaceUnreadable(PeerId follower, SnapshotMeta meta, String reason) {
     end(follower);
     toRestart.add(follower);
-    if (snapshots.replaceUnreadable()) {
+    if (snapshots.takeIfApplied(meta.position().index())) {
       context
           .peerEventLog()
           .log(

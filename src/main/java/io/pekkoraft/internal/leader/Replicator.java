@@ -313,7 +313,8 @@ public final class Replicator {
    */
   public boolean keepsUp(PeerId follower) {
     return rounds.answeredBy(follower) >= roundBeforeRegularHeartbeat
-        && match(follower).isAtLeast(lastIndexAtRegularHeartbeat);
+        && match(follower).isAtLeast(lastIndexAtRegularHeartbeat)
+        && !snapshots.isSendingTo(follower);
   }
 
   public boolean isHeartbeatDue() {
@@ -503,6 +504,7 @@ public final class Replicator {
         .filter(eligible)
         .max(
             Comparator.<PeerId, Boolean>comparing(recentlyHeard()::contains)
+                .thenComparing(follower -> !snapshots.isSendingTo(follower))
                 .thenComparing(this::match)
                 .thenComparingLong(rounds::answeredBy));
   }

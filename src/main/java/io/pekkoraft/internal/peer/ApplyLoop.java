@@ -64,13 +64,14 @@ public final class ApplyLoop {
 
   /**
    * Advances the commit index, and checks that the newly committed {@code SKIP} entries skip no
-   * command that this peer has already applied.
+   * command that this peer has already applied. A peer that has lost its snapshot has no state to
+   * apply entries to, so its commit index stays at that snapshot.
    *
    * @return whether the commit index has changed
    */
   public boolean commitThrough(LogIndex index) {
     var before = state.log().committed();
-    if (!state.commitThrough(index)) {
+    if (state.dataLoss().isSnapshotLost() || !state.commitThrough(index)) {
       return false;
     }
     state.log().skipped(before, index).forEach(this::requireNotApplied);

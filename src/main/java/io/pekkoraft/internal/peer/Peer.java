@@ -175,6 +175,7 @@ public final class Peer {
   public boolean mayCampaign() {
     return !state.hasIncarnationMismatch()
         && state.membership().mayCampaign(state.id(), state.log().committed())
+        && !state.dataLoss().exists()
         && !isPreparingToStop()
         && !otherGroupDetector.isExpectedByOtherGroup()
         && !diskStallDetector.isStalled();

@@ -117,6 +117,7 @@ public final class PeerSnapshots {
     var applied = applier.lastApplied();
     var mayTry =
         !taking
+            && !state.dataLoss().isSnapshotLost()
             && (applied.isAtLeast(retryAtIndex) || hasRetryDelayPassed())
             && !state.log().isWithinSkip(applied);
     var sinceSnapshot =
@@ -156,21 +157,35 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Takes a new snapshot, because the one in effect cannot be read.
+   * Takes a snapshot for a follower, because the one in effect cannot be read or is too old.
    *
+   * @param index an entry that the snapshot must include
    * @return whether the peer has started to take the new snapshot
    */
-  public boolean replaceUnreadable() {
+  public boolean takeIfApplied(LogIndex index) {
     var mayTake =
-        !taking && hasRetryDelayPassed() && !state.log().isWithinSkip(applier.lastApplied());
+        applier.lastApplied().isAtLeast(index)
+            && !taking
+            && hasRetryDelayPassed()
+            && !state.log().isWithinSkip(applier.lastApplied());
     if (mayTake) {
       take();
     }
     return mayTake;
   }
 
+  /** Whether the snapshot in effect includes the entry at {@code index}. */
+  public boolean includes(LogIndex index) {
+    return inEffect.isPresent() && lastIncludedIndex().isAtLeast(index);
+  }
+
   public void request(TakeSnapshot request) {
-    if (taking) {
+    if (state.dataLoss().isSnapshotLost()) {
+      var reason = state.id() + " has lost its state. Try again when the peer is repaired.";
+      request
+          .replyTo()
+          .tell(StatusReply.error(new ChangeRefused(ChangeRefused.Reason.NOT_READY, reason)));
+    } else if (taking) {
       request
           .replyTo()
           .tell(
@@ -178,7 +193,7 @@ public final class PeerSnapshots {
                   new ChangeRefused(
                       ChangeRefused.Reason.IN_PROGRESS,
                       state.id() + " is already taking a snapshot. Try again shortly.")));
-    } else if (inEffect.isPresent() && lastIncludedIndex().isAtLeast(applier.lastApplied())) {
+    } else if (includes(applier.lastApplied())) {
       request.replyTo().tell(StatusReply.success(inEffect.get().position()));
     } else if (state.log().isWithinSkip(applier.lastApplied())) {
       request
@@ -300,7 +315,7 @@ public final class PeerSnapshots {
    * command.
    */
   public boolean mustRejectEntries() {
-    var cannotApply = applyRetry.failedEntry().isPresent();
+    var cannotApply = applyRetry.failedEntry().isPresent() || state.dataLoss().isSnapshotLost();
     return cannotApply && context.sharedMemory().isNearlyFull()
         || (cannotApply || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
             && (state.log().bytes() / 2 > context.settings().snapshots().maxLogBytes()
@@ -321,7 +336,7 @@ public final class PeerSnapshots {
   /**
    * Replaces the state and the log by a leader's snapshot in one step (Figure 13).
    *
-   * @param meta the snapshot, which ends after this peer's commit index
+   * @param meta the snapshot, which ends after this peer's commit index, or replaces a lost one
    */
   public void install(SnapshotMeta meta, State loaded) {
     applier.restore(new CapturedState(meta.position(), loaded.machineState(), loaded.sessions()));
@@ -330,6 +345,7 @@ public final class PeerSnapshots {
     bytesSinceSnapshot = 0;
     bytesBeforeSnapshot = 0;
     publishInstalled(meta);
+    state.dataLoss().snapshotInstalled();
   }
 
   void publishInstalled(SnapshotMeta meta) {

@@ -45,6 +45,7 @@ public final class PeerState {
   private final PeerIdentity identity;
   private final RaftLog log;
   private final Membership membership;
+  private final DataLoss dataLoss;
   private final IncarnationCheck incarnationCheck = new IncarnationCheck(this);
   private TermAndVote termAndVote;
   private long promisedLease;
@@ -68,6 +69,7 @@ public final class PeerState {
     this.identity = recovered.identity().filter(PeerIdentity::hasGroup).orElseThrow();
     this.termAndVote = new TermAndVote(recovered.term(), recovered.votedFor());
     this.promisedLease = recovered.leaseNanos();
+    this.dataLoss = new DataLoss(recovered, this::stage, peerEventLog);
     this.log = new RaftLog(recovered.base(), recovered.entries());
     recovered.snapshot().ifPresent(meta -> log.commitThrough(meta.position().index()));
     this.membership =
@@ -129,6 +131,15 @@ public final class PeerState {
   /** Whether the group knows this peer under another incarnation, as far as this peer knows. */
   public boolean hasIncarnationMismatch() {
     return incarnationCheck.isInForce() || !configuration().allows(id(), incarnation());
+  }
+
+  public DataLoss dataLoss() {
+    return dataLoss;
+  }
+
+  /** Whether this peer still has all votes and entries on which its group may rely. */
+  public boolean mayVote() {
+    return !hasIncarnationMismatch() && !dataLoss.isIncomplete();
   }
 
   // Configuration (§6).

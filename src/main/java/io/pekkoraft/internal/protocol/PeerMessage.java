@@ -273,4 +273,37 @@ public sealed interface PeerMessage extends RaftMessage {
       long round,
       Incarnation incarnation)
       implements Reply {}
+
+  // Repair of a peer that has lost data.
+
+  /**
+   * Tells a follower that it seems to lack an entry that it has acknowledged in this term.
+   *
+   * @param receiverIncarnation the incarnation that has acknowledged the entry
+   */
+  record EntryMissing(
+      PeerId from, Term term, LogIndex acknowledged, Incarnation receiverIncarnation)
+      implements FromLeader {}
+
+  /**
+   * An incomplete follower asks its leader for a repair barrier, and acknowledges nothing until it
+   * has one.
+   *
+   * @param number identifies the request, also among those of earlier starts of the sender
+   */
+  record RepairRequest(PeerId from, Term term, long number, Incarnation incarnation)
+      implements Reply {}
+
+  /**
+   * The reply to the {@link RepairRequest} {@code number}.
+   *
+   * @param barrier a committed entry that the leader has appended after it received the request
+   */
+  record RepairReply(PeerId from, Term term, long number, LogIndex barrier) implements FromLeader {}
+
+  /**
+   * A follower that has lost its snapshot asks for one that includes the entry at {@code index}.
+   */
+  record SnapshotRequest(PeerId from, Term term, LogIndex index, Incarnation incarnation)
+      implements Reply {}
 }

@@ -69,6 +69,8 @@ public sealed interface SelfMessage extends RaftMessage
    *     that may still be valid, in nanoseconds
    * @param base the position before {@code entries}
    * @param identity the identity of the peer; empty if the journal is empty
+   * @param isComplete false if the journal may lack something that the peer has acknowledged
+   * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
    */
   record Recovered(
       Term term,
@@ -77,12 +79,22 @@ public sealed interface SelfMessage extends RaftMessage
       Optional<SnapshotMeta> snapshot,
       LogPosition base,
       EntryList entries,
-      Optional<PeerIdentity> identity)
+      Optional<PeerIdentity> identity,
+      boolean isComplete,
+      long journalLoss)
       implements SelfMessage {
     /** The same state after the peer has joined a group. */
     public Recovered with(PeerIdentity joined) {
       return new Recovered(
-          term, votedFor, leaseNanos, snapshot, base, entries, Optional.of(joined));
+          term,
+          votedFor,
+          leaseNanos,
+          snapshot,
+          base,
+          entries,
+          Optional.of(joined),
+          isComplete,
+          journalLoss);
     }
   }
 

@@ -21,6 +21,9 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** During recovery, the snapshot that the journal refers to has been loaded. */
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
 
+  /** During recovery, the snapshot that the journal refers to is missing or can't be read. */
+  record NotLoaded(String reason) implements SnapshotProgress {}
+
   /** The result of taking a snapshot of the peer's own state. */
   sealed interface TakeResult extends SnapshotProgress {}
 

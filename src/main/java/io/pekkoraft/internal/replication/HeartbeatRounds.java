@@ -90,8 +90,7 @@ public final class HeartbeatRounds {
    * @return whether {@code round} is newer than all rounds that the follower has answered before
    */
   public boolean answered(PeerId follower, long round) {
-    var previousRound = answered.getOrDefault(follower, 0L);
-    var isNewer = Math.min(round, last) > previousRound;
+    var isNewer = isNewest(follower, round);
     if (isNewer) {
       answered.put(follower, Math.min(round, last));
       if (round >= lastToAll) {
@@ -99,6 +98,11 @@ public final class HeartbeatRounds {
       }
     }
     return isNewer;
+  }
+
+  /** Whether {@code round} is newer than all rounds that the follower has answered. */
+  public boolean isNewest(PeerId follower, long round) {
+    return Math.min(round, last) > answeredBy(follower);
   }
 
   /**

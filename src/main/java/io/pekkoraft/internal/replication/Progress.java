@@ -114,8 +114,8 @@ public final class Progress {
       return false;
     }
     var wasSent = state == State.PROBE ? previous.equals(next.previous()) : next.isAfter(previous);
-    // Entries that the follower has acknowledged are never sent again. If its disk has lost them,
-    // resending would hide that an acknowledged entry was lost.
+    // Entries that the follower has acknowledged are not sent again. If its disk has lost them,
+    // the follower has to ask for a repair, which starts with a new Progress.
     if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {
       return false;
     }

@@ -13,9 +13,11 @@ import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.DiskNearlyFull;
+import io.pekkoraft.internal.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
+import io.pekkoraft.internal.protocol.PeerMessage.RepairReply;
 import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.protocol.PeerMessage.Wake;
 import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
@@ -34,6 +36,7 @@ final class Follower extends Role {
   private final FollowerReads reads;
   private final SnapshotInstaller installer;
   private final FollowerQuiescence quiescence;
+  private final FollowerRepair repair;
   private long answeredRound;
 
   Follower(Peer peer, RoleTransitions become, Optional<PeerId> leader) {
@@ -41,6 +44,7 @@ final class Follower extends Role {
     this.leader = leader;
     this.reads = new FollowerReads(context, state, peer.outbox(), peer.applier());
     this.installer = new SnapshotInstaller(context, state, peer.outbox(), peer.snapshots());
+    this.repair = new FollowerRepair(state, peer.outbox(), context::nextNumber);
     this.quiescence =
         new FollowerQuiescence(
             context, state, peer.outbox(), peer.leaderContact(), peer.electionTimer());
@@ -56,6 +60,9 @@ final class Follower extends Role {
             .onMessage(SnapshotProgress.ReceiveResult.class, this::onSnapshotReceiveResult)
             .onMessage(ReadIndexReply.class, this::onReadIndexReply)
             .onMessage(Quiesce.class, this::onQuiesce)
+            // Get lost data back from the leader.
+            .onMessage(EntryMissing.class, this::onEntryMissing)
+            .onMessage(RepairReply.class, this::onRepairReply)
             // Campaign when the leader is silent, is down, or asks for it.
             .onMessage(ElectionTimeout.class, this::onElectionTimer)
             .onMessage(PeerDown.class, this::onPeerDown)
@@ -101,8 +108,13 @@ final class Follower extends Role {
     if (context.diskState().filter(disk -> disk.spareBytes() < 0).isPresent()) {
       peer.outbox().sendNow(request.from(), new DiskNearlyFull(state.id(), state.term()));
     }
+    repair.request(request.from());
+    if (repair.awaitsBarrier()) {
+      return this;
+    }
     if (!state.log().contains(request.previous())) {
-      reject(request.from(), rejection(request));
+      repair.rejected(request.previous());
+      reject(request.from(), rejection(request, request.round()));
       return this;
     }
     if (!request.entries().isEmpty() && peer.snapshots().mustRejectEntries()) {
@@ -190,7 +202,9 @@ final class Follower extends Role {
     quiescence.end();
     leaderSeen(request.from());
     peer.applyLoop().recordLeaderCommit(request.chunk().meta().position().index());
-    installer.onInstallSnapshot(request);
+    if (!repair.awaitsBarrier()) {
+      installer.onInstallSnapshot(request);
+    }
     return this;
   }
 
@@ -198,6 +212,24 @@ final class Follower extends Role {
     if (installer.onReceiveResult(result, leader)) {
       onEntriesApplied();
     }
+    return this;
+  }
+
+  // Repair.
+
+  private Role onEntryMissing(EntryMissing message) {
+    repair.onEntryMissing(message);
+    return this;
+  }
+
+  private Role onRepairReply(RepairReply reply) {
+    repair.onRepairReply(reply);
+    return this;
+  }
+
+  @Override
+  Role onDurable() {
+    repair.endIfCaughtUp();
     return this;
   }
 
@@ -211,7 +243,9 @@ final class Follower extends Role {
       if (state.log().contains(request.last())) {
         commitThrough(request.last().index());
       }
-      quiescence.onQuiesce(request, reads.isWaiting() || installer.receiving().isPresent());
+      quiescence.onQuiesce(
+          request,
+          reads.isWaiting() || installer.receiving().isPresent() || state.dataLoss().exists());
     }
     return this;
   }
@@ -291,6 +325,7 @@ final class Follower extends Role {
     var consistency = request.consistency();
     if (consistency instanceof ReadConsistency.Linearizable
         || consistency instanceof ReadConsistency.Lease
+        || state.dataLoss().exists()
         || peer.otherGroupDetector().isExpectedByOtherGroup()) {
       refuse(request);
     } else if (reads.isFreshEnough(consistency)) {

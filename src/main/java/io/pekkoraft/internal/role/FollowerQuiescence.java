@@ -99,7 +99,8 @@ final class FollowerQuiescence {
    * leader, for example for an entry that it lacks, or if its failure detector could not report a
    * failure of the leader.
    *
-   * @param needsLeader whether this follower has pending reads or is receiving a snapshot
+   * @param needsLeader whether this follower has pending reads, is receiving a snapshot or has lost
+   *     data
    */
   void onQuiesce(Quiesce request, boolean needsLeader) {
     var hasCommittedWholeLog =

@@ -25,6 +25,7 @@ import io.pekkoraft.internal.leader.LeaderCommands;
 import io.pekkoraft.internal.leader.LeaderMembership;
 import io.pekkoraft.internal.leader.LeaderQuiescence;
 import io.pekkoraft.internal.leader.LeaderReads;
+import io.pekkoraft.internal.leader.LeaderRepairs;
 import io.pekkoraft.internal.leader.LeaderSessions;
 import io.pekkoraft.internal.leader.LeadershipTransfer;
 import io.pekkoraft.internal.leader.PreferredLeaderPolicy;
@@ -38,7 +39,9 @@ import io.pekkoraft.internal.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexRequest;
+import io.pekkoraft.internal.protocol.PeerMessage.RepairRequest;
 import io.pekkoraft.internal.protocol.PeerMessage.Reply;
+import io.pekkoraft.internal.protocol.PeerMessage.SnapshotRequest;
 import io.pekkoraft.internal.protocol.PeerMessage.StateDigestReply;
 import io.pekkoraft.internal.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
@@ -72,6 +75,7 @@ final class Leader extends Role {
   private final PreferredLeaderPolicy preferredLeaderPolicy;
   private final LeaderMembership membership;
   private final LeaderQuiescence quiescence;
+  private final LeaderRepairs repairs;
   private final StateDigestComparison digests;
   private final FullDisks fullDisks;
 
@@ -103,6 +107,7 @@ final class Leader extends Role {
     this.membership =
         new LeaderMembership(
             context, state, peer.leaderContact(), replicator, transfer, quiescence);
+    this.repairs = new LeaderRepairs(state, peer.outbox(), peer.snapshots(), replicator);
     this.digests = new StateDigestComparison(state.id());
     this.fullDisks = new FullDisks(state, context.diskState());
   }
@@ -127,6 +132,9 @@ final class Leader extends Role {
             .onMessage(DiskNearlyFull.class, awake(this::onDiskNearlyFull))
             .onMessage(PeerDown.class, this::onPeerDown)
             .onMessage(FromLeader.class, this::onOtherLeader)
+            // Repair followers that have lost data.
+            .onMessage(RepairRequest.class, awake(this::onRepairRequest))
+            .onMessage(SnapshotRequest.class, awake(this::onSnapshotRequest))
             // Administer the group.
             .onMessage(ChangeMembership.class, awake(this::onChangeMembership))
             .onMessage(TransferLeadership.class, awake(this::onTransferLeadership))
@@ -522,6 +530,7 @@ final class Leader extends Role {
     if (replicator.isOutdatedRound(reply.from(), reply.round())) {
       return this; // The reply may come from an earlier incarnation of the follower.
     }
+    repairs.checkRejection(reply);
     replicator.rejected(reply);
     reads.answer(this::answer);
     return this;
@@ -529,6 +538,18 @@ final class Leader extends Role {
 
   private Role onDiskNearlyFull(DiskNearlyFull report) {
     fullDisks.reported(report.from());
+    return this;
+  }
+
+  private Role onRepairRequest(RepairRequest request) {
+    if (!transfer.isUnderWay()) { // The successor must not fall behind (thesis §3.10).
+      repairs.onRepairRequest(request);
+    }
+    return this;
+  }
+
+  private Role onSnapshotRequest(SnapshotRequest request) {
+    repairs.onSnapshotRequest(request);
     return this;
   }
 

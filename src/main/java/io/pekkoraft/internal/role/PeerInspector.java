@@ -38,7 +38,8 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         peer.applyLoop().catchUpTarget(),
         state.groupId(),
         peer.otherGroupDetector().problem(),
-        peer.diskStallDetector().isStalled());
+        peer.diskStallDetector().isStalled(),
+        state.dataLoss().description());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

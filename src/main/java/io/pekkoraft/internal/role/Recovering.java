@@ -21,7 +21,9 @@ import io.pekkoraft.internal.protocol.ReadBatch;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.snapshot.SnapshotException;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.SnapshotWriter;
 import io.pekkoraft.internal.util.RaftDispatchers;
@@ -56,6 +58,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final PeerEventLog peerEventLog;
   private Optional<Recovered> recovered = Optional.empty();
   private Optional<GroupFormation> formation = Optional.empty();
+  private Optional<String> snapshotFailure = Optional.empty();
 
   private Recovering(
       ActorContext<RaftMessage> context, TimerScheduler<RaftMessage> timers, PeerSetup setup) {
@@ -87,6 +90,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return newReceiveBuilder()
         .onMessage(Recovered.class, this::onRecovered)
         .onMessage(Loaded.class, this::onLoaded)
+        .onMessage(NotLoaded.class, this::onNotLoaded)
         .onMessage(Envelope.class, this::onEnvelope)
         .onMessage(SelfMessage.Stored.class, this::onStored)
         .onMessage(SelfMessage.StoreFailed.class, failure -> onFailed("store", failure.cause()))
@@ -125,6 +129,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return becomeFollower(recovered.orElseThrow(), Optional.of(loaded.state()));
   }
 
+  private Behavior<RaftMessage> onNotLoaded(NotLoaded failure) {
+    snapshotFailure = Optional.of(failure.reason());
+    return becomeFollower(recovered.orElseThrow(), Optional.empty());
+  }
+
   private Behavior<RaftMessage> onEnvelope(Envelope envelope) {
     formation.ifPresent(it -> it.receive(envelope));
     return this;
@@ -148,6 +157,13 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     var memory = setup.environment().memory().open(() -> self.tell(new SelfMessage.Flush()));
     try {
       var peer = new Peer(getContext(), timers, setup, memory, store, workers, journal, state);
+      if (snapshotFailure.isPresent()
+          && journal.isComplete()
+          && peer.state().otherVoters().isEmpty()) {
+        // No other peer can lead and send a snapshot. A restart tries the file again.
+        return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
+      }
+      peer.state().dataLoss().recovered(snapshotFailure);
       return new RoleTransitions(peer).start();
     } catch (RuntimeException e) {
       memory.close(); // No role exists yet that would close the account.

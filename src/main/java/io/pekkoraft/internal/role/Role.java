@@ -256,14 +256,14 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
    * Creates a rejection of {@code request}. The rejection names the last position at which this
    * peer's log could match the leader's.
    */
-  protected final AppendRejected rejection(AppendEntries request) {
+  protected final AppendRejected rejection(AppendEntries request, long round) {
     var previous = request.previous();
     return new AppendRejected(
         state.id(),
         state.term(),
         previous.index(),
         state.log().lastThatCouldMatch(previous),
-        request.round(),
+        round,
         state.incarnation());
   }
 

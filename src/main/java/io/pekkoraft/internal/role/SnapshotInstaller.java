@@ -46,15 +46,18 @@ final class SnapshotInstaller {
    * has already committed all entries that the snapshot includes.
    */
   Optional<LogPosition> receiving() {
-    return receiver
-        .receiving()
-        .map(SnapshotMeta::position)
-        .filter(position -> position.index().isAfter(state.log().committed()));
+    return receiver.receiving().map(SnapshotMeta::position).filter(this::isNeeded);
+  }
+
+  private boolean isNeeded(LogPosition snapshot) {
+    var committed = state.log().committed();
+    return snapshot.index().isAfter(committed)
+        || state.dataLoss().isSnapshotLost() && snapshot.index().equals(committed);
   }
 
   void onInstallSnapshot(InstallSnapshot request) {
     var chunk = request.chunk();
-    if (state.log().committed().isAtLeast(chunk.meta().position().index())) {
+    if (!isNeeded(chunk.meta().position())) {
       outbox.sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
@@ -135,7 +138,7 @@ final class SnapshotInstaller {
       return false; // The attempt was cancelled.
     }
     // The follower may have received the same entries through the log meanwhile.
-    var isNew = received.meta().position().index().isAfter(state.log().committed());
+    var isNew = isNeeded(received.meta().position());
     if (isNew) {
       snapshots.install(received.meta(), received.state());
     }

@@ -90,7 +90,9 @@ final class TermCheck {
     var from = message.from();
     if (message instanceof AppendEntries request) {
       peer.leaderContact().heardDeposedLeader(request.term(), from);
-      peer.outbox().sendNow(from, role.rejection(request));
+      // The sender may lead again by now, and must not take this for a reply to one of its new
+      // rounds.
+      peer.outbox().sendNow(from, role.rejection(request, 0));
     } else if (message instanceof RequestVote) {
       peer.outbox()
           .sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));

@@ -26,7 +26,7 @@ final class VoteHandler {
   void answer(PreVote request, boolean electionWouldDisrupt) {
     var granted =
         !electionWouldDisrupt
-            && !state.hasIncarnationMismatch()
+            && state.mayVote()
             && !state.term().isNewerThan(request.term())
             && request.last().isAtLeastAsUpToDateAs(state.log().last());
     outbox.sendNow(
@@ -42,7 +42,7 @@ final class VoteHandler {
    */
   boolean answer(RequestVote request) {
     var granted =
-        !state.hasIncarnationMismatch()
+        state.mayVote()
             && state.termAndVote().mayVoteFor(request.from())
             && request.last().isAtLeastAsUpToDateAs(state.log().last());
     var reply = new VoteReply(state.id(), state.term(), granted, state.incarnation());

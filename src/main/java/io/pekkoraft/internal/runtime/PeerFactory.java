@@ -21,6 +21,7 @@ import io.pekkoraft.journal.JournalException;
 import java.security.SecureRandom;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -105,7 +106,15 @@ public final class PeerFactory {
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).failureDetectorOf(group),
             MemoryBudget.get(system));
-    return createPeer(system, group, id, founders, machine, settings, environment);
+    return createPeer(
+        system,
+        group,
+        id,
+        founders,
+        machine,
+        settings,
+        environment,
+        PeerStorage.journalLoss(system, settings));
   }
 
   /**
@@ -113,6 +122,7 @@ public final class PeerFactory {
    *
    * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
    *     that joins an existing group
+   * @param journalLoss see {@link RaftStore#factory}
    */
   public static Behavior<RaftMessage> create(
       String group,
@@ -120,10 +130,19 @@ public final class PeerFactory {
       Configuration founders,
       StateMachine<?> machine,
       RaftSettings settings,
-      PeerEnvironment environment) {
+      PeerEnvironment environment,
+      LongSupplier journalLoss) {
     return Behaviors.setup(
         context ->
-            createPeer(context.getSystem(), group, id, founders, machine, settings, environment));
+            createPeer(
+                context.getSystem(),
+                group,
+                id,
+                founders,
+                machine,
+                settings,
+                environment,
+                journalLoss));
   }
 
   private static Behavior<RaftMessage> createPeer(
@@ -133,12 +152,13 @@ public final class PeerFactory {
       Configuration founders,
       StateMachine<?> machine,
       RaftSettings settings,
-      PeerEnvironment environment) {
+      PeerEnvironment environment,
+      LongSupplier journalLoss) {
     requireValidNameAndJournalConfig(system, group, settings);
     if (machine instanceof OnDiskStateMachine onDisk) {
       onDisk.attach(system, group, id);
     }
-    RaftStore.Factory store = PeerStorage.storeOf(group, id, settings)::spawn;
+    var store = PeerStorage.storeOf(group, id, settings).factory(journalLoss);
     return Recovering.create(
         new PeerSetup(
             group,

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -40,6 +41,11 @@ public final class PeerStorage {
 
   static RaftStore storeOf(String group, PeerId id, RaftSettings settings) {
     return new RaftStore(RaftStore.persistenceId(group, id), settings.store().journalPluginId());
+  }
+
+  /** See {@link RaftStore#factory}. Only the embedded journal detects that it has lost writes. */
+  static LongSupplier journalLoss(ActorSystem<?> system, RaftSettings settings) {
+    return usesEmbeddedJournal(settings) ? () -> JournalExtension.lastLoss(system) : () -> 0;
   }
 
   private static Path snapshotDirectory(String group, PeerId id, RaftSettings settings) {

@@ -24,6 +24,7 @@ public final class JournalVerifier {
    * @param snapshot the snapshot that the peer would load; empty if the log was never compacted
    * @param base the position before the first entry of the log
    * @param last the last position in the log
+   * @param isComplete false if the peer has lost writes and is not repaired yet
    */
   public record Summary(
       Optional<PeerIdentity> identity,
@@ -31,7 +32,8 @@ public final class JournalVerifier {
       Optional<PeerId> votedFor,
       Optional<SnapshotMeta> snapshot,
       LogPosition base,
-      LogPosition last) {}
+      LogPosition last,
+      boolean isComplete) {}
 
   /**
    * Applies the next event.
@@ -55,11 +57,12 @@ public final class JournalVerifier {
    * Checks the log as a whole, and returns the summary. Must be called only once, after the last
    * event.
    *
+   * @param journalLoss see {@link RaftStore#factory}
    * @throws IllegalStateException if the beginning of the log is missing, the terms of its entries
    *     decrease (§5.3), or an entry has a later term than the peer
    */
-  public Summary summary() {
-    var recovered = state.toRecovered();
+  public Summary summary(long journalLoss) {
+    var recovered = state.toRecovered(journalLoss);
     var term = recovered.base().term();
     var index = recovered.base().index();
     for (var entry : recovered.entries()) {
@@ -79,7 +82,8 @@ public final class JournalVerifier {
         recovered.votedFor(),
         recovered.snapshot(),
         recovered.base(),
-        new LogPosition(term, index));
+        new LogPosition(term, index),
+        recovered.isComplete());
   }
 
   private static IllegalStateException termDecreases(Term previous, LogPosition entry) {

@@ -5,6 +5,8 @@ import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
 import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -64,13 +66,19 @@ public record RaftStore(String persistenceId, String journalPluginId) {
     return "raft|" + group + "/" + peer.value();
   }
 
-  /** Spawns the store as a child of the peer, as {@link Factory#spawn} describes. */
-  public ActorRef<Write> spawn(
-      ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher) {
-    var props =
-        Props.create(PersistentStore.class, () -> new PersistentStore(replyTo))
-            .withDispatcher(dispatcher);
-    return Adapter.toTyped(Adapter.actorOf(peer, props, "store"));
+  /**
+   * Returns a factory for this store.
+   *
+   * @param journalLoss identifies the last loss of acknowledged writes that the journal has
+   *     detected, also before a restart; 0 if there was none. It is read after the replay
+   */
+  public Factory factory(LongSupplier journalLoss) {
+    return (peer, replyTo, dispatcher) -> {
+      var props =
+          Props.create(PersistentStore.class, () -> new PersistentStore(replyTo, journalLoss))
+              .withDispatcher(dispatcher);
+      return Adapter.toTyped(Adapter.actorOf(peer, props, "store"));
+    };
   }
 
   /**
@@ -79,10 +87,12 @@ public record RaftStore(String persistenceId, String journalPluginId) {
    */
   private final class PersistentStore extends AbstractPersistentActor {
     private final ActorRef<SelfMessage> peer;
+    private final LongSupplier journalLoss;
     private final RecoveredState state = new RecoveredState();
     private int unconfirmedEvents;
 
-    private PersistentStore(ActorRef<SelfMessage> peer) {
+    private PersistentStore(ActorRef<SelfMessage> peer, LongSupplier journalLoss) {
+      this.journalLoss = journalLoss;
       this.peer = peer;
     }
 
@@ -116,7 +126,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
 
     private void onRecovered() {
       try {
-        peer.tell(state.toRecovered());
+        peer.tell(state.toRecovered(journalLoss.getAsLong()));
       } catch (RuntimeException e) {
         // Pekko calls onRecoveryFailure only for errors before the end of the replay.
         fail(e);
@@ -143,14 +153,30 @@ public record RaftStore(String persistenceId, String journalPluginId) {
         fail(e);
         return;
       }
-      unconfirmedEvents = write.events().size();
+      var events = withCompleteness(write.events());
+      unconfirmedEvents = events.size();
       persistAll(
-          write.events(),
+          events,
           event -> { // Pekko calls this once for each event, after all of them are written.
             if (--unconfirmedEvents == 0) {
               onStored(write);
             }
           });
+    }
+
+    /** Adds the peer's completeness to a write with which a later replay may begin. */
+    private List<StoreEvent> withCompleteness(List<StoreEvent> events) {
+      var completeness = state.completeness();
+      if (completeness.equals(StoreEvent.Completeness.INITIAL)
+          || events.stream()
+              .noneMatch(
+                  event ->
+                      event instanceof StoreEvent.PeerCreated
+                          || event instanceof StoreEvent.Compacted)) {
+        return events;
+      }
+      state.apply(completeness);
+      return Stream.concat(events.stream(), Stream.of(completeness)).toList();
     }
 
     private void onStored(Write write) {

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.membership.PeerIdentity;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.storage.StoreEvent.Compacted;
+import io.pekkoraft.internal.storage.StoreEvent.Completeness;
 import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
 import io.pekkoraft.internal.storage.StoreEvent.GroupForced;
 import io.pekkoraft.internal.storage.StoreEvent.GroupJoined;
@@ -37,6 +38,7 @@ final class RecoveredState {
   private Term term = Term.ZERO;
   private Optional<PeerId> votedFor = Optional.empty();
   private long leaseNanos;
+  private Completeness completeness = Completeness.INITIAL;
   private Optional<SnapshotMeta> snapshot = Optional.empty();
 
   /** The position before the first entry of the log. */
@@ -89,6 +91,8 @@ final class RecoveredState {
       truncate(truncated);
     } else if (event instanceof Compacted compacted) {
       compact(compacted);
+    } else if (event instanceof Completeness recorded) {
+      completeness = recorded;
     }
   }
 
@@ -186,8 +190,16 @@ final class RecoveredState {
     return retention.neededEvents();
   }
 
-  /** Hands the recovered state, including the entries, to the peer. May be called only once. */
-  Recovered toRecovered() {
+  Completeness completeness() {
+    return completeness;
+  }
+
+  /**
+   * Hands the recovered state, including the entries, to the peer. May be called only once.
+   *
+   * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
+   */
+  Recovered toRecovered(long journalLoss) {
     if (replayedEntries == null) {
       throw new IllegalStateException(
           "The recovered entries can be taken only once, but toRecovered was called again.");
@@ -200,8 +212,21 @@ final class RecoveredState {
               + base
               + ". Replace the peer");
     }
+    var complete = new Completeness(true, journalLoss);
+    if (identity.isEmpty()) {
+      completeness = complete; // A new incarnation has promised nothing.
+    }
     var recovered =
-        new Recovered(term, votedFor, leaseNanos, snapshot, base, replayedEntries, identity);
+        new Recovered(
+            term,
+            votedFor,
+            leaseNanos,
+            snapshot,
+            base,
+            replayedEntries,
+            identity,
+            completeness.equals(complete),
+            journalLoss);
     replayedEntries = null;
     return recovered;
   }

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Digested;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Opened;
@@ -22,6 +23,7 @@ import io.pekkoraft.internal.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.internal.snapshot.file.SnapshotInputStream;
 import io.pekkoraft.internal.snapshot.file.SnapshotOutputStream;
+import io.pekkoraft.internal.util.Causes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -159,13 +161,18 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   }
 
   private Behavior<Command> onLoad(Load load) {
+    store(); // Fails the peer if the directory is unusable: no other snapshot could be received.
     var id = load.meta().id();
     State state;
     try {
       state = read(id);
     } catch (IOException | RuntimeException e) {
-      throw new SnapshotException(
-          "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e), e);
+      var reason = "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e);
+      if (Causes.of(e).stream().anyMatch(DiskState.Unavailable.class::isInstance)) {
+        throw new SnapshotException(reason, e);
+      }
+      peer.tell(new NotLoaded(reason));
+      return this;
     }
     retained = List.of(id);
     deleteUnneeded();

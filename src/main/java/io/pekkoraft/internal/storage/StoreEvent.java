@@ -85,4 +85,16 @@ public sealed interface StoreEvent {
       SnapshotMeta snapshot,
       LogPosition base)
       implements StoreEvent {}
+
+  /**
+   * Records whether the journal has everything that the peer has acknowledged. {@link RaftStore}
+   * repeats this event after each {@link Compacted}.
+   *
+   * @param journalLoss identifies the last loss of writes that the journal had detected at this
+   *     time; 0 if there was none. After any other loss the peer is incomplete
+   */
+  record Completeness(boolean isComplete, long journalLoss) implements StoreEvent {
+    /** Applies to a journal without such an event. */
+    static final Completeness INITIAL = new Completeness(true, 0);
+  }
 }

@@ -85,6 +85,10 @@ class EveryMessageTest {
         new PeerMessage.Quiesce(P2, Term.of(2), at(term(0), index(0)), 1, 0),
         new PeerMessage.QuiesceAck(P2, TERM, 1, incarnationOf(P2)),
         new PeerMessage.Wake(P2, TERM),
+        new PeerMessage.EntryMissing(P2, Term.of(2), LogIndex.ZERO, incarnationOf(P2)),
+        new PeerMessage.RepairRequest(P2, TERM, 300, incarnationOf(P2)),
+        new PeerMessage.RepairReply(P2, Term.of(2), 300, LogIndex.of(7)),
+        new PeerMessage.SnapshotRequest(P2, TERM, LogIndex.of(7), incarnationOf(P2)),
         new SelfMessage.PeerDown(P2, 1, true),
         new PeerMessage.ReadIndexRequest(P2, TERM, 1),
         new PeerMessage.ReadIndexReply(P2, TERM, 1, LogIndex.ZERO),
@@ -154,6 +158,7 @@ class EveryMessageTest {
           SelfMessage.StoreFailed.class,
           SelfMessage.Recovered.class,
           SnapshotProgress.Loaded.class,
+          SnapshotProgress.NotLoaded.class,
           SnapshotProgress.Taken.class);
 
   private static final Map<RaftStatus.Role, Supplier<PeerUnderTest>> PEER_IN_ROLE =
@@ -217,7 +222,9 @@ class EveryMessageTest {
                                 Optional.empty(),
                                 LogPosition.ORIGIN,
                                 new EntryList(),
-                                Optional.empty()))))
+                                Optional.empty(),
+                                true,
+                                0))))
         .isInstanceOf(IllegalStateException.class);
   }
 }

@@ -29,6 +29,7 @@ import io.pekkoraft.internal.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.protocol.PeerNetwork;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
@@ -62,6 +63,8 @@ public final class GivenPeer {
   private String settings = "";
   private MemoryBudget memory = MemoryBudget.unlimited();
   private boolean diskStalled;
+  private long journalLoss;
+  private boolean isSnapshotLost;
 
   private GivenPeer() {}
 
@@ -145,6 +148,16 @@ public final class GivenPeer {
     return this;
   }
 
+  GivenPeer afterJournalLoss(long loss) {
+    journalLoss = loss;
+    return this;
+  }
+
+  GivenPeer withLostSnapshot(SnapshotMeta meta) {
+    isSnapshotLost = true;
+    return withSnapshot(meta, SnapshotDsl.state(""), meta.position());
+  }
+
   GivenPeer onStalledDisk() {
     diskStalled = true;
     return this;
@@ -213,7 +226,12 @@ public final class GivenPeer {
             EntryList.of(log),
             inGroup
                 ? Optional.of(new PeerIdentity(incarnationOf(P1), GROUP, known))
-                : identityWithoutGroup);
+                : identityWithoutGroup,
+            journalLoss == 0,
+            journalLoss);
+    if (isSnapshotLost) {
+      return List.of(recovered, new NotLoaded("a bad checksum"));
+    }
     return Stream.<RaftMessage>concat(Stream.of(recovered), snapshot.stream()).toList();
   }
 

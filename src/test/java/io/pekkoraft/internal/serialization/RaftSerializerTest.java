@@ -84,6 +84,7 @@ class RaftSerializerTest {
         new StoreEvent.TermStarted(TERM),
         new StoreEvent.VoteCast(TERM, P1),
         new StoreEvent.LeasePromised(LEASE_NANOS),
+        new StoreEvent.Completeness(true, 300),
         new StoreEvent.EntriesAppended(LogIndex.of(70_001), BATCH),
         new StoreEvent.LogTruncated(LogIndex.of(70_001)),
         new StoreEvent.Compacted(
@@ -120,6 +121,10 @@ class RaftSerializerTest {
         new PeerMessage.QuiesceAck(P1, TERM, 300, INCARNATION),
         new PeerMessage.Wake(P1, TERM),
         new PeerMessage.DiskNearlyFull(P1, TERM),
+        new PeerMessage.EntryMissing(P1, TERM, LAST.index(), INCARNATION),
+        new PeerMessage.RepairRequest(P1, TERM, 300, INCARNATION),
+        new PeerMessage.RepairReply(P1, TERM, 300, LogIndex.of(7)),
+        new PeerMessage.SnapshotRequest(P1, TERM, LogIndex.of(7), INCARNATION),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),

@@ -19,8 +19,10 @@ import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.storage.StoreEvent.Compacted;
+import io.pekkoraft.internal.storage.StoreEvent.Completeness;
 import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
 import io.pekkoraft.internal.storage.StoreEvent.LogTruncated;
 import io.pekkoraft.internal.storage.StoreEvent.TermStarted;
@@ -70,6 +72,10 @@ class RaftStoreTest {
   }
 
   private void start() {
+    start(0);
+  }
+
+  private void start(long journalLoss) {
     var spawned = new CompletableFuture<ActorRef<RaftStore.Write>>();
     var raftStore = new RaftStore(persistenceId, "pekko.persistence.testkit.journal");
     parent =
@@ -77,7 +83,9 @@ class RaftStoreTest {
             Behaviors.setup(
                 context -> {
                   spawned.complete(
-                      raftStore.spawn(context, peer.getRef(), "pekko-raft.dispatcher"));
+                      raftStore
+                          .factory(() -> journalLoss)
+                          .spawn(context, peer.getRef(), "pekko-raft.dispatcher"));
                   return Behaviors.empty();
                 }));
     store = spawned.join();
@@ -117,7 +125,9 @@ class RaftStoreTest {
                 Optional.empty(),
                 LogPosition.ORIGIN,
                 new EntryList(),
-                Optional.empty()));
+                Optional.empty(),
+                true,
+                0));
   }
 
   @Test
@@ -331,5 +341,52 @@ class RaftStoreTest {
     write(4, compacted(LogIndex.of(2)));
     awaitEventsInJournal(1);
     expectStored(4);
+  }
+
+  private boolean isCompleteAfterRestart(long journalLoss, StoreEvent... written) {
+    if (written.length > 0) {
+      write(1, written);
+      peer.expectMessage(new Stored(1));
+    }
+    kit.stop(parent);
+    start(journalLoss);
+    return expectRecovered().isComplete();
+  }
+
+  @Test
+  @DisplayName("after each loss of its journal, a peer is incomplete until it records its repair")
+  void incompleteUntilRepaired() {
+    expectRecovered();
+    assertThat(isCompleteAfterRestart(7, new StoreEvent.PeerCreated(Incarnation.of(1)))).isFalse();
+    assertThat(isCompleteAfterRestart(7, new TermStarted(Term.of(1)))).isFalse();
+    assertThat(isCompleteAfterRestart(7, new Completeness(true, 7))).isTrue();
+    assertThat(isCompleteAfterRestart(8)).isFalse();
+  }
+
+  @Test
+  @DisplayName("a peer that is created after a loss of the journal is complete")
+  void createdAfterLoss() {
+    expectRecovered();
+    assertThat(isCompleteAfterRestart(7)).isTrue();
+    assertThat(isCompleteAfterRestart(7, new StoreEvent.PeerCreated(Incarnation.of(1)))).isTrue();
+  }
+
+  @Test
+  @DisplayName("a compaction repeats that the peer is incomplete, because older events are deleted")
+  void compactionRepeatsCompleteness() {
+    expectRecovered();
+    var incomplete = new Completeness(false, 0);
+    var snapshot = SampleSnapshots.meta(5, SampleSnapshots.content(1));
+    var compacted =
+        new StoreEvent.Compacted(
+            PeerIdentity.of(Incarnation.of(1)),
+            Term.of(9),
+            Optional.empty(),
+            0,
+            snapshot,
+            snapshot.position());
+
+    assertThat(isCompleteAfterRestart(0, incomplete, compacted)).isFalse();
+    assertThat(journal.persistedInStorage(persistenceId)).endsWith(compacted, incomplete);
   }
 }

@@ -42,7 +42,7 @@ class RecoveredStateTest {
     private long base;
 
     Journal() {
-      storeState.toRecovered();
+      storeState.toRecovered(0);
       persist(new PeerCreated(IDENTITY.incarnation()));
       persist(new GroupJoined(IDENTITY.group(), IDENTITY.initialConfiguration()));
       persist(new TermStarted(TERM));
@@ -93,7 +93,7 @@ class RecoveredStateTest {
     void assertRecoverable() {
       var replayed = new RecoveredState();
       events.forEach(replayed::apply);
-      var recovered = replayed.toRecovered();
+      var recovered = replayed.toRecovered(0);
       assertThat(recovered.term()).isEqualTo(TERM);
       assertThat(recovered.identity()).contains(IDENTITY);
       assertThat(recovered.base().index().value()).isEqualTo(base);

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.apply.Applier.CapturedState;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Opened;
@@ -164,9 +164,9 @@ class SnapshotWriterTest {
       receiving.append(0, Bytes.wrap(content));
       receiving.commit();
     }
-    assertThatThrownBy(() -> writer.run(new SnapshotWriter.Load(meta)))
-        .hasMessageContaining("the snapshot " + meta.id() + " can't be loaded")
-        .hasMessageContaining("version 99");
+    writer.run(new SnapshotWriter.Load(meta));
+    assertThat(((NotLoaded) peer.receiveMessage()).reason())
+        .contains("the snapshot " + meta.id() + " can't be loaded", "version 99");
   }
 
   @Test

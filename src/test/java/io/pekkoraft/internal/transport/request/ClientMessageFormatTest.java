@@ -192,6 +192,7 @@ class ClientMessageFormatTest {
             new Diagnostic.GroupProblem("waits for p2"),
             new Diagnostic.OtherGroupDetected(P2, GroupId.of(300)),
             new Diagnostic.NotAMember(),
+            new Diagnostic.DataLost("a snapshot"),
             new Diagnostic.IncarnationMismatch(),
             new Diagnostic.PartUnavailable("entity a", "unreadable"),
             new Diagnostic.Quiescent(),

@@ -1,0 +1,111 @@
+package io.pekkoraft.cli;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.cli.DataVerifier.PeerName;
+import io.pekkoraft.internal.journal.JournalExtension;
+import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
+import io.pekkoraft.internal.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.storage.RaftStore;
+import io.pekkoraft.internal.storage.StoreEvent;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.LoggerFactory;
+
+/** Writes to the journal of a node that is not running. */
+final class OfflineJournal implements AutoCloseable {
+  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
+
+  private final Path directory;
+  private final ActorSystem<Void> system;
+  private int writers;
+
+  OfflineJournal(Path directory) {
+    this.directory = directory;
+    var config =
+        ConfigFactory.parseMap(
+                Map.of("pekko-raft.journal.dir", directory.toString(), "pekko.loglevel", "WARNING"))
+            .withFallback(ConfigFactory.load());
+    // SLF4J prints warnings if the actor system's threads log while it initializes.
+    LoggerFactory.getILoggerFactory();
+    this.system = ActorSystem.create(Behaviors.empty(), "offline-journal", config);
+  }
+
+  /** Appends an event to a peer's journal, after which the peer counts as complete. */
+  void appendAsComplete(PeerName peer, StoreEvent event) {
+    var stored = new CompletableFuture<Stored>();
+    system.systemActorOf(writer(peer, event, stored), "writer-" + ++writers, Props.empty());
+    try {
+      stored.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    } catch (CompletionException e) {
+      var reason =
+          e.getCause() instanceof TimeoutException
+              ? "no write was confirmed within " + WRITE_TIMEOUT.toMinutes() + " minutes"
+              : e.getCause().toString();
+      throw new CommandException(
+          ExitCode.FAILED,
+          "The journal in ["
+              + directory
+              + "] can't be written: "
+              + reason
+              + ". Check the permissions of its files and the free space of the disk, and repeat"
+              + " the command.");
+    }
+  }
+
+  private Behavior<SelfMessage> writer(
+      PeerName peer, StoreEvent event, CompletableFuture<Stored> result) {
+    var persistenceId = RaftStore.persistenceId(peer.group(), PeerId.of(peer.peer()));
+    return Behaviors.setup(
+        context -> {
+          var store =
+              new RaftStore(persistenceId, "pekko-raft.journal")
+                  .factory(() -> JournalExtension.lastLoss(system))
+                  .spawn(context, context.getSelf(), "pekko-raft.dispatcher");
+          return Behaviors.receive(SelfMessage.class)
+              .onMessage(
+                  Recovered.class,
+                  recovered -> {
+                    var complete = new StoreEvent.Completeness(true, recovered.journalLoss());
+                    store.tell(new RaftStore.Write(1, List.of(event, complete)));
+                    return Behaviors.same();
+                  })
+              .onMessage(
+                  Stored.class,
+                  stored -> {
+                    result.complete(stored);
+                    return Behaviors.stopped();
+                  })
+              .onMessage(
+                  StoreFailed.class,
+                  failure -> {
+                    result.completeExceptionally(failure.cause());
+                    return Behaviors.stopped();
+                  })
+              .build();
+        });
+  }
+
+  /** See {@link JournalExtension#acceptLoss}. */
+  void acceptLossOfActors() {
+    JournalExtension.acceptLoss(system);
+  }
+
+  @Override
+  public void close() {
+    system.terminate();
+    system.getWhenTerminated().toCompletableFuture().join();
+  }
+}

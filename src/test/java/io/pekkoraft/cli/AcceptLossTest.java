@@ -1,0 +1,100 @@
+package io.pekkoraft.cli;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.demo.IdempotentKeyValue;
+import io.pekkoraft.demo.KeyValue.Put;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AcceptLossTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  @TempDir Path data;
+
+  private ActorTestKit startNode() {
+    return ActorTestKit.create(
+        ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()))
+            .withFallback(ConfigFactory.load("long-timeouts.conf")));
+  }
+
+  private static RaftGroup spawn(ActorTestKit kit) {
+    return RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), IdempotentKeyValue::new);
+  }
+
+  private void startAndPut(String key) throws Exception {
+    var kit = startNode();
+    try {
+      await(spawn(kit).propose(new Put(key, new byte[1], List.of())));
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  private void startAndAwaitReport() {
+    var kit = startNode();
+    try {
+      var events = kit.<RaftEvent.DataLost>createTestProbe();
+      kit.system()
+          .classicSystem()
+          .eventStream()
+          .subscribe(Adapter.toClassic(events.getRef()), RaftEvent.DataLost.class);
+      spawn(kit);
+      assertThat(events.receiveMessage(TIMEOUT).description()).contains("accept-loss");
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  private void cutJournalAt(String key) throws IOException {
+    try (var files = Files.list(data)) {
+      for (var file : files.filter(path -> path.toString().endsWith(".segment")).toList()) {
+        var bytes = Files.readAllBytes(file);
+        var at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(key);
+        if (at >= 0) {
+          Files.write(file, Arrays.copyOf(bytes, at));
+        }
+      }
+    }
+  }
+
+  private Shell.Outcome journal(String command, String... options) {
+    return Shell.run(new String[] {"journal", command, data.toString()}, options);
+  }
+
+  @Test
+  @DisplayName(
+      "a sole voter that has lost writes stays incomplete until an operator accepts the loss")
+  void soleVoter() throws Exception {
+    startAndPut("lost-key");
+    journal("accept-loss", "--yes").exits(ExitCode.FAILED);
+    cutJournalAt("lost-key");
+    journal("accept-loss", "--yes").exits(ExitCode.DAMAGED);
+    startAndAwaitReport();
+
+    assertThat(journal("accept-loss").exits(ExitCode.OK).out()).contains("kv/p1 is incomplete");
+    journal("accept-loss", "--group", "other", "--yes").exits(ExitCode.FAILED);
+    journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
+    assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
+
+    journal("accept-loss", "--yes").exits(ExitCode.OK);
+    startAndPut("later-key");
+    journal("verify").exits(ExitCode.OK);
+  }
+}

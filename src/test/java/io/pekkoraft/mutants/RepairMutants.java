@@ -1,0 +1,84 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the repair of peers that have lost data. */
+final class RepairMutants {
+  private static final String RULE = "own: lost data is repaired";
+
+  private RepairMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "an incomplete peer votes",
+            RULE,
+            Story.LOST_END,
+            edit("internal/peer/PeerState.java", "&& !dataLoss.isIncomplete()", "")),
+        mutant(
+            "an incomplete peer becomes a candidate",
+            RULE,
+            Story.LOST_END,
+            edit(
+                "internal/peer/Peer.java",
+                "state.dataLoss().exists()",
+                "state.dataLoss().isSnapshotLost()")),
+        mutant(
+            "a repair is not recorded in the journal",
+            RULE,
+            Story.LOST_END,
+            edit(
+                "internal/peer/DataLoss.java",
+                "stage.accept(new Completeness(true, journalLoss));",
+                "")),
+        mutant(
+            "an incomplete peer acknowledges entries before it has a repair barrier",
+            RULE,
+            Story.FORGOTTEN_TERM,
+            edit(
+                "internal/role/Follower.java", "if (repair.awaitsBarrier()) { return this; }", "")),
+        mutant(
+            "a leader announces a repair barrier that is not committed",
+            RULE,
+            Story.FORGOTTEN_TERM,
+            edit(
+                "internal/leader/LeaderRepairs.java",
+                "state.log().committed().isAtLeast(barrier.index())",
+                "true")),
+        mutant(
+            "a leader uses an old entry as the repair barrier",
+            RULE,
+            Story.FORGOTTEN_TERM,
+            edit(
+                "internal/leader/LeaderRepairs.java",
+                "replicator.append(LogEntry.noOp(state.term()))",
+                "state.log().committed()")),
+        mutant(
+            "a repair ends before the log contains the barrier",
+            RULE,
+            Story.CRASH_DURING_REPAIR,
+            edit(
+                "internal/role/FollowerRepair.java", "&& state.log().contains(barrier.get())", "")),
+        mutant(
+            "an incomplete peer forgets a loss that its leader has found",
+            RULE,
+            Story.CRASH_DURING_REPAIR,
+            edit(
+                "internal/peer/DataLoss.java",
+                "stage.accept(new Completeness(false, journalLoss));",
+                "")),
+        mutant(
+            "a leader does not repair a follower that runs on an old copy",
+            RULE,
+            Story.REPAIR_WHILE_IDLE,
+            edit("internal/role/Leader.java", "repairs.checkRejection(reply);", "")),
+        mutant(
+            "a peer applies entries before its lost snapshot is repaired",
+            RULE,
+            Story.LOST_SNAPSHOTS,
+            edit("internal/peer/ApplyLoop.java", "state.dataLoss().isSnapshotLost() ||", "")));
+  }
+}

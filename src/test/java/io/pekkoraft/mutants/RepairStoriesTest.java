@@ -1,0 +1,31 @@
+package io.pekkoraft.mutants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.WithoutLogging;
+import java.util.EnumSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+class RepairStoriesTest {
+  private static final int SEEDS = 6;
+
+  static Stream<Story> stories() {
+    return EnumSet.range(Story.LOST_END, Story.LOST_SNAPSHOTS).stream();
+  }
+
+  @ParameterizedTest
+  @MethodSource("stories")
+  @DisplayName("each repair story passes with every seed")
+  void passes(Story story) {
+    for (var seed = 1; seed <= SEEDS; seed++) {
+      assertThat(story.apply(seed)).as("%s, seed %s", story, seed).isNull();
+    }
+  }
+}
