@@ -56,7 +56,7 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
       }
       for (var peer : peers) {
         var term = Term.of(peer.recovered().orElseThrow().term().value() + SKIPPED_TERMS);
-        offline.appendAsComplete(peer.name(), new StoreEvent.TermStarted(term));
+        offline.appendAsComplete(peer.name(), List.of(new StoreEvent.TermStarted(term)));
       }
     }
     journal.out().println("The loss is accepted. Start the node.");

@@ -1,11 +1,17 @@
 package io.pekkoraft.cli;
 
+import io.pekkoraft.Configuration;
 import io.pekkoraft.GroupId;
+import io.pekkoraft.Incarnation;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.cli.DataVerifier.Peer;
+import io.pekkoraft.cli.DataVerifier.PeerName;
 import io.pekkoraft.internal.membership.PeerIdentity;
 import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.util.PrintableText;
+import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,9 +38,20 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   @Option(names = "--yes", description = "Makes the changes.")
   private boolean yes;
 
+  @Option(
+      names = "--salvage-to",
+      paramLabel = "DIR",
+      description =
+          "For a damaged last copy: writes its usable part to this new directory, and says what is"
+              + " lost. The damaged directory is not changed.")
+  private Path salvageTo;
+
   @Override
   public Integer call() {
     refuseEntities();
+    if (salvageTo != null) {
+      return salvage();
+    }
     var peers = new ArrayList<Peer>();
     var exitCode = verify(Ansi.AUTO.enabled(), report -> selectPeers(report, peers));
     if (exitCode != ExitCode.OK || !yes) {
@@ -71,18 +88,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
               + "] belongs to a group. Nothing was changed. Check that this is the data"
               + " directory of the node.");
     }
-    var groups = new HashSet<String>();
-    for (var peer : peers) {
-      if (!groups.add(peer.name().group())) {
-        throw new CommandException(
-            ExitCode.FAILED,
-            "["
-                + directory
-                + "] has several peers of group "
-                + peer.name().group()
-                + ", but a new group must start from a single peer. Nothing was changed.");
-      }
-    }
+    requireOnePeerPerGroup(peers.stream().map(Peer::name).toList());
     peers.forEach(this::printPlan);
     if (!yes) {
       journal
@@ -93,6 +99,21 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
                   + " directory. Then repeat the command with --yes.");
     }
     return ExitCode.OK;
+  }
+
+  private void requireOnePeerPerGroup(List<PeerName> peers) {
+    var groups = new HashSet<String>();
+    for (var peer : peers) {
+      if (!groups.add(peer.group())) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            "["
+                + directory
+                + "] has several peers of group "
+                + peer.group()
+                + ", but a new group must start from a single peer. Nothing was changed.");
+      }
+    }
   }
 
   private static boolean hasGroup(Peer peer) {
@@ -123,11 +144,10 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   private void forceNewGroups(List<Peer> peers) {
     try (var offline = new OfflineJournal(directory)) {
       for (var peer : peers) {
-        // Setting the lowest bit avoids 0, which is GroupId.NONE.
-        var group = GroupId.of(new SecureRandom().nextLong() | 1);
+        var group = GroupId.of(randomId());
         var former = peer.recovered().orElseThrow().identity().orElseThrow();
         var identity = PeerIdentity.forced(PeerId.of(peer.name().peer()), former, group);
-        offline.appendAsComplete(peer.name(), new StoreEvent.GroupForced(identity));
+        offline.appendAsComplete(peer.name(), List.of(new StoreEvent.GroupForced(identity)));
         journal.out().println(peer.name() + " is the only peer of the new group " + group + ".");
       }
     }
@@ -135,5 +155,77 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
         .out()
         .println(
             "Start the node, and then add the other nodes, each with an empty data directory.");
+  }
+
+  private int salvage() {
+    if (Files.exists(salvageTo)) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "[" + salvageTo + "] exists already. Nothing was changed. Choose a new directory.");
+    }
+    var otherActors = verify(Ansi.AUTO.enabled(), DataVerifier.Report::otherActors);
+    var source = DataVerifier.snapshotsDirectory(directory, snapshots);
+    try {
+      var found = SalvagedPeer.readAll(directory, source);
+      found.forEach(peer -> journal.out().println(PrintableText.line(peer.describe())));
+      journal
+          .out()
+          .println(
+              "Peers that are not listed are lost. Other persistent actors are not salvaged; their"
+                  + " number is "
+                  + otherActors
+                  + ".");
+      var peers = found.stream().filter(SalvagedPeer::hasData).toList();
+      if (peers.isEmpty()) {
+        throw new CommandException(
+            ExitCode.DAMAGED, "[" + directory + "] has no usable data. Restore a backup.");
+      }
+      requireOnePeerPerGroup(peers.stream().map(SalvagedPeer::name).toList());
+      if (yes) {
+        writeSalvaged(peers, source);
+      } else {
+        journal
+            .out()
+            .println(
+                "Nothing was changed. If no better copy exists, repeat the command with --yes.");
+      }
+      return ExitCode.OK;
+    } catch (IOException e) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "The salvage has failed: "
+              + e
+              + ". Check the permissions and the disks, delete ["
+              + salvageTo
+              + "], and repeat the command.");
+    }
+  }
+
+  private void writeSalvaged(List<SalvagedPeer> peers, Path sourceSnapshots) throws IOException {
+    var targetSnapshots = DataVerifier.snapshotsDirectory(salvageTo, null);
+    for (var file : peers.stream().flatMap(peer -> peer.snapshotFile().stream()).toList()) {
+      RepairCommand.copyAndSync(file, targetSnapshots.resolve(sourceSnapshots.relativize(file)));
+    }
+    try (var offline = new OfflineJournal(salvageTo)) {
+      for (var peer : peers) {
+        // The event with the former group's id may be lost, so the new id takes its place.
+        var group = GroupId.of(randomId());
+        var former = new PeerIdentity(Incarnation.of(randomId()), group, Configuration.NONE);
+        var identity = PeerIdentity.forced(PeerId.of(peer.name().peer()), former, group);
+        offline.appendAsComplete(peer.name(), peer.log().toEvents(identity));
+      }
+    }
+    journal
+        .out()
+        .println(
+            "Start the node with the data directory ["
+                + salvageTo
+                + "], which also has the snapshots. Then add the other nodes, each with an empty"
+                + " data directory.");
+  }
+
+  /** Never 0, which is {@link GroupId#NONE}. */
+  private static long randomId() {
+    return new SecureRandom().nextLong() | 1;
   }
 }

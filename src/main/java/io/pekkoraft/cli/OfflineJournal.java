@@ -12,6 +12,7 @@ import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreEvent;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,10 +44,10 @@ final class OfflineJournal implements AutoCloseable {
     this.system = ActorSystem.create(Behaviors.empty(), "offline-journal", config);
   }
 
-  /** Appends an event to a peer's journal, after which the peer counts as complete. */
-  void appendAsComplete(PeerName peer, StoreEvent event) {
+  /** Appends events to a peer's journal, after which the peer counts as complete. */
+  void appendAsComplete(PeerName peer, List<StoreEvent> events) {
     var stored = new CompletableFuture<Stored>();
-    system.systemActorOf(writer(peer, event, stored), "writer-" + ++writers, Props.empty());
+    system.systemActorOf(writer(peer, events, stored), "writer-" + ++writers, Props.empty());
     try {
       stored.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     } catch (CompletionException e) {
@@ -66,7 +67,7 @@ final class OfflineJournal implements AutoCloseable {
   }
 
   private Behavior<SelfMessage> writer(
-      PeerName peer, StoreEvent event, CompletableFuture<Stored> result) {
+      PeerName peer, List<StoreEvent> events, CompletableFuture<Stored> result) {
     var persistenceId = RaftStore.persistenceId(peer.group(), PeerId.of(peer.peer()));
     return Behaviors.setup(
         context -> {
@@ -78,8 +79,9 @@ final class OfflineJournal implements AutoCloseable {
               .onMessage(
                   Recovered.class,
                   recovered -> {
-                    var complete = new StoreEvent.Completeness(true, recovered.journalLoss());
-                    store.tell(new RaftStore.Write(1, List.of(event, complete)));
+                    var all = new ArrayList<>(events);
+                    all.add(new StoreEvent.Completeness(true, recovered.journalLoss()));
+                    store.tell(new RaftStore.Write(1, all));
                     return Behaviors.same();
                   })
               .onMessage(

@@ -36,7 +36,8 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
         3. Start this node with an empty directory.
         4. pekko-raft ctl add PEER         the leader sends it all data
       A node with entities on a Pekko Cluster needs only steps 1 and 3.
-      If the other peers are not healthy, restore the whole directory from a backup.\
+      If the other peers are not healthy, restore the whole directory from a backup.
+      If this is the last copy, `pekko-raft journal force-new-group --salvage-to` keeps its usable part.\
       """;
 
   @Option(names = "--yes", description = "Makes the changes.")
@@ -126,7 +127,7 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
     return absolute.resolveSibling(absolute.getFileName() + ".removed");
   }
 
-  private static void copyAndSync(Path from, Path to) throws IOException {
+  static void copyAndSync(Path from, Path to) throws IOException {
     DataDirectory.create(to.getParent());
     Files.copy(from, to);
     try (var channel = FileChannel.open(to, StandardOpenOption.WRITE)) {
