@@ -26,6 +26,7 @@ final class DataVerifier {
   private final List<String> damages = new ArrayList<>();
   private final List<Peer> peers = new ArrayList<>();
   private final List<Path> unusedFiles = new ArrayList<>();
+  private final StateStoreVerifier stateStore = new StateStoreVerifier();
   private int otherActorCount;
 
   /**
@@ -83,6 +84,7 @@ final class DataVerifier {
       Path directory, Path snapshots, ProgressBar progress, ToIntFunction<Report> onReport) {
     var dataVerifier = new DataVerifier(snapshots, progress);
     try (var journal = ReadOnlyJournal.open(directory)) {
+      dataVerifier.stateStore.read(directory).ifPresent(dataVerifier.damages::add);
       dataVerifier.read(journal);
       dataVerifier.readSmallFiles(directory.resolve("sharding"));
       return onReport.applyAsInt(dataVerifier.report());
@@ -141,6 +143,9 @@ final class DataVerifier {
       files.stream()
           .filter(item -> isUnused(item, currentSnapshot.map(meta -> meta.id())))
           .forEach(item -> unusedFiles.add(item.file()));
+      stateStore
+          .compare(name.toString(), recovered.get(), directoryOf(name))
+          .ifPresent(collector::damage);
     }
     var snapshotBytes = files.stream().mapToLong(Item::bytes).sum();
     return new Peer(

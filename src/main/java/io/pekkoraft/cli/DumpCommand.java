@@ -14,6 +14,7 @@ import io.pekkoraft.internal.membership.ConfigurationFormat;
 import io.pekkoraft.internal.serialization.StoreEventReader;
 import io.pekkoraft.internal.session.SessionEntry;
 import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.store.StoreSerializer;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
@@ -246,7 +247,7 @@ final class DumpCommand implements Callable<Integer> {
             commandAsText(((SessionEntry.Command) SessionEntry.of(entry)).command());
         default -> "";
       };
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       return "(unknown format)";
     }
   }
@@ -255,14 +256,17 @@ final class DumpCommand implements Callable<Integer> {
    * Returns the manifest of a command, and its content as JSON. A serialized command begins with
    * the id of its serializer (4 bytes), the size of the manifest (2 bytes) and the manifest.
    */
-  private static String commandAsText(Bytes command) {
+  private static String commandAsText(Bytes command) throws IOException {
     var in = command.buffer();
-    in.getInt(); // Skips the serializer id.
+    var serializerId = in.getInt();
     var manifest = new byte[Short.toUnsignedInt(in.getShort())];
     in.get(manifest);
     var bytes = new byte[in.remaining()];
     in.get(bytes);
-    return new String(manifest, StandardCharsets.UTF_8) + " " + asJson(bytes);
+    var name = new String(manifest, StandardCharsets.UTF_8);
+    return serializerId == StoreSerializer.IDENTIFIER
+        ? StoreSerializer.decode(bytes, name).toString()
+        : name + " " + asJson(bytes);
   }
 
   private static String asJson(byte[] bytes) {

@@ -23,7 +23,7 @@ import java.io.OutputStream;
  *   state              as the application's SnapshotFormat writes it
  * </pre>
  */
-final class SnapshotContent {
+public final class SnapshotContent {
   private static final byte VERSION = 1;
 
   private SnapshotContent() {}
@@ -52,7 +52,8 @@ final class SnapshotContent {
     format.verify(written, in);
   }
 
-  private static Bytes readSessions(InputStream in) throws IOException {
+  /** Reads the content up to the start of the state, and returns the session table. */
+  public static Bytes readSessions(InputStream in) throws IOException {
     var data = new DataInputStream(in);
     var version = data.readByte();
     if (version != VERSION) {

@@ -65,6 +65,11 @@ public record Mutations(Bytes bytes) {
     return this;
   }
 
+  @Override
+  public String toString() {
+    return bytes.toString();
+  }
+
   /** Collects mutations. Keys and values are copied. */
   public static final class Builder {
     private ByteBuffer buffer = ByteBuffer.allocate(256);

@@ -12,6 +12,9 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 
 /** Serializes the commands of the state store and their result. */
 public final class StoreSerializer extends ManifestSerializer {
+  /** The identifier in {@code reference.conf}. */
+  public static final int IDENTIFIER = 47004;
+
   private static final String CLAIM = "claim";
   private static final String BATCH = "batch";
   private static final String READ_FENCE = "read-fence";
@@ -44,6 +47,11 @@ public final class StoreSerializer extends ManifestSerializer {
 
   @Override
   protected Object read(byte[] bytes, String manifest) throws IOException {
+    return decode(bytes, manifest);
+  }
+
+  /** Reads a command or a fence without an actor system. */
+  public static Object decode(byte[] bytes, String manifest) throws IOException {
     var buffer = ByteBuffer.wrap(bytes);
     return switch (manifest) {
       case CLAIM -> new Claim();

@@ -12,14 +12,7 @@ import io.pekkoraft.internal.storage.OnDiskStateMachine;
 import io.pekkoraft.internal.store.StoreCommand.Batch;
 import io.pekkoraft.internal.store.StoreCommand.Claim;
 import io.pekkoraft.internal.store.StoreCommand.ReadFence;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 
@@ -35,7 +28,11 @@ public final class StoreStateMachine extends StateMachine<Fence> implements OnDi
 
   /** The largest {@link Mutations#size} of a batch. */
   public static int maxBatchBytes(RaftSettings settings) {
-    return settings.proposals().maxCommandBytes() + DiskState.COMMAND_ALLOWANCE - MAX_HEADER_BYTES;
+    var limits = settings.proposals();
+    return (int)
+            Math.min(
+                limits.maxCommandBytes() + DiskState.COMMAND_ALLOWANCE, limits.maxPendingBytes())
+        - MAX_HEADER_BYTES;
   }
 
   @Override
@@ -87,41 +84,6 @@ public final class StoreStateMachine extends StateMachine<Fence> implements OnDi
 
   @Override
   public SnapshotFormat<Fence> snapshotFormat(Serialization serialization) {
-    return new CheckpointFormat();
-  }
-
-  private final class CheckpointFormat implements SnapshotFormat<Fence> {
-    private static final int MAGIC = 0x43504B31; // "CPK1"
-
-    @Override
-    public void write(Fence fence, OutputStream out) throws IOException {
-      new DataOutputStream(out).writeInt(MAGIC);
-      out.write(fence.encode());
-    }
-
-    @Override
-    public Fence read(InputStream in) throws IOException {
-      var fence = decode(in);
-      data.requireStored(fence);
-      return fence;
-    }
-
-    @Override
-    public void verify(Fence written, InputStream in) throws IOException {
-      decode(in);
-    }
-
-    @Override
-    public OptionalLong digest(Fence fence, long maxSize) {
-      return OptionalLong.of(fence.digest() + fence.epoch());
-    }
-
-    private Fence decode(InputStream in) throws IOException {
-      if (new DataInputStream(in).readInt() != MAGIC) {
-        throw new IOException(
-            "The snapshot is not a checkpoint of this version of the state store.");
-      }
-      return Fence.decode(ByteBuffer.wrap(in.readAllBytes()));
-    }
+    return new CheckpointFormat(() -> data);
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.snapshot.file;
 import io.pekkoraft.internal.files.DirectoryLock;
 import io.pekkoraft.internal.snapshot.SnapshotId;
 import io.pekkoraft.internal.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.internal.snapshot.file.FileAccess.OperatingSystemFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,6 +60,11 @@ public final class SnapshotDirectory {
       return Kind.WRITING;
     }
     return file.getFileName().toString().equals(DirectoryLock.FILE) ? Kind.LOCK : Kind.OTHER;
+  }
+
+  /** Opens a committed snapshot. */
+  public static SnapshotStore.OpenSnapshot open(Path directory, SnapshotId id) {
+    return SnapshotFileReader.open(new OperatingSystemFiles(), directory, id);
   }
 
   /**

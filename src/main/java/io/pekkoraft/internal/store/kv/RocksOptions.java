@@ -56,7 +56,6 @@ final class RocksOptions implements AutoCloseable {
     database =
         own(new Options())
             .setEnv(env)
-            .setCreateIfMissing(true)
             .setTableFormatConfig(tables)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setWriteBufferManager(buffers)

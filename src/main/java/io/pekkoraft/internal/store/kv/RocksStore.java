@@ -70,10 +70,11 @@ public final class RocksStore implements KeyValueStore {
         NativeLibrary.load();
       }
       created = new RocksOptions(memoryBytes, mode == Mode.IN_MEMORY);
+      // A new database would delete the tables of one that has lost its list of files.
+      created.database.setCreateIfMissing(mode != Mode.READ_ONLY && !hasTables(directory));
       this.db =
           mode == Mode.READ_ONLY
-              ? RocksDB.openReadOnly(
-                  created.database.setCreateIfMissing(false), directory.toString())
+              ? RocksDB.openReadOnly(created.database, directory.toString())
               : RocksDB.open(created.database, directory.toString());
     } catch (IOException | RocksDBException e) {
       Optional.ofNullable(created).ifPresent(RocksOptions::close);
@@ -103,6 +104,12 @@ public final class RocksStore implements KeyValueStore {
     return new RocksStore(Path.of("/in-memory"), memoryBytes, Mode.IN_MEMORY);
   }
 
+  /** Whether a directory holds flushed data. */
+  public static boolean hasTables(Path directory) {
+    var tables = directory.toFile().list((parent, name) -> name.endsWith(".sst"));
+    return tables != null && tables.length > 0;
+  }
+
   private Failure inUse() {
     return new Failure(
         "The state store in ["
@@ -115,7 +122,8 @@ public final class RocksStore implements KeyValueStore {
     var isDamaged =
         cause instanceof RocksDBException rocks
             && rocks.getStatus() != null
-            && rocks.getStatus().getCode() == Status.Code.Corruption;
+            && (rocks.getStatus().getCode() == Status.Code.Corruption
+                || hasTables(directory) && Files.notExists(directory.resolve("CURRENT")));
     return new Failure(
         "The state store in ["
             + directory

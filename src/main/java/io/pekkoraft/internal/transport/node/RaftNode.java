@@ -5,6 +5,7 @@ import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.storage.DiskState;
 import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.FrameLimits;
 import io.pekkoraft.internal.transport.LocalPeers;
@@ -407,5 +408,8 @@ public final class RaftNode implements Extension {
     var frameLimits = nodeTransport.frameLimits();
     frameLimits.requireCapacityFor(
         "pekko-raft.proposals.max-command-size", group.proposals().maxCommandBytes());
+    frameLimits.requireCapacityFor(
+        "pekko-raft.proposals.max-command-size plus 64 KiB for the keys of events",
+        group.proposals().maxCommandBytes() + DiskState.COMMAND_ALLOWANCE);
   }
 }

@@ -93,6 +93,17 @@ class RocksStoreTest extends KeyValueStoreContract {
   }
 
   @Test
+  @DisplayName("a store that has lost its list of files is refused, and keeps its tables")
+  void lostCurrent() throws IOException {
+    putOneMib(2);
+    store.close();
+    Files.delete(directory.resolve("CURRENT"));
+
+    assertThatThrownBy(this::open).hasMessageContaining("is damaged");
+    assertThat(bytesOnDisk()).isGreaterThan(MIB);
+  }
+
+  @Test
   @DisplayName("a directory that is in use is refused")
   void locked() {
     assertThatThrownBy(this::open).hasMessageContaining("in use by another actor system");
