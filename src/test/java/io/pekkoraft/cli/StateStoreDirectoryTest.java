@@ -90,7 +90,7 @@ class StateStoreDirectoryTest {
             await(replica.whenStored(2));
             assertThat(await(replica.read(2, view -> view.get(KEY))).orElseThrow()).hasSize(2);
           }
-          assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(2), PeerId.setOf())))
+          assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(99), PeerId.setOf())))
               .hasMessageContaining("can't undo");
           await(group.stop());
           await(PeerStorage.erase(system, GROUP, PEERS.first(), RaftSettings.create(system)));

@@ -28,6 +28,11 @@ final class StoreMutants {
                 "batch.number() == lastBatch + 1",
                 "batch.number() > lastBatch")),
         mutant(
+            "a peer starts with a store that is behind its checkpoint",
+            CHECKPOINT,
+            Story.LOST_STORES,
+            edit("internal/store/CheckpointFormat.java", "data.get().requireStored(fence);", "")),
+        mutant(
             "a checkpoint does not wait for a flush of the state store",
             CHECKPOINT,
             Story.CRASHES_AFTER_CHECKPOINTS,

@@ -57,6 +57,7 @@ enum Story implements LongFunction<String> {
   RESTARTED_FROM_SNAPSHOTS(10, SnapshotStories::restartedFromSnapshots),
   OUTDATED_WRITERS(5, StoreStories::outdatedWriters),
   CRASHES_AFTER_CHECKPOINTS(20, StoreStories::crashesAfterCheckpoints),
+  LOST_STORES(5, StoreStories::lostStores),
   REPLACED_PEERS(20, MembershipStories::replacedPeers),
   CHANGE_IN_MINORITY(20, MembershipStories::changeInMinority),
   CHANGE_AFTER_ELECTION(20, MembershipStories::changeAfterElection),

@@ -75,6 +75,12 @@ class StoreSimulationTest {
   }
 
   @Test
+  @DisplayName("a replica whose store is behind its checkpoint gets a copy")
+  void lostStores() {
+    StoreStories.lostStores(1);
+  }
+
+  @Test
   @DisplayName("a batch can hold a value of max-command-size")
   void largeValue() {
     StoreStories.run(

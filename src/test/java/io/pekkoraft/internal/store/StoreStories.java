@@ -65,15 +65,20 @@ public final class StoreStories {
   }
 
   static void run(long seed, String settings, BiConsumer<Cluster, StoreStories> story) {
-    Simulation.of(StoreStateMachine::new)
-        .seed(seed)
-        .settings(settings)
-        .run(
-            cluster -> {
-              var stories = new StoreStories(cluster);
-              story.accept(cluster, stories);
-              stories.check();
-            });
+    run(simulation(seed, settings), story);
+  }
+
+  private static Simulation simulation(long seed, String settings) {
+    return Simulation.of(StoreStateMachine::new).seed(seed).settings(settings);
+  }
+
+  private static void run(Simulation simulation, BiConsumer<Cluster, StoreStories> story) {
+    simulation.run(
+        cluster -> {
+          var stories = new StoreStories(cluster);
+          story.accept(cluster, stories);
+          stories.check();
+        });
   }
 
   /** Random faults, with writers that are often outdated. */
@@ -96,16 +101,31 @@ public final class StoreStories {
         });
   }
 
-  /** All processes crash at once, again and again, and so only their own disks can help them. */
+  /** A single peer crashes again and again, so that no other peer can repair a loss. */
   public static void crashesAfterCheckpoints(long seed) {
+    run(
+        simulation(seed, SHORT_LOG).peers(1),
+        (cluster, story) -> {
+          for (var i = 0; i < 10; i++) {
+            story.write(30);
+            cluster.peers().forEach(cluster::crash);
+            cluster.peers().forEach(cluster::start);
+          }
+        });
+  }
+
+  /** Each node in turn loses its state store, but keeps its journal and its checkpoint. */
+  public static void lostStores(long seed) {
     run(
         seed,
         SHORT_LOG,
         (cluster, story) -> {
-          for (var i = 0; i < 4; i++) {
+          for (var peer : cluster.peers()) {
             story.write(30);
-            cluster.peers().forEach(cluster::crash);
-            cluster.peers().forEach(cluster::start);
+            cluster.crash(peer);
+            cluster.disk(peer).loseStateStore();
+            cluster.start(peer);
+            story.check();
           }
         });
   }
