@@ -141,6 +141,8 @@ public abstract sealed class RaftException extends RuntimeException {
        * can repair or delete the entity.
        */
       SET_ASIDE,
+      /** A disk of the event store is nearly full. Reads and deletions are still served. */
+      DISK_FULL,
       /** The read requires an index that the group has not reached. */
       NO_SUCH_INDEX
     }

@@ -90,6 +90,7 @@ class ArchitectureTest {
     "io.pekkoraft.demo",
     "io.pekkoraft.health",
     "io.pekkoraft.http",
+    "io.pekkoraft.internal.events.client",
     "io.pekkoraft.internal.files",
     "io.pekkoraft.internal.journal",
     "io.pekkoraft.internal.runtime",
@@ -451,6 +452,8 @@ class ArchitectureTest {
           .resideOutsideOfPackages(NONDETERMINISTIC_PACKAGES)
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.storage.MemoryBudget")
+          .and()
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.events.writer.PeerReplica")
           .should(
               dependOnClassesThat(
                   are(

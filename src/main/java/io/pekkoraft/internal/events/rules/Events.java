@@ -1,0 +1,126 @@
+package io.pekkoraft.internal.events.rules;
+
+import io.pekkoraft.internal.events.EventPage;
+import io.pekkoraft.internal.events.EventRecord;
+import io.pekkoraft.internal.events.EventRequest.Append;
+import io.pekkoraft.internal.events.EventRequest.Replay;
+import io.pekkoraft.internal.events.RecordInput;
+import io.pekkoraft.internal.events.RecordOutput;
+import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.store.StoreView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.apache.pekko.Done;
+
+/** Appends and replays the events of one persistence id. */
+final class Events {
+  /** A page ends with the event that reaches this size. */
+  static final int PAGE_BYTES = 64 << 10;
+
+  private Events() {}
+
+  /** The value of an event's key. */
+  record Stored(long offset, EventRecord event) {
+    static Stored decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new Stored(in.number(), in.event());
+    }
+
+    byte[] encode() {
+      return new RecordOutput().number(offset).event(event).toArray();
+    }
+
+    List<byte[]> indexKeys(String persistenceId) {
+      var keys = new ArrayList<byte[]>();
+      keys.add(Keys.indexEntry(Index.EVENTS_BY_TYPE, Index.typeOf(persistenceId), offset));
+      for (var tag : new TreeSet<>(event.tags())) {
+        keys.add(Keys.indexEntry(Index.EVENTS_BY_TAG, tag, offset));
+      }
+      return keys;
+    }
+  }
+
+  static boolean follows(Append request, Head head) {
+    return request.events().get(0).sequenceNr() > head.highest();
+  }
+
+  /** For a request that {@link #follows} the head. */
+  static Done append(Append request, Head head, Change change) {
+    var id = request.persistenceId();
+    if (request.expectedSequenceNr() != Append.ANY) {
+      head.requireHighest(id, request.expectedSequenceNr());
+    }
+    var keys = new Keys(id);
+    var newHead = head;
+    for (var event : request.events()) {
+      var stored =
+          new Stored(
+              change.nextOffset(), event.withTimestamp(change.timestampFor(event.timestamp())));
+      var entry = Index.entry(id, event.sequenceNr());
+      change.put(keys.event(event.sequenceNr()), stored.encode());
+      stored.indexKeys(id).forEach(key -> change.put(key, entry));
+      if (newHead.firstOffset() == 0) {
+        change.put(Keys.indexEntry(Index.IDS, "", stored.offset()), entry);
+      }
+      newHead = newHead.appended(event.sequenceNr(), stored.offset());
+    }
+    change.putHead(keys, newHead);
+    return Done.done();
+  }
+
+  /** Accepts a request that does not follow the head only if it repeats a successful one. */
+  static Done requireRepetition(Append request, Head head, StoreView view) {
+    var keys = new Keys(request.persistenceId());
+    Predicate<EventRecord> isStored =
+        event ->
+            view.get(keys.event(event.sequenceNr()))
+                .map(value -> Stored.decode(value).event().withTimestamp(event.timestamp()))
+                .filter(event::equals)
+                .isPresent();
+    if (request.expectedSequenceNr() != Append.ANY
+        || !request.events().stream().allMatch(isStored)) {
+      throw new SequenceConflict(
+          "Event "
+              + request.events().get(0).sequenceNr()
+              + " of "
+              + request.persistenceId()
+              + " was not stored, because the id is already at sequence number "
+              + head.highest()
+              + ". Another writer uses the same persistence id, or the entity was deleted.");
+    }
+    return Done.done();
+  }
+
+  static EventPage replay(Replay request, Head head, StoreView view) {
+    var from = Math.max(request.fromSequenceNr(), head.deletedTo() + 1);
+    var to = Math.min(request.toSequenceNr(), head.highest());
+    var page = new Page(request.max());
+    if (from <= to && request.max() > 0) {
+      var keys = new Keys(request.persistenceId());
+      view.scan(keys.event(from), Keys.after(keys.event(to)), (key, value) -> page.offer(value));
+    }
+    return new EventPage(page.events, page.hasMore, head.highest(), head.deletedTo());
+  }
+
+  private static final class Page {
+    private final List<EventRecord> events = new ArrayList<>();
+    private final long max;
+    private int bytes;
+    private boolean hasMore;
+
+    Page(long max) {
+      this.max = max;
+    }
+
+    boolean offer(byte[] value) {
+      hasMore = events.size() >= max || bytes >= PAGE_BYTES;
+      if (!hasMore) {
+        events.add(Stored.decode(value).event());
+        bytes += value.length;
+      }
+      return !hasMore;
+    }
+  }
+}

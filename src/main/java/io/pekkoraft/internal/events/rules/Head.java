@@ -1,0 +1,105 @@
+package io.pekkoraft.internal.events.rules;
+
+import io.pekkoraft.internal.events.IdSummary;
+import io.pekkoraft.internal.events.RecordInput;
+import io.pekkoraft.internal.events.RecordOutput;
+import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.store.StoreView;
+
+/**
+ * The numbers of a persistence id. They decide which of its keys count, so one write of the head
+ * deletes any amount of data atomically. Invariant: {@code sweptTo, erasedAt <= deletedTo <=
+ * highest}.
+ *
+ * @param highest the highest sequence number that was used
+ * @param deletedTo the events up to this number are deleted
+ * @param sweptTo the keys of the events up to this number are gone
+ * @param erasedAt the number that the last deletion of the whole entity has used up, or 0.
+ *     Snapshots below it are deleted
+ * @param firstOffset of the id's entry in {@link Index#IDS}; 0 if it has none
+ * @param revision of the durable state, or 0
+ * @param exists whether anything was written since the entity was last deleted as a whole
+ */
+public record Head(
+    long highest,
+    long deletedTo,
+    long sweptTo,
+    long erasedAt,
+    long firstOffset,
+    long revision,
+    boolean exists) {
+  /** The head of an id that has no keys. */
+  static final Head NONE = new Head(0, 0, 0, 0, 0, 0, false);
+
+  static Head read(StoreView view, String persistenceId) {
+    return view.get(new Keys(persistenceId).head()).map(Head::decode).orElse(NONE);
+  }
+
+  static Head decode(byte[] value) {
+    var in = new RecordInput(value);
+    return new Head(
+        in.number(), in.number(), in.number(), in.number(), in.number(), in.number(), in.flag());
+  }
+
+  byte[] encode() {
+    return new RecordOutput()
+        .number(highest)
+        .number(deletedTo)
+        .number(sweptTo)
+        .number(erasedAt)
+        .number(firstOffset)
+        .number(revision)
+        .flag(exists)
+        .toArray();
+  }
+
+  Head appended(long sequenceNr, long offset) {
+    return new Head(
+        sequenceNr,
+        deletedTo,
+        sweptTo,
+        erasedAt,
+        firstOffset == 0 ? offset : firstOffset,
+        revision,
+        true);
+  }
+
+  Head existing() {
+    return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true);
+  }
+
+  Head withRevision(long newRevision) {
+    return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, newRevision, exists);
+  }
+
+  Head withEventsDeletedTo(long sequenceNr) {
+    var to = Math.max(deletedTo, Math.min(sequenceNr, highest));
+    return new Head(highest, to, sweptTo, erasedAt, firstOffset, revision, exists);
+  }
+
+  Head withSweptTo(long sequenceNr) {
+    return new Head(highest, deletedTo, sequenceNr, erasedAt, firstOffset, revision, exists);
+  }
+
+  /** An application that uses only the snapshot store has snapshots above {@link #highest}. */
+  Head erased(long newestSnapshot) {
+    var tombstone = Math.max(highest, newestSnapshot) + 1;
+    return exists ? new Head(tombstone, tombstone, sweptTo, tombstone, 0, revision, false) : this;
+  }
+
+  IdSummary summary(String persistenceId) {
+    return new IdSummary(persistenceId, highest, revision, exists);
+  }
+
+  void requireHighest(String persistenceId, long expected) {
+    if (highest != expected) {
+      throw new SequenceConflict(
+          persistenceId
+              + " is at sequence number "
+              + highest
+              + ", not "
+              + expected
+              + ": another writer has changed it.");
+    }
+  }
+}

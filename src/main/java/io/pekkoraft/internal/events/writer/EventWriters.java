@@ -1,0 +1,52 @@
+package io.pekkoraft.internal.events.writer;
+
+import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.events.EventGroup;
+import io.pekkoraft.internal.store.StoreStateMachine;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/** Starts the writers of a node, and connects each to the local peer that leads its group. */
+public final class EventWriters {
+  private EventWriters() {}
+
+  /**
+   * Call it once for an actor system, before the peers start: a peer reports its election only
+   * once.
+   *
+   * @param groups the names of the groups, which run a {@link StoreStateMachine}
+   * @param wallClock returns milliseconds since 1970
+   * @return the writers, in the order of {@code groups}
+   */
+  public static List<EventGroup> start(
+      ActorSystem<?> system, List<String> groups, RaftSettings raft, LongSupplier wallClock) {
+    var timeout = raft.client().timeout();
+    var writers = new LinkedHashMap<String, EventWriter>();
+    for (var group : groups) {
+      var host = new ActorHost(system, "raft-writer-" + group, wallClock);
+      writers.put(group, new EventWriter(host, StoreStateMachine.maxBatchBytes(raft), timeout));
+    }
+    Behavior<RoleChanged> listener =
+        Behaviors.receiveMessage(
+            change -> {
+              var writer = writers.get(change.group());
+              if (writer != null && change.role() == RaftStatus.Role.LEADER) {
+                writer.leadershipGained(
+                    new PeerReplica(system, change.group(), change.peer(), timeout));
+              }
+              return Behaviors.same();
+            });
+    var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
+    // Unlike the typed event stream, the classic one has subscribed when the call returns.
+    system.classicSystem().eventStream().subscribe(Adapter.toClassic(actor), RoleChanged.class);
+    return List.copyOf(writers.values());
+  }
+}

@@ -1,0 +1,30 @@
+package io.pekkoraft.internal.events.writer;
+
+import io.pekkoraft.internal.events.EventRequest;
+import io.pekkoraft.internal.events.EventRequest.Insertion;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** A request on its way through the writer. */
+final class Job {
+  /** An estimate of the memory that a request needs besides its payloads. */
+  private static final int OVERHEAD_BYTES = 256;
+
+  final EventRequest<?> request;
+  final BiConsumer<@Nullable Object, @Nullable Throwable> callback;
+  final long bytes;
+
+  /** The number of epochs that have ended while they executed the request, without an effect. */
+  int attempts;
+
+  /** The next request of the same persistence id. */
+  @Nullable Job next;
+
+  @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+  <R> Job(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    this.request = request;
+    this.callback = (BiConsumer<Object, Throwable>) callback;
+    this.bytes =
+        OVERHEAD_BYTES + (request instanceof Insertion insertion ? insertion.payloadBytes() : 0);
+  }
+}

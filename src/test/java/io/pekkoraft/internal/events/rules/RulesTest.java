@@ -1,0 +1,249 @@
+package io.pekkoraft.internal.events.rules;
+
+import static io.pekkoraft.internal.events.TestEvents.MAX_BATCH_BYTES;
+import static io.pekkoraft.internal.events.TestEvents.append;
+import static io.pekkoraft.internal.events.TestEvents.event;
+import static io.pekkoraft.internal.events.TestEvents.keyKinds;
+import static io.pekkoraft.internal.events.TestEvents.replay;
+import static io.pekkoraft.internal.events.TestEvents.snapshot;
+import static io.pekkoraft.internal.events.TestEvents.state;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.events.EventPage;
+import io.pekkoraft.internal.events.EventRequest;
+import io.pekkoraft.internal.events.EventRequest.Append;
+import io.pekkoraft.internal.events.EventRequest.Confirm;
+import io.pekkoraft.internal.events.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.events.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.events.EventRequest.DeleteState;
+import io.pekkoraft.internal.events.EventRequest.Describe;
+import io.pekkoraft.internal.events.EventRequest.Load;
+import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.events.EventRequest.LoadState;
+import io.pekkoraft.internal.events.EventRequest.Purge;
+import io.pekkoraft.internal.events.EventRequest.Replay;
+import io.pekkoraft.internal.events.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.events.EventRequest.SaveState;
+import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.events.SnapshotCriteria;
+import io.pekkoraft.internal.events.StateRecord;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class RulesTest {
+  private static final String ID = "Cart|1";
+  private final InMemoryEventGroup store = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 42);
+
+  private void appendThousands() {
+    for (var from = 1; from < 3000; from += 100) {
+      store.execute(append(ID, from, from + 99));
+    }
+  }
+
+  private void assertRefused(EventRequest<?> request, Class<?> type, String message) {
+    var before = dump();
+    assertThatThrownBy(() -> store.execute(request))
+        .isInstanceOf(type)
+        .hasMessageContaining(message);
+    assertThat(dump()).isEqualTo(before);
+  }
+
+  private List<String> dump() {
+    var lines = new ArrayList<String>();
+    var hex = HexFormat.of();
+    store.scan(
+        new byte[0],
+        new byte[] {-1},
+        (key, value) -> lines.add(hex.formatHex(key) + " " + hex.formatHex(value)));
+    return lines;
+  }
+
+  @Test
+  @DisplayName(
+      "an event is read back with all its fields, and with the writer's time if it had none")
+  void fields() {
+    store.execute(new Append(ID, 0, List.of(event(1, "w", 5), event(2, "w", 0).withTimestamp(0))));
+    store.execute(append(ID + "0", 1, 1));
+
+    assertThat(store.execute(replay(ID, 0)).events())
+        .containsExactly(event(1, "w", 5), event(2, "w", 0).withTimestamp(42));
+  }
+
+  @Test
+  @DisplayName("the keys and records on disk do not change")
+  void format() {
+    store.execute(append("A|1", 1, 1));
+    store.execute(new SaveSnapshot("A|1", snapshot(1, 2)));
+    store.execute(new SaveState("A|1", state(1, 9, 2)));
+
+    assertThat(dump())
+        .containsExactly(
+            "430001740000000000000002 03417c3101",
+            "440001410000000000000002 03417c3101",
+            "450001410000000000000001 03417c3101",
+            "4900000000000000000001 03417c3101",
+            "540001610000000000000001 03417c3101",
+            "540001620000000000000001 03417c3101",
+            "640336417c31 0201070901740121014d023972000000",
+            "6503360003417c310000000000000001 010107017721014d0239720276320121014d01730201610162",
+            "680336417c31 01000000010101",
+            "6e 02",
+            "7303360003417c31fffffffffffffffe 6521014d02397200000000");
+  }
+
+  @Test
+  @DisplayName("an append may leave a gap or repeat itself, but a second writer is refused")
+  void sequenceNumbers() {
+    var afterGap = new Append(ID, Append.ANY, List.of(event(3, "w", 2).withTimestamp(0)));
+    store.execute(afterGap);
+    store.execute(afterGap);
+
+    assertThat(store.execute(replay(ID, 1)).events()).hasSize(1);
+    assertRefused(
+        new Append(ID, Append.ANY, List.of(event(3, "other", 2))),
+        SequenceConflict.class,
+        "Another writer");
+    assertRefused(
+        new Append(ID, Append.ANY, List.of(event(2, "w", 2))),
+        SequenceConflict.class,
+        "already at");
+    assertRefused(append(ID, 3, 3), SequenceConflict.class, "already at");
+    assertRefused(append(ID, 5, 5), SequenceConflict.class, "3, not 4");
+    assertRefused(new Confirm(ID, 2), SequenceConflict.class, "3, not 2");
+  }
+
+  @Test
+  @DisplayName("a write that is too large or has a bad id changes nothing")
+  void limits() {
+    store.execute(append(ID, 1, 1));
+
+    assertRefused(
+        new Append(ID, 1, List.of(event(2, "w", 1), event(3, "w", MAX_BATCH_BYTES))),
+        CommandRefused.class,
+        "max-command-size");
+    assertRefused(
+        new SaveSnapshot(ID, snapshot(1, Change.MAX_BLOB_BYTES + 1)),
+        CommandRefused.class,
+        "at most");
+    assertRefused(
+        append("x".repeat(Keys.MAX_NAME_BYTES + 1), 1, 1), CommandRefused.class, "at most");
+    assertRefused(append("Cart|\ud800", 1, 1), CommandRefused.class, "surrogate");
+  }
+
+  @Test
+  @DisplayName("the pages of a replay hold each event once, within the bounds")
+  void pages() {
+    appendThousands();
+
+    var first = store.execute(new Load(ID)).page();
+    var second = store.execute(replay(ID, first.nextSequenceNr()));
+
+    assertThat(first.hasMore()).isTrue();
+    assertThat(second.hasMore()).isFalse();
+    assertThat(Stream.concat(first.events().stream(), second.events().stream()).toList())
+        .isEqualTo(append(ID, 1, 3000).events());
+    assertThat(store.execute(new Replay(ID, 5, 6, 9)).events())
+        .isEqualTo(append(ID, 5, 6).events());
+    assertThat(store.execute(new Replay(ID, 5, 9, 2)).events())
+        .isEqualTo(append(ID, 5, 6).events());
+  }
+
+  @Test
+  @DisplayName("a load begins at the newest selected snapshot, which may be larger than a batch")
+  void snapshots() {
+    store.execute(append(ID, 1, 3));
+    store.execute(new SaveSnapshot(ID, snapshot(1, 10)));
+    store.execute(new SaveSnapshot(ID, snapshot(2, Change.MAX_BLOB_BYTES)));
+
+    var loaded = store.execute(new Load(ID));
+    assertThat(loaded.snapshot()).contains(snapshot(2, Change.MAX_BLOB_BYTES));
+    assertThat(loaded.page().events()).isEqualTo(append(ID, 3, 3).events());
+    assertThat(store.execute(new LoadSnapshot(ID, new SnapshotCriteria(0, 9, 0, 101))))
+        .contains(snapshot(1, 10));
+    assertThat(store.execute(new LoadSnapshot(ID, SnapshotCriteria.NONE))).isEmpty();
+    assertThat(Rules.decideSome(List.of(new Load(ID), new Load(ID)), store)).hasSize(1);
+
+    store.execute(new SaveSnapshot(ID, snapshot(2, 10)));
+    assertThat(keyKinds(store)).doesNotContain("p");
+  }
+
+  @Test
+  @DisplayName("deleting events and snapshots removes their keys, and keeps the highest number")
+  void retention() {
+    appendThousands();
+    LongStream.rangeClosed(1, 3000)
+        .forEach(
+            number ->
+                store.execute(new SaveSnapshot(ID, snapshot(number, number == 5 ? 100_000 : 1))));
+
+    store.execute(new DeleteEvents(ID, 2999));
+    store.execute(new DeleteSnapshots(ID, SnapshotCriteria.upTo(2999)));
+    assertThat(keyKinds(store)).isEqualTo("EITTehns");
+
+    store.execute(new DeleteEvents(ID, Long.MAX_VALUE));
+    store.execute(append(ID, 3001, 3001));
+    assertThat(store.execute(replay(ID, 1)))
+        .isEqualTo(new EventPage(append(ID, 3001, 3001).events(), false, 3001, 3000));
+  }
+
+  @Test
+  @DisplayName(
+      "a deleted entity leaves only a tombstone, which refuses the writers of the old state")
+  void deleteEntity() {
+    appendThousands();
+    store.execute(new SaveSnapshot(ID, snapshot(3000, 100_000)));
+    assertRefused(new DeleteEntity(ID, 2999), SequenceConflict.class, "not 2999");
+
+    assertThat(store.execute(new DeleteEntity(ID, 3000))).isEqualTo(3001);
+
+    assertThat(keyKinds(store)).isEqualTo("hn");
+    assertRefused(
+        new Append(ID, Append.ANY, List.of(event(3001, "w", 2))),
+        SequenceConflict.class,
+        "deleted");
+    assertRefused(new SaveSnapshot(ID, snapshot(3000, 1)), SequenceConflict.class, "deleted");
+    assertThat(store.execute(new Describe(ID)).exists()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a purged entity leaves no key")
+  void purge() {
+    appendThousands();
+    store.execute(new SaveSnapshot(ID, snapshot(9999, 100_000)));
+    store.execute(new SaveState(ID, state(1, 1, 100_000)));
+
+    assertThat(store.execute(new Purge(ID))).isFalse();
+    assertThat(store.execute(new Purge(ID))).isTrue();
+
+    assertThat(keyKinds(store)).isEqualTo("n");
+  }
+
+  @Test
+  @DisplayName("a durable state keeps one revision, which survives its deletion")
+  void states() {
+    store.execute(new SaveState(ID, state(1, 1, 100_000)));
+    store.execute(new SaveState(ID, state(2, 2, 5)));
+    store.execute(new SaveState(ID, state(2, 2, 5)));
+    assertRefused(new SaveState(ID, state(2, 3, 5)), SequenceConflict.class, "Another writer");
+    assertRefused(new SaveState(ID, state(4, 3, 5)), SequenceConflict.class, "does not follow");
+    assertThat(store.execute(new LoadState(ID))).contains(state(2, 2, 5));
+
+    store.execute(new DeleteState(ID, 3, 8));
+    assertThat(store.execute(new LoadState(ID)))
+        .contains(new StateRecord(3, 42, 8, Optional.empty(), "t"));
+
+    store.execute(new SaveState(ID, state(4, 4, 100_000)));
+    store.execute(new DeleteEntity(ID, 0));
+    assertRefused(new SaveState(ID, state(5, 5, 5)), SequenceConflict.class, "deleted");
+    assertThat(keyKinds(store)).isEqualTo("CDdhn");
+  }
+}
