@@ -3,6 +3,8 @@ package io.pekkoraft.cli;
 import io.pekkoraft.Term;
 import io.pekkoraft.cli.DataVerifier.Peer;
 import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.store.kv.KeyValueStore;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -78,6 +80,7 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
           .println("Persistent actors that may have lost events: " + report.otherActors() + ".");
       return ExitCode.OK;
     }
+    refuseStateStore();
     report.peers().stream()
         .filter(peer -> peer.isIncomplete() && (group == null || group.equals(peer.name().group())))
         .forEach(peers::add);
@@ -103,5 +106,16 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
                   + ".");
     }
     return ExitCode.OK;
+  }
+
+  private void refuseStateStore() {
+    if (Files.isDirectory(directory.resolve(KeyValueStore.DIRECTORY))) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "["
+              + directory
+              + "] has a state store, which may contain the lost writes and would then ignore new"
+              + " ones. Nothing was changed. Start the other nodes, or restore a backup.");
+    }
   }
 }

@@ -90,6 +90,9 @@ class AcceptLossTest {
 
     assertThat(journal("accept-loss").exits(ExitCode.OK).out()).contains("kv/p1 is incomplete");
     journal("accept-loss", "--group", "other", "--yes").exits(ExitCode.FAILED);
+    var stateStore = Files.createDirectory(data.resolve("state"));
+    journal("accept-loss", "--yes").exits(ExitCode.FAILED);
+    Files.delete(stateStore);
     journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
     assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
 
