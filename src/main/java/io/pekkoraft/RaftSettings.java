@@ -144,7 +144,7 @@ public record RaftSettings(
                 maxEntries,
                 config.getBytes("snapshots.max-size"),
                 Math.min(maxEntries, limits.snapshotMinEntries()),
-                config.getLong("snapshots.keep-entries")),
+                config.getBytes("snapshots.keep-size")),
             config.getBytes("snapshots.max-log-size")),
         read(Store.class, config, "store"),
         new Client(

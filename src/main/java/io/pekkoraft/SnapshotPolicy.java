@@ -1,6 +1,5 @@
 package io.pekkoraft;
 
-import java.util.Collection;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -13,23 +12,23 @@ import org.apache.pekko.annotation.InternalApi;
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
  *     maxEntries} if that is lower. This minimum does not apply when the peer has to free memory,
  *     because its log or the memory budget of its node is full
- * @param keepEntries the number of entries before the snapshot that stay in the log, so that
- *     followers that are slightly behind do not need the snapshot; at least 0. A peer that has to
- *     free memory keeps none of these entries
+ * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay in the
+ *     journal while another peer lacks them, so that this peer does not need the snapshot; at least
+ *     0
  */
-public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepEntries) {
+public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
   private static final int SNAPSHOT_SIZE_DIVISOR = 4;
 
   public SnapshotPolicy {
-    if (maxEntries < 1 || maxBytes < 1 || keepEntries < 0) {
+    if (maxEntries < 1 || maxBytes < 1 || keepBytes < 0) {
       throw new IllegalArgumentException(
-          "pekko-raft.snapshots: max-entries and max-size must be at least 1, and keep-entries at"
+          "pekko-raft.snapshots: max-entries and max-size must be at least 1, and keep-size at"
               + " least 0, but max-size = "
               + maxBytes
               + " bytes, max-entries = "
               + maxEntries
-              + " and keep-entries = "
-              + keepEntries
+              + " and keep-size = "
+              + keepBytes
               + ".");
     }
   }
@@ -55,22 +54,5 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
     return mustFreeMemory
         || applied.count() >= maxEntries
         || applied.bytes() >= Math.max(maxBytes, lastSnapshotBytes / SNAPSHOT_SIZE_DIVISOR);
-  }
-
-  /**
-   * The last entry that can be discarded from the log.
-   *
-   * @param snapshotIndex the last entry that a durable snapshot includes
-   * @param neededAfter for each follower that is installing a snapshot or has just installed one,
-   *     the index after which the follower still needs the log. Later entries are kept, so that the
-   *     follower does not need another snapshot
-   */
-  @InternalApi
-  public LogIndex lastDiscardable(LogIndex snapshotIndex, Collection<LogIndex> neededAfter) {
-    var through = LogIndex.of(Math.max(0, snapshotIndex.value() - keepEntries));
-    for (var index : neededAfter) {
-      through = through.min(index);
-    }
-    return through;
   }
 }

@@ -280,7 +280,10 @@ class ArchitectureTest {
   static final ArchRule ONLY_STORAGE_AND_JOURNAL_USE_PERSISTENCE =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.pekkoraft.internal.journal", "io.pekkoraft.internal.storage")
+          .resideOutsideOfPackages(
+              "io.pekkoraft.internal.journal",
+              "io.pekkoraft.internal.pekko",
+              "io.pekkoraft.internal.storage")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.demo.PlainTicketOffice")
           .should()

@@ -54,7 +54,7 @@ class JournalPluginTest {
     var config =
         ConfigFactory.parseString(
                 """
-                pekko-raft.snapshots { max-entries = 5, keep-entries = 2 }
+                pekko-raft.snapshots { max-entries = 5, keep-size = 2 KiB }
                 pekko-raft.snapshots.dir = "%s"
                 """
                     .formatted(directory.resolve("snapshots")))

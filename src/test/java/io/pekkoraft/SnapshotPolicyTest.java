@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.SnapshotPolicy.AppliedEntries;
-import java.util.Arrays;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,26 +33,6 @@ class SnapshotPolicyTest {
   void due(long entries, long bytes, long lastSnapshotBytes, boolean mustFreeMemory, boolean due) {
     var applied = new AppliedEntries(entries, bytes);
     assertThat(POLICY.isDue(applied, lastSnapshotBytes, mustFreeMemory)).isEqualTo(due);
-  }
-
-  @ParameterizedTest(name = "snapshot at {0}, snapshots in transfer [{1}]: discards through {2}")
-  @DisplayName(
-      "§7 the log keeps the last entries before a snapshot, and all entries after a snapshot that"
-          + " is being sent")
-  @CsvSource({
-    "40,  '',      0",
-    "100, '',      50",
-    "100, '80',    50",
-    "100, '30 80', 30",
-  })
-  void retainedEntries(long snapshotIndex, String transfers, long lastDiscardable) {
-    var indexes =
-        Arrays.stream(transfers.split(" "))
-            .filter(text -> !text.isEmpty())
-            .map(text -> LogIndex.of(Long.parseLong(text)))
-            .toList();
-    assertThat(POLICY.lastDiscardable(LogIndex.of(snapshotIndex), indexes))
-        .isEqualTo(LogIndex.of(lastDiscardable));
   }
 
   @Test

@@ -227,6 +227,10 @@ final class Oracles {
     logs.sent(message);
     if (message instanceof AppendEntries append) {
       configurations.sent(append);
+      if (!append.entries().isEmpty()
+          && disks.of(from).isCompacted(append.previous().index().next())) {
+        coverage.count(Coverage.Kind.SNAPSHOT, "entries sent from the journal");
+      }
     } else if (message instanceof QuiesceAck) {
       coverage.count(Coverage.Kind.QUIESCENCE, "agreed");
     } else if (message instanceof PeerMessage.RepairRequest) {

@@ -193,6 +193,10 @@ final class PersistentState {
     return holds(position) || removed.contains(position);
   }
 
+  boolean isCompacted(LogIndex index) {
+    return base.index().isAtLeast(index);
+  }
+
   LogIndex lastIndex() {
     return base.index().plus(entries.size());
   }

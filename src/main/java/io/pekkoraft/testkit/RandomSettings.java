@@ -78,14 +78,14 @@ final class RandomSettings {
     var maxSnapshotBytes = 500 + random.nextInt(10_000);
     var chunkBytes = 16 + random.nextInt(2000);
     return """
-    snapshots { min-entries = %d, max-entries = %d, keep-entries = %d }
+    snapshots { min-entries = %d, max-entries = %d, keep-size = %d KiB }
     snapshots { max-size = %d, max-log-size = %d, retry-after = %d ms }
     snapshots { chunk-size = %d, window-size = %d, resend-after-heartbeats = %d }
     """
         .formatted(
             minEntries,
             minEntries + random.nextInt(100),
-            random.nextInt(3) == 0 ? 0 : random.nextInt(50),
+            random.nextInt(3) == 0 ? 0 : random.nextInt(300),
             maxSnapshotBytes,
             maxSnapshotBytes + random.nextInt(5000),
             1 + random.nextInt(1000),

@@ -48,7 +48,7 @@ class JournalTest {
                     original.resolve("data").toString(),
                     "pekko-raft.journal.segment-size",
                     "64 KiB",
-                    "pekko-raft.snapshots.keep-entries",
+                    "pekko-raft.snapshots.keep-size",
                     10))
             .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
             .withFallback(ConfigFactory.load());

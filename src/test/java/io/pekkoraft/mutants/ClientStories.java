@@ -26,7 +26,7 @@ final class ClientStories {
             """
             sessions { expire-after = %d ms, max-in-flight = 64 }
             client { max-in-flight = %d, resend-after = %d ms, timeout = %d ms }
-            snapshots { min-entries = 10, max-entries = 30, keep-entries = 4 }
+            snapshots { min-entries = 10, max-entries = 30, keep-size = 4 KiB }
             """
                 .formatted(
                     random.nextBoolean() ? 60 : 400,

@@ -141,7 +141,7 @@ final class RepairStories {
   /** Two of three peers lose their snapshots. They elect the third, which repairs them. */
   static void lostSnapshots(long seed) {
     simulation(3, seed)
-        .settings("snapshots { min-entries = 5, max-entries = 5, keep-entries = 0 }")
+        .settings("snapshots { min-entries = 5, max-entries = 5, keep-size = 0 }")
         .run(
             cluster -> {
               for (var i = 0; i < 11; i++) {

@@ -36,8 +36,7 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/peer/PeerSnapshots.java",
-                    "state.discardThrough(mustFreeMemory() ? through"
-                        + " : policy.lastDiscardable(through, logNeededAfter));",
+                    "state.discardThrough(taken.meta().position().index());",
                     "state.discardThrough(state.log().committed());"))
             .withFirstSeed(4));
   }
@@ -117,22 +116,28 @@ final class SnapshotMutants {
   private static List<Mutant> sending() {
     return List.of(
         mutant(
-                "a leader sends entries that it has discarded",
+                "a leader sends no snapshot in place of entries that it has deleted",
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
                     "internal/leader/Replicator.java",
-                    "if (progress.next().previous().compareTo(state.log().base().index()) < 0) {",
-                    "if (false) {"))
+                    "if (result instanceof EntriesNotRead &&"
+                        + " request.index().equals(progress.next())) {",
+                    "if (result instanceof EntriesNotRead) { return; } if (false) {"))
             .withFirstSeed(3),
+        mutant(
+            "a leader sends truncated entries from its journal",
+            "§5.3",
+            Story.RETAINED_ENTRIES,
+            edit(
+                "internal/storage/PageReader.java",
+                "if (slot < entries.size()) {",
+                "if (false) {")),
         mutant(
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
             Story.SNAPSHOT_UNDER_LOAD,
-            edit(
-                "internal/role/Leader.java",
-                "return replicator.logNeededAfter();",
-                "return List.of();")),
+            edit("internal/leader/Replicator.java", "retention.pin(follower);", "")),
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",

@@ -19,7 +19,7 @@ import java.util.SplittableRandom;
 /** Stories (simulated test scenarios) of snapshots and log compaction (§7). */
 final class SnapshotStories {
   private static final String FREQUENT_SNAPSHOTS =
-      "snapshots { min-entries = 5, max-entries = 5, keep-entries = 0, resend-after-heartbeats = 3"
+      "snapshots { min-entries = 5, max-entries = 5, keep-size = 0, resend-after-heartbeats = 3"
           + " }";
 
   private SnapshotStories() {}
@@ -28,6 +28,15 @@ final class SnapshotStories {
    * Random faults with short logs, so that a peer that was down or isolated may need a snapshot.
    */
   static void snapshots(long seed) {
+    withShortLogs(seed, 4);
+  }
+
+  /** The same faults, but journals retain enough entries for most followers. */
+  static void retainedEntries(long seed) {
+    withShortLogs(seed, 1000);
+  }
+
+  private static void withShortLogs(long seed, int maxKeepKibibytes) {
     var random = new SplittableRandom(seed);
     var minEntries = 1 + random.nextInt(8);
     simulation(random.nextBoolean() ? 3 : 5, seed)
@@ -35,13 +44,13 @@ final class SnapshotStories {
         .settings(elections(Duration.ofMillis(10), 30, 60))
         .settings(
             """
-            snapshots { min-entries = %d, max-entries = %d, keep-entries = %d }
+            snapshots { min-entries = %d, max-entries = %d, keep-size = %d KiB }
             snapshots { chunk-size = 20, window-size = 60, resend-after-heartbeats = %d }
             """
                 .formatted(
                     minEntries,
                     minEntries + random.nextInt(5),
-                    random.nextInt(4),
+                    random.nextInt(maxKeepKibibytes),
                     1 + random.nextInt(4)))
         .run(cluster -> Chaos.run(cluster, Duration.ofSeconds(8), n -> new Mark("c" + n)));
   }
@@ -103,7 +112,7 @@ final class SnapshotStories {
    */
   static void crashedFollower(long seed) {
     simulation(3, seed)
-        .settings("snapshots { min-entries = 50, max-entries = 50, keep-entries = 20 }")
+        .settings("snapshots { min-entries = 50, max-entries = 50, keep-size = 20 KiB }")
         .settings("snapshots { max-size = 500, max-log-size = 500 }")
         .run(
             cluster -> {

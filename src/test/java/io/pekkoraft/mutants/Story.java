@@ -50,6 +50,7 @@ enum Story implements LongFunction<String> {
   REPLIES_BEFORE_TRANSFER(10, LeadershipStories::repliesBeforeTransfer),
   STALLED_DISK(20, LeadershipStories::stalledDisk),
   SNAPSHOTS(100, SnapshotStories::snapshots),
+  RETAINED_ENTRIES(100, SnapshotStories::retainedEntries),
   SNAPSHOT_OVER_CONFLICT(20, SnapshotStories::snapshotOverConflict),
   SNAPSHOT_UNDER_LOAD(10, SnapshotStories::snapshotUnderLoad),
   CRASHED_FOLLOWER(10, SnapshotStories::crashedFollower),

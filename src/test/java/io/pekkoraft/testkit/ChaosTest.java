@@ -102,6 +102,7 @@ class ChaosTest {
       assertThat(coverage.of(Kind.TRANSITION)).hasSize(LEGAL_TRANSITIONS);
       assertThat(coverage.of(Kind.FAULT).keySet()).isEqualTo(Chaos.faultNames());
       assertThat(coverage.of(Kind.REQUEST)).containsOnlyKeys("DONE", "REFUSED", "UNKNOWN");
+      assertThat(coverage.of(Kind.SNAPSHOT)).containsKeys("sent", "entries sent from the journal");
       assertThat(coverage.of(Kind.SESSION))
           .containsKeys("sent", "sent again", "SessionExpired", "OutcomeUnknown", "Overloaded");
     }

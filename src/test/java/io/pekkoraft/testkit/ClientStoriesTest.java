@@ -56,7 +56,7 @@ class ClientStoriesTest {
           + " applied")
   void snapshot() {
     simulation()
-        .settings("snapshots { min-entries = 5, max-entries = 5, keep-entries = 0 }")
+        .settings("snapshots { min-entries = 5, max-entries = 5, keep-size = 0 }")
         .settings("client { resend-after = 50 ms, max-in-flight = 1 }")
         .overSeeds(
             SEEDS,

@@ -95,7 +95,7 @@ class FoundingTest {
   @DisplayName(
       "after the loss of a quorum, the surviving peer can force a new group that keeps its data")
   void newGroupIsForced() {
-    var frequentSnapshots = "snapshots { min-entries = 4, max-entries = 8, keep-entries = 2 }";
+    var frequentSnapshots = "snapshots { min-entries = 4, max-entries = 8, keep-size = 2 KiB }";
     for (var settings : List.of("", frequentSnapshots)) {
       simulation()
           .settings(settings)

@@ -42,7 +42,7 @@ class KeyValueLabTest {
   private static final long COMPACTION_LIMIT = 1000;
 
   private static final String FREQUENT_SNAPSHOTS =
-      "snapshots { max-size = %d, min-entries = 1, keep-entries = 0, resend-after-heartbeats = 4 }"
+      "snapshots { max-size = %d, min-entries = 1, keep-size = 0, resend-after-heartbeats = 4 }"
           .formatted(COMPACTION_LIMIT);
 
   /** Snapshot thresholds that no run reaches. */

@@ -27,7 +27,7 @@ class LabSnapshotTest {
       snapshots {
         min-entries = %d
         max-entries = %d
-        keep-entries = 0
+        keep-size = 0
         resend-after-heartbeats = 4
       }
       """

@@ -327,7 +327,7 @@ class MembershipSuiteTest {
   void unreachableVoterDuringCompactions() {
     Simulation.of(CountingStateMachine::new)
         .peers(3)
-        .settings("snapshots { min-entries = 50, max-entries = 50, keep-entries = 800 }")
+        .settings("snapshots { min-entries = 50, max-entries = 50, keep-size = 800 KiB }")
         .overSeeds(
             3,
             cluster -> {

@@ -123,7 +123,7 @@ class SkipEntryTest {
   void underChaos() {
     Simulation.of(OverflowOnCommand::new)
         .peers(3)
-        .settings("snapshots { min-entries = 5, max-entries = 10, keep-entries = 0 }")
+        .settings("snapshots { min-entries = 5, max-entries = 10, keep-size = 0 }")
         .overSeeds(
             SEEDS,
             cluster -> {

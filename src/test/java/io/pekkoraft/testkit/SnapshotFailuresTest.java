@@ -24,7 +24,7 @@ class SnapshotFailuresTest {
       snapshots {
         min-entries = %d
         max-entries = %d
-        keep-entries = 0
+        keep-size = 0
         resend-after-heartbeats = 4
       }
       """
@@ -203,9 +203,9 @@ class SnapshotFailuresTest {
     var runs =
         overSeeds(
             3,
-            // keep-entries covers the entries in flight, but not all the entries that are appended
+            // keep-size covers the entries in flight, but not all the entries that are appended
             // during a snapshot transfer.
-            "snapshots { chunk-size = 8, window-size = 8, keep-entries = 30 }",
+            "snapshots { chunk-size = 8, window-size = 8, keep-size = 30 KiB }",
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
               var leader = cluster.awaitLeader();

@@ -157,7 +157,7 @@ class StateOracleTest {
                                 new IncrementedOnRead(0),
                                 state -> new IncrementedOnRead(state.number() + 1))
                             ::create)
-                    .settings("snapshots { min-entries = 2, max-entries = 2, keep-entries = 0 }")
+                    .settings("snapshots { min-entries = 2, max-entries = 2, keep-size = 0 }")
                     .run(
                         cluster -> {
                           for (var i = 0; i < 10; i++) {

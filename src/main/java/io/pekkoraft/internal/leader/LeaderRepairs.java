@@ -73,7 +73,7 @@ public final class LeaderRepairs {
    */
   public void onSnapshotRequest(SnapshotRequest request) {
     if (snapshots.includes(request.index())) {
-      replicator.snapshots().begin(request.from());
+      replicator.sendSnapshot(request.from());
     } else {
       snapshots.takeIfApplied(request.index());
     }

@@ -19,7 +19,6 @@ import io.pekkoraft.internal.snapshot.SnapshotSender;
 import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import io.pekkoraft.internal.storage.SnapshotReader;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,7 +28,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.slf4j.event.Level;
 
 /**
@@ -37,37 +35,26 @@ import org.slf4j.event.Level;
  * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
  */
 public final class LeaderSnapshots {
-  /** How long a copy waits for a silent follower. It keeps deleted data and the log on disk. */
-  private static final Duration MAX_SILENCE_DURING_COPY = Duration.ofMinutes(5);
-
-  /** A follower that has answered within this time is worth the preparation of a copy. */
-  private static final Duration MAX_SILENCE_BEFORE_COPY = Duration.ofSeconds(2);
 
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
   private final PeerSnapshots snapshots;
-  private final Function<PeerId, Duration> silenceOf;
+
   private final SortedMap<PeerId, SnapshotSender> senders = new TreeMap<>();
 
   /** The number of chunks of each transfer that are still being read from this peer's disk. */
   private final Map<SnapshotTransfer, Integer> pendingReads = new LinkedHashMap<>();
 
   /**
-   * The followers whose transfer has failed because the leader could not read its snapshot, or
-   * whose copy waits for their answer. These transfers start again with the next heartbeat.
+   * The followers whose transfer has failed because the leader could not read its snapshot. These
+   * transfers start again with the next heartbeat.
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
   private long lastTransferNumber;
 
-  LeaderSnapshots(
-      PeerContext context,
-      PeerState state,
-      Outbox outbox,
-      PeerSnapshots snapshots,
-      Function<PeerId, Duration> silenceOf) {
-    this.silenceOf = silenceOf;
+  LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;
@@ -78,10 +65,7 @@ public final class LeaderSnapshots {
     if (senders.containsKey(follower) || toRestart.contains(follower)) {
       return;
     }
-    if (sendsCopies() && isSilent(follower, MAX_SILENCE_BEFORE_COPY)) {
-      toRestart.add(follower);
-      return;
-    }
+
     snapshots
         .inEffect()
         .ifPresent(
@@ -103,13 +87,9 @@ public final class LeaderSnapshots {
     return context.diskState().isPresent();
   }
 
-  private boolean isSilent(PeerId follower, Duration limit) {
-    return silenceOf.apply(follower).compareTo(limit) > 0;
-  }
-
   /**
-   * The sender of the checkpoint sends nothing. It keeps the checkpoint and the log until the
-   * sender of the copy replaces it.
+   * The sender of the checkpoint sends nothing. It keeps the checkpoint until the sender of the
+   * copy replaces it.
    */
   private void prepareCopy(SnapshotSender sender) {
     pendingReads.put(sender.transfer(), 1);
@@ -202,13 +182,7 @@ public final class LeaderSnapshots {
     if (sender == null) {
       return Optional.empty();
     }
-    if (sender.hasTimedOut() && isOutdated(sender.meta())) {
-      // The log was compacted while the follower was silent. After this snapshot the follower would
-      // need another one, so send the newest snapshot instead.
-      end(reply.from());
-      begin(reply.from());
-      return Optional.empty();
-    }
+
     sender.onAck(reply.ack());
     if (sender.isInstalled()) {
       end(reply.from());
@@ -216,11 +190,6 @@ public final class LeaderSnapshots {
     }
     sendNextChunks(reply.from(), sender);
     return Optional.empty();
-  }
-
-  /** Whether the log no longer contains the entry after the snapshot. */
-  private boolean isOutdated(SnapshotMeta meta) {
-    return state.log().base().index().isAfter(meta.position().index());
   }
 
   /**
@@ -235,12 +204,6 @@ public final class LeaderSnapshots {
    * lost. Called with each regular heartbeat.
    */
   void tick() {
-    for (var follower : List.copyOf(senders.keySet())) {
-      if (sendsCopies() && isSilent(follower, MAX_SILENCE_DURING_COPY)) {
-        end(follower);
-        toRestart.add(follower);
-      }
-    }
     var followers = List.copyOf(toRestart);
     toRestart.clear();
     followers.forEach(this::begin);
@@ -262,18 +225,6 @@ public final class LeaderSnapshots {
       pendingReads.remove(sender.transfer());
       snapshots.keepOnly(beingSent());
     }
-  }
-
-  /**
-   * The last index of each snapshot that a follower is receiving. The follower needs the entries
-   * after that index. A follower that has been silent for {@code resendAfterHeartbeats} heartbeats
-   * does not count, because it may never return. A copy is worth a longer wait.
-   */
-  Collection<LogIndex> logNeededAfter() {
-    return senders.values().stream()
-        .filter(sender -> sendsCopies() || !sender.hasTimedOut())
-        .map(sender -> sender.meta().position().index())
-        .toList();
   }
 
   public Collection<SnapshotMeta> beingSent() {

@@ -7,6 +7,7 @@ import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.log.EntryBatch;
+import io.pekkoraft.internal.log.RaftLog;
 import io.pekkoraft.internal.peer.LeaderContact;
 import io.pekkoraft.internal.peer.Outbox;
 import io.pekkoraft.internal.peer.PeerContext;
@@ -18,11 +19,12 @@ import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
+import io.pekkoraft.internal.protocol.SelfMessage.EntriesNotRead;
+import io.pekkoraft.internal.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.replication.HeartbeatRounds;
 import io.pekkoraft.internal.replication.Progress;
+import io.pekkoraft.internal.storage.StoreWriter;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -38,10 +40,16 @@ import java.util.function.Predicate;
  * batch goes to the leader's own store and to the followers in parallel (thesis §10.2.1).
  */
 public final class Replicator {
+  /**
+   * The leader holds no snapshot, pin or page for a follower that has been silent for this long.
+   */
+  private static final Duration MAX_CATCH_UP_SILENCE = Duration.ofMinutes(5);
+
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
-  private final PeerSnapshots peerSnapshots;
+  private final JournalPages pages;
+  private final LeaderRetention retention;
   private final LeaderContact leaderContact;
   private final Term term;
   private final SortedMap<PeerId, Progress> followers = new TreeMap<>();
@@ -53,12 +61,6 @@ public final class Replicator {
 
   /** The duration of the leader's lease, in nanoseconds. */
   private final long leaseNanos;
-
-  /**
-   * The followers that needed a snapshot, and whose match index has not reached the leader's newest
-   * snapshot yet.
-   */
-  private final SortedSet<PeerId> catchingUp = new TreeSet<>();
 
   /**
    * The heartbeat round in which replication to a follower was restarted. The follower's replies to
@@ -85,16 +87,18 @@ public final class Replicator {
   public Replicator(
       PeerContext context,
       PeerState state,
+      StoreWriter store,
       Outbox outbox,
       PeerSnapshots peerSnapshots,
       LeaderContact leaderContact) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;
-    this.peerSnapshots = peerSnapshots;
+    this.pages = new JournalPages(context, state.log(), store);
     this.leaderContact = leaderContact;
     this.term = state.term();
-    this.snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots, this::silenceOf);
+    this.snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots);
+    this.retention = new LeaderRetention(state, store, outbox, snapshots, followers);
     this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();
@@ -139,8 +143,18 @@ public final class Replicator {
     lastHeardAt.remove(follower);
     startedInRound.remove(follower);
     rounds.forget(follower);
+    endCatchUp(follower);
+  }
+
+  private void endCatchUp(PeerId follower) {
     snapshots.end(follower);
-    catchingUp.remove(follower);
+    pages.forget(follower);
+    retention.unpin(follower);
+  }
+
+  /** Releases what the leader has held for its followers. */
+  public void leave() {
+    retention.leave();
   }
 
   // Sending.
@@ -180,30 +194,42 @@ public final class Replicator {
     unbatchedBytes = 0;
     while (hasOpenBatch()) {
       var first = lastBatchedIndex.next();
-      var batch = pack(first, state.log().lastIndex());
+      var batch = pack(state.log(), first, state.log().lastIndex());
       state.write(first, batch);
       lastBatchedIndex = lastBatchedIndex.plus(batch.size());
       commandLatency.sent(lastBatchedIndex, batch.size());
     }
   }
 
-  private EntryBatch pack(LogIndex first, LogIndex last) {
-    return state.log().pack(first, last, context.settings().limits().replication().maxBatchBytes());
+  private EntryBatch pack(RaftLog log, LogIndex first, LogIndex last) {
+    return log.pack(first, last, context.settings().limits().replication().maxBatchBytes());
+  }
+
+  /** Sends a follower the entries that are in memory, as far as its in-flight window allows. */
+  private void replicate(PeerId follower, Progress progress) {
+    while (canSendEntries(follower, progress)) {
+      var log = pages.logWithEntry(follower, progress.next()).orElseThrow();
+      send(
+          follower,
+          progress,
+          pack(log, progress.next(), lastBatchedIndex.min(log.lastIndex())),
+          false);
+    }
+  }
+
+  private boolean canSendEntries(PeerId follower, Progress progress) {
+    return progress.maySend()
+        && lastBatchedIndex.isAtLeast(progress.next())
+        && pages.logWithEntry(follower, progress.next()).isPresent();
   }
 
   /**
-   * Sends a follower new entries as far as its in-flight window allows, or starts to send a
-   * snapshot if the follower's next entry is discarded.
+   * Continues after a reply. The leader reads neither its journal nor its snapshot for a follower
+   * that does not answer.
    */
-  private void replicate(PeerId follower, Progress progress) {
-    if (progress.next().previous().compareTo(state.log().base().index()) < 0) {
-      progress.becomeSnapshot();
-      catchingUp.add(follower);
-      snapshots.begin(follower);
-    }
-    while (progress.maySend() && lastBatchedIndex.isAtLeast(progress.next())) {
-      send(follower, progress, pack(progress.next(), lastBatchedIndex), false);
-    }
+  private void continueWith(PeerId follower, Progress progress) {
+    replicate(follower, progress);
+    pages.readIfNeeded(follower, progress);
   }
 
   /**
@@ -211,9 +237,15 @@ public final class Replicator {
    *     groups, if the follower already has all entries
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
-    // A follower that needs a snapshot rejects this message, which shows that it still follows.
-    var previous = state.log().at(progress.next().previous().max(state.log().base().index()));
-    progress.sent(batch);
+    var index = progress.next().previous();
+    // A follower that waits for a page or a snapshot gets a heartbeat with the log's base. Its
+    // rejection
+    // shows that it still follows.
+    var previous =
+        pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
+    if (previous.index().equals(index)) {
+      progress.sent(batch);
+    }
     var message =
         new AppendEntries(
             state.id(), term, previous, batch, state.log().committed(), rounds.last(), leaseNanos);
@@ -251,7 +283,7 @@ public final class Replicator {
     stageNew();
     followers.forEach(
         (follower, progress) -> {
-          if (progress.maySend() && lastBatchedIndex.isAtLeast(progress.next())) {
+          if (canSendEntries(follower, progress)) {
             replicate(follower, progress);
           } else if (asked.contains(follower)) {
             send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
@@ -377,18 +409,59 @@ public final class Replicator {
     answered(reply.from(), reply.round());
     progress.accepted(reply.matchIndex(), reply.round());
     endSnapshotTransferIfDone(reply.from(), progress);
-    if (hasCaughtUp(progress) && catchingUp.remove(reply.from())) {
-      peerSnapshots.discardLog(logNeededAfter());
-    }
-    replicate(reply.from(), progress);
+    continueWith(reply.from(), progress);
   }
 
   public void rejected(AppendRejected reply) {
     var progress = followers.get(reply.from());
     answered(reply.from(), reply.round());
-    if (progress.rejected(reply.previous(), reply.hint(), reply.round(), state.log())) {
+    var log = pages.logAt(reply.from(), reply.hint().index()).orElse(state.log());
+    if (progress.rejected(reply.previous(), reply.hint(), reply.round(), log)) {
       progress.probeInRound(rounds.begin(context.nanoTime()));
       replicate(reply.from(), progress);
+    }
+    pages.readIfNeeded(reply.from(), progress);
+  }
+
+  /** Sends the entries that were read from the journal, or a snapshot if they are gone (§7). */
+  public void onJournalRead(JournalRead result) {
+    pages
+        .onRead(result)
+        .ifPresent(
+            request -> {
+              var follower = request.follower();
+              var progress = followers.get(follower);
+              if (result instanceof EntriesNotRead && request.index().equals(progress.next())) {
+                progress.becomeSnapshot();
+                sendSnapshot(follower);
+              } else {
+                continueWith(follower, progress);
+              }
+            });
+  }
+
+  /**
+   * Releases the entries that all peers have, and what was held for followers that may never
+   * return.
+   */
+  public void releaseUnneeded() {
+    followers.forEach(
+        (follower, progress) -> {
+          if (leaderContact.clock().now() - lastHeardAt.get(follower)
+              > MAX_CATCH_UP_SILENCE.toNanos()) {
+            endCatchUp(follower);
+            if (progress.isAwaitingSnapshot()) {
+              progress.probe();
+            }
+          }
+        });
+    retention.update();
+  }
+
+  void sendSnapshot(PeerId follower) {
+    if (!snapshots.isSendingTo(follower)) {
+      snapshots.begin(follower);
+      retention.pin(follower);
     }
   }
 
@@ -410,7 +483,7 @@ public final class Replicator {
             index -> {
               progress.installed(index);
               progress.probeInRound(rounds.begin(context.nanoTime()));
-              replicate(reply.from(), progress);
+              continueWith(reply.from(), progress);
             });
   }
 
@@ -420,47 +493,6 @@ public final class Replicator {
 
   public LeaderSnapshots snapshots() {
     return snapshots;
-  }
-
-  private boolean hasCaughtUp(Progress progress) {
-    return peerSnapshots
-        .inEffect()
-        .map(newest -> progress.match().isAtLeast(newest.position().index()))
-        .orElse(true);
-  }
-
-  /**
-   * The indexes after which followers still need the log, because they are installing a snapshot or
-   * have just done so. If those entries were discarded meanwhile, the followers would need another
-   * snapshot, and might never catch up. A follower that has been silent for {@code
-   * resendAfterHeartbeats} heartbeats does not count, because it may never return.
-   */
-  public Collection<LogIndex> logNeededAfter() {
-    var needed = new ArrayList<>(snapshots.logNeededAfter());
-    for (var follower : catchingUp) {
-      var progress = followers.get(follower);
-      if (!progress.isAwaitingSnapshot() && isResponsive(follower)) {
-        needed.add(progress.match());
-      }
-    }
-    return needed;
-  }
-
-  /** Discards entries that were kept for followers that have been silent for too long. */
-  public void discardUnneeded() {
-    if (!catchingUp.isEmpty()) {
-      peerSnapshots.discardLog(logNeededAfter());
-    }
-  }
-
-  private boolean isResponsive(PeerId follower) {
-    var heartbeats = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
-    var maxSilence = context.settings().heartbeatInterval().multipliedBy(heartbeats);
-    return leaderContact.clock().now() - lastHeardAt.get(follower) <= maxSilence.toNanos();
-  }
-
-  private Duration silenceOf(PeerId follower) {
-    return Duration.ofNanos(leaderContact.clock().now() - lastHeardAt.get(follower));
   }
 
   private void answered(PeerId follower, long round) {

@@ -52,7 +52,7 @@ public final class Peer {
       TimerScheduler<RaftMessage> timers,
       PeerSetup setup,
       MemoryBudget.Account memory,
-      ActorRef<RaftStore.Write> storeRef,
+      ActorRef<RaftStore.Command> storeRef,
       SnapshotWorkers workers,
       Recovered recovered,
       Optional<State> restored) {

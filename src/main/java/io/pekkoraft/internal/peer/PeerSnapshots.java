@@ -29,10 +29,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Decides when a peer takes a snapshot, which snapshot is in effect, and which entries the log
- * keeps (§7). The snapshot in effect is the one from which the peer recovers after a restart; the
- * journal names it. The previous snapshot file is deleted only after the journal durably names the
- * new one.
+ * Decides when a peer takes a snapshot, and which snapshot is in effect (§7). The snapshot in
+ * effect is the one from which the peer recovers after a restart; the journal names it. The
+ * previous snapshot file is deleted only after the journal durably names the new one.
  */
 public final class PeerSnapshots {
   private final PeerContext context;
@@ -144,7 +143,7 @@ public final class PeerSnapshots {
     } catch (RuntimeException e) {
       // The peer continues without a snapshot. All peers have the same state, so the exception
       // could otherwise stop all of them, and do so again after each restart.
-      onTakeResult(new NotTaken(state.log().at(applier.lastApplied()), e.toString()), List.of());
+      onTakeResult(new NotTaken(state.log().at(applier.lastApplied()), e.toString()));
       return;
     }
     var index = capturedState.position().index();
@@ -211,12 +210,8 @@ public final class PeerSnapshots {
     }
   }
 
-  /**
-   * Handles the result of taking a snapshot.
-   *
-   * @param logNeededAfter indexes after which a follower still needs the log
-   */
-  public void onTakeResult(TakeResult result, Collection<LogIndex> logNeededAfter) {
+  /** Handles the result of taking a snapshot. */
+  public void onTakeResult(TakeResult result) {
     taking = false;
     var outcome = rejectIfSkipped(result);
     if (outcome instanceof Taken taken) {
@@ -224,7 +219,7 @@ public final class PeerSnapshots {
       failure = Optional.empty();
       // Ignore this snapshot if the peer has meanwhile installed a newer one from the leader.
       if (taken.meta().position().index().isAtLeast(lastIncludedIndex())) {
-        discardIncludedEntries(taken.meta(), logNeededAfter);
+        state.discardThrough(taken.meta().position().index());
         state.compact(taken.meta());
         putInEffect(taken.meta());
         context.publish(
@@ -267,27 +262,6 @@ public final class PeerSnapshots {
         : result;
   }
 
-  private void discardIncludedEntries(SnapshotMeta meta, Collection<LogIndex> logNeededAfter) {
-    var through = meta.position().index();
-    var policy = context.settings().snapshots().policy();
-    state.discardThrough(
-        mustFreeMemory() ? through : policy.lastDiscardable(through, logNeededAfter));
-  }
-
-  /**
-   * Discards entries without waiting for the next snapshot.
-   *
-   * @param logNeededAfter indexes after which a follower still needs the log
-   */
-  public void discardLog(Collection<LogIndex> logNeededAfter) {
-    var before = state.log().base();
-    inEffect.ifPresent(meta -> discardIncludedEntries(meta, logNeededAfter));
-    if (!state.log().base().equals(before)) {
-      state.compact(inEffect.orElseThrow());
-      putInEffect(inEffect.orElseThrow());
-    }
-  }
-
   /**
    * Frees memory if the log has reached its limit or other peers of the node need the memory. The
    * peer cannot wait until it applies the next entry, because the leader refuses commands while
@@ -295,7 +269,6 @@ public final class PeerSnapshots {
    */
   public void freeMemoryIfNeeded() {
     if (mustFreeMemory()) {
-      discardLog(List.of());
       takeIfDue();
       if (!taking) {
         context.memory().finishedFreeing();

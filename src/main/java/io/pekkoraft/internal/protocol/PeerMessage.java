@@ -219,6 +219,12 @@ public sealed interface PeerMessage extends RaftMessage {
    */
   record QuiesceAck(PeerId from, Term term, long round, Incarnation incarnation) implements Reply {}
 
+  /**
+   * The leader reports that all peers have the log through this index, so that the receiver need
+   * not retain these entries for them after a snapshot.
+   */
+  record ReleaseLog(PeerId from, Term term, LogIndex through) implements FromMember {}
+
   /** Ends the quiescence of the receiver. */
   record Wake(PeerId from, Term term) implements FromMember {}
 

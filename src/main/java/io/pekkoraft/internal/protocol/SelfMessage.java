@@ -21,6 +21,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.PeerDown,
         SelfMessage.Recovered,
         SelfMessage.Stored,
+        SelfMessage.JournalRead,
         SelfMessage.StoreFailed,
         SnapshotProgress {
   /** Tells the peer to check whether its election timer has expired (§5.2). */
@@ -102,6 +103,18 @@ public sealed interface SelfMessage extends RaftMessage
    * The peer's store has written all store events up to and including number {@code eventNumber}.
    */
   record Stored(long eventNumber) implements SelfMessage {}
+
+  /** The result of reading entries from the journal for a follower. */
+  sealed interface JournalRead extends SelfMessage {
+    /** The number of the request. */
+    long number();
+  }
+
+  /** The requested entry with its neighbors, which follow {@code previous}. */
+  record EntriesRead(long number, LogPosition previous, EntryList entries) implements JournalRead {}
+
+  /** The requested entry is deleted, or could not be read. */
+  record EntriesNotRead(long number) implements JournalRead {}
 
   /** The peer's store has failed and is stopping. */
   record StoreFailed(Throwable cause) implements SelfMessage {}

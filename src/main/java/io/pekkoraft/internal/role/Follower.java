@@ -17,12 +17,14 @@ import io.pekkoraft.internal.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.protocol.PeerMessage.ReadIndexReply;
+import io.pekkoraft.internal.protocol.PeerMessage.ReleaseLog;
 import io.pekkoraft.internal.protocol.PeerMessage.RepairReply;
 import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.protocol.PeerMessage.Wake;
 import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.protocol.SnapshotProgress;
+import io.pekkoraft.internal.storage.RaftStore;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.apache.pekko.actor.typed.javadsl.Receive;
@@ -58,6 +60,7 @@ final class Follower extends Role {
             .onMessage(AppendEntries.class, this::onAppendEntries)
             .onMessage(InstallSnapshot.class, this::onInstallSnapshot)
             .onMessage(SnapshotProgress.ReceiveResult.class, this::onSnapshotReceiveResult)
+            .onMessage(ReleaseLog.class, this::onReleaseLog)
             .onMessage(ReadIndexReply.class, this::onReadIndexReply)
             .onMessage(Quiesce.class, this::onQuiesce)
             // Get lost data back from the leader.
@@ -212,6 +215,11 @@ final class Follower extends Role {
     if (installer.onReceiveResult(result, leader)) {
       onEntriesApplied();
     }
+    return this;
+  }
+
+  private Role onReleaseLog(ReleaseLog release) {
+    peer.store().retain(new RaftStore.Retain(release.through(), Optional.empty()));
     return this;
   }
 

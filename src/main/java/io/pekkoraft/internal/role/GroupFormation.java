@@ -71,7 +71,7 @@ final class GroupFormation {
   private final PeerSetup setup;
   private final Configuration founders;
   private final TimerScheduler<RaftMessage> timers;
-  private final ActorRef<RaftStore.Write> store;
+  private final ActorRef<RaftStore.Command> store;
   private final PeerEventLog peerEventLog;
   private final Incarnation incarnation;
 
@@ -105,7 +105,7 @@ final class GroupFormation {
       PeerSetup setup,
       Optional<PeerIdentity> recovered,
       TimerScheduler<RaftMessage> timers,
-      ActorRef<RaftStore.Write> store,
+      ActorRef<RaftStore.Command> store,
       PeerEventLog peerEventLog) {
     this.setup = setup;
     this.founders = setup.founders();

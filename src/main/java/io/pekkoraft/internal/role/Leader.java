@@ -44,6 +44,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.protocol.PeerMessage.SnapshotRequest;
 import io.pekkoraft.internal.protocol.PeerMessage.StateDigestReply;
 import io.pekkoraft.internal.protocol.SelfMessage.HeartbeatTick;
+import io.pekkoraft.internal.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.protocol.SnapshotProgress;
 import io.pekkoraft.internal.replication.CommitRule;
@@ -86,7 +87,8 @@ final class Leader extends Role {
     super(peer, become);
     this.term = state.term();
     this.replicator =
-        new Replicator(context, state, peer.outbox(), peer.snapshots(), peer.leaderContact());
+        new Replicator(
+            context, state, peer.store(), peer.outbox(), peer.snapshots(), peer.leaderContact());
     this.commands =
         new LeaderCommands(
             context, state, peer.store(), peer.applyRetry(), peer.snapshots(), replicator);
@@ -122,6 +124,7 @@ final class Leader extends Role {
             // Replicate them, and commit what a quorum has stored.
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, this::onAppendRejected)
+            .onMessage(JournalRead.class, this::onJournalRead)
             .onMessage(InstallSnapshotReply.class, this::onInstallSnapshotReply)
             .onMessage(SnapshotProgress.ReadResult.class, this::onSnapshotReadResult)
             // Keep in touch with the followers.
@@ -166,6 +169,7 @@ final class Leader extends Role {
     commands.refusalReporter().publishAll();
     quiescence.leave();
     fullDisks.clear();
+    replicator.leave();
     peer.snapshots().keepOnly(List.of());
     replicator.stageNew();
     abandonRequests();
@@ -361,7 +365,7 @@ final class Leader extends Role {
       return become.toFollowerByQuorumLoss(
           replicator.silentVoters(peer.leaderContact().electionTimeout().min()), silence);
     }
-    replicator.discardUnneeded();
+    replicator.releaseUnneeded();
     transfer.giveUpIfTimedOut();
     membership.onHeartbeat();
     fullDisks.onHeartbeat();
@@ -553,6 +557,11 @@ final class Leader extends Role {
     return this;
   }
 
+  private Role onJournalRead(JournalRead result) {
+    replicator.onJournalRead(result);
+    return this;
+  }
+
   private Role onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.snapshotAnswered(reply);
     return this;
@@ -567,11 +576,6 @@ final class Leader extends Role {
   @Override
   Collection<SnapshotMeta> snapshotsBeingSent() {
     return replicator.snapshots().beingSent();
-  }
-
-  @Override
-  Collection<LogIndex> logNeededAfter() {
-    return replicator.logNeededAfter();
   }
 
   // Committing.

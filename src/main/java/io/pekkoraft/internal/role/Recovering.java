@@ -52,7 +52,7 @@ import org.apache.pekko.pattern.StatusReply;
 public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final TimerScheduler<RaftMessage> timers;
   private final PeerSetup setup;
-  private final ActorRef<RaftStore.Write> store;
+  private final ActorRef<RaftStore.Command> store;
   private final SnapshotWorkers workers;
   private final long startedAtNanos;
   private final PeerEventLog peerEventLog;

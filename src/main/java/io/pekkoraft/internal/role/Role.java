@@ -45,6 +45,7 @@ import io.pekkoraft.internal.protocol.SelfMessage.ContinueApplying;
 import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
 import io.pekkoraft.internal.protocol.SelfMessage.Flush;
 import io.pekkoraft.internal.protocol.SelfMessage.HeartbeatTick;
+import io.pekkoraft.internal.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SelfMessage.RetryApply;
@@ -148,6 +149,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         || message instanceof HeartbeatTick
         || message instanceof RetryDiscovery
         || message instanceof PeerDown
+        || message instanceof JournalRead
         || message instanceof SnapshotProgress.ReceiveResult
         || message instanceof SnapshotProgress.ReadResult;
   }
@@ -453,7 +455,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** Handles the result of taking a snapshot. */
   Role onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
-    peer.snapshots().onTakeResult(result, logNeededAfter());
+    peer.snapshots().onTakeResult(result);
     return this;
   }
 
@@ -480,11 +482,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** The snapshots that are being sent to followers. */
   Collection<SnapshotMeta> snapshotsBeingSent() {
-    return List.of();
-  }
-
-  /** For each follower that catches up from a snapshot, the index after which it needs the log. */
-  Collection<LogIndex> logNeededAfter() {
     return List.of();
   }
 

@@ -40,7 +40,10 @@ public final class PeerStorage {
   }
 
   static RaftStore storeOf(String group, PeerId id, RaftSettings settings) {
-    return new RaftStore(RaftStore.persistenceId(group, id), settings.store().journalPluginId());
+    return new RaftStore(
+        RaftStore.persistenceId(group, id),
+        settings.store().journalPluginId(),
+        settings.snapshots().policy().keepBytes());
   }
 
   /** See {@link RaftStore#factory}. Only the embedded journal detects that it has lost writes. */

@@ -60,6 +60,7 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("repair-reply/1", PeerMessage.RepairReply.class),
           Map.entry("snapshot-request/1", PeerMessage.SnapshotRequest.class),
           Map.entry("wake/1", PeerMessage.Wake.class),
+          Map.entry("release-log/1", PeerMessage.ReleaseLog.class),
           Map.entry("state-digest-reply/1", PeerMessage.StateDigestReply.class),
           Map.entry("disk-nearly-full/1", PeerMessage.DiskNearlyFull.class),
           Map.entry("install-snapshot/1", PeerMessage.InstallSnapshot.class),

@@ -15,7 +15,7 @@ final class WriteBatcher<R> {
   /**
    * The maximum size of a batch with several writes, in bytes. Larger batches would save little
    * more work. They would also let the log use much more memory, because some of its limits, such
-   * as {@code snapshots.keep-entries}, count entries and not bytes.
+   * as {@code snapshots.max-entries}, count entries and not bytes.
    */
   static final int MAX_BYTES = 8 * 1024;
 

@@ -27,7 +27,6 @@ public final class SnapshotSender {
   private long round;
 
   private int ticksWithoutReply;
-  private boolean hasTimedOut;
 
   /** Which bytes of the snapshot a chunk carries; a chunk of size 0 is a probe. */
   public record ChunkRange(SnapshotTransfer transfer, long round, long offset, int size) {}
@@ -60,11 +59,6 @@ public final class SnapshotSender {
   /** Whether the follower has installed the snapshot. */
   public boolean isInstalled() {
     return state == State.INSTALLED;
-  }
-
-  /** Whether the follower has not replied since the last timeout, so it may be down. */
-  public boolean hasTimedOut() {
-    return hasTimedOut;
   }
 
   /** The fraction of the content that the follower has written, from 0 to 1. */
@@ -114,18 +108,13 @@ public final class SnapshotSender {
     } else if (isValid(ack) && state == State.PROBED) {
       // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive
       // after the timeout.
-      replyReceived();
+      ticksWithoutReply = 0;
       continueFrom(ack);
       state = State.STREAM;
     } else if (isValid(ack) && state == State.STREAM && ack.round() == round) {
-      replyReceived();
+      ticksWithoutReply = 0;
       continueStream(ack);
     }
-  }
-
-  private void replyReceived() {
-    ticksWithoutReply = 0;
-    hasTimedOut = false;
   }
 
   private void continueStream(SnapshotAck ack) {
@@ -158,7 +147,6 @@ public final class SnapshotSender {
     ticksWithoutReply++;
     if (ticksWithoutReply >= limits.resendAfterHeartbeats() && !isInstalled()) {
       ticksWithoutReply = 0;
-      hasTimedOut = true;
       round++;
       state = State.PROBE;
     }

@@ -1,10 +1,14 @@
 package io.pekkoraft.internal.storage;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.pekko.JournalReplay;
 import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.protocol.SelfMessage.EntriesNotRead;
 import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Props;
@@ -16,7 +20,6 @@ import org.apache.pekko.persistence.DeleteMessagesFailure;
 import org.apache.pekko.persistence.DeleteMessagesSuccess;
 import org.apache.pekko.persistence.Recovery;
 import org.apache.pekko.persistence.RecoveryCompleted;
-import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,8 +33,9 @@ import org.slf4j.LoggerFactory;
  *
  * @param persistenceId identifies the journal
  * @param journalPluginId the path of the journal plugin in the configuration
+ * @param keepBytes the maximum size of the entries that are retained for followers after a snapshot
  */
-public record RaftStore(String persistenceId, String journalPluginId) {
+public record RaftStore(String persistenceId, String journalPluginId, long keepBytes) {
   /**
    * The id of the plugin that disables Pekko's snapshot store. Peers write their snapshots to files
    * instead.
@@ -51,8 +55,11 @@ public record RaftStore(String persistenceId, String journalPluginId) {
      *     write. After {@link StoreFailed}, the store has stopped, and it is unknown whether the
      *     last write is on disk
      */
-    ActorRef<Write> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
+    ActorRef<Command> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
   }
+
+  /** A request of the peer to its store. */
+  public sealed interface Command {}
 
   /**
    * Writes all {@code events} or none.
@@ -60,7 +67,29 @@ public record RaftStore(String persistenceId, String journalPluginId) {
    * @param lastEventNumber the number that the {@link StoreWriter} gave to the last of these
    *     events; {@link Stored} repeats it
    */
-  public record Write(long lastEventNumber, List<StoreEvent> events) {}
+  public record Write(long lastEventNumber, List<StoreEvent> events) implements Command {}
+
+  /**
+   * Reads the durable entry at {@code index}. The reply is a {@link SelfMessage.JournalRead} with
+   * the same {@code number}.
+   */
+  public record Read(long number, LogIndex index) implements Command {}
+
+  /**
+   * Sets which entries the journal retains although a snapshot includes them.
+   *
+   * @param after some peer may lack the entries after this index; they are retained up to {@code
+   *     keepBytes}
+   * @param pinnedAfter a follower that gets a snapshot needs the entries after this index; they may
+   *     exceed {@code keepBytes}
+   */
+  public record Retain(LogIndex after, Optional<LogIndex> pinnedAfter) implements Command {
+    /** Applies until the peer knows better. */
+    static final Retain ALL = new Retain(LogIndex.ZERO, Optional.empty());
+  }
+
+  /** The journal has been replayed, or has failed to do so. */
+  private record ReplayEnded(Optional<Throwable> failure) {}
 
   public static String persistenceId(String group, PeerId peer) {
     return "raft|" + group + "/" + peer.value();
@@ -89,6 +118,9 @@ public record RaftStore(String persistenceId, String journalPluginId) {
     private final ActorRef<SelfMessage> peer;
     private final LongSupplier journalLoss;
     private final RecoveredState state = new RecoveredState();
+    private final RetainedLog retained = new RetainedLog(keepBytes);
+    private Retain needed = Retain.ALL;
+    private long deletedThrough;
     private int unconfirmedEvents;
 
     private PersistentStore(ActorRef<SelfMessage> peer, LongSupplier journalLoss) {
@@ -111,24 +143,65 @@ public record RaftStore(String persistenceId, String journalPluginId) {
       return NO_SNAPSHOT_STORE;
     }
 
+    /**
+     * Only reads the last sequence number. The events are replayed in pages, because the retained
+     * entries need not fit in memory.
+     */
     @Override
     public Recovery recovery() {
-      return Recovery.create(SnapshotSelectionCriteria.none());
+      return Recovery.none();
     }
 
     @Override
     public Receive createReceiveRecover() {
-      return receiveBuilder()
-          .match(StoreEvent.class, state::apply)
-          .match(RecoveryCompleted.class, completed -> onRecovered())
-          .build();
+      return receiveBuilder().match(RecoveryCompleted.class, completed -> recover()).build();
+    }
+
+    private void recover() {
+      if (lastSequenceNr() == 0) {
+        onRecovered();
+      } else {
+        replay(1, lastSequenceNr(), new RecoveryListener());
+      }
+    }
+
+    /**
+     * Changes the state from the replaying actor. The store gets no commands before the peer has
+     * recovered.
+     */
+    private final class RecoveryListener implements JournalReplay.Listener {
+      private final ActorRef<ReplayEnded> store = Adapter.toTyped(getSelf());
+
+      @Override
+      public long onEvent(long sequenceNr, Object event) {
+        state.apply((StoreEvent) event);
+        retained.apply(sequenceNr, (StoreEvent) event);
+        return RetainedLog.bytesOf(event);
+      }
+
+      @Override
+      public void onCompleted() {
+        store.tell(new ReplayEnded(Optional.empty()));
+      }
+
+      @Override
+      public void onFailed(Throwable cause) {
+        store.tell(new ReplayEnded(Optional.of(cause)));
+      }
+    }
+
+    private void replay(long from, long to, JournalReplay.Listener listener) {
+      var range = new JournalReplay.Range(journalPluginId, persistenceId, from, to);
+      getContext()
+          .actorOf(
+              JournalReplay.props(range, listener)
+                  .withDispatcher(getContext().props().dispatcher()));
     }
 
     private void onRecovered() {
       try {
         peer.tell(state.toRecovered(journalLoss.getAsLong()));
       } catch (RuntimeException e) {
-        // Pekko calls onRecoveryFailure only for errors before the end of the replay.
         fail(e);
       }
     }
@@ -137,6 +210,11 @@ public record RaftStore(String persistenceId, String journalPluginId) {
     public Receive createReceive() {
       return receiveBuilder()
           .match(Write.class, this::onWrite)
+          .match(Read.class, this::onRead)
+          .match(Retain.class, this::onRetain)
+          .match(
+              ReplayEnded.class,
+              ended -> ended.failure().ifPresentOrElse(this::fail, this::onRecovered))
           .match(DeleteMessagesSuccess.class, deleted -> {})
           .match(DeleteMessagesFailure.class, this::onDeleteFailed)
           .build();
@@ -158,6 +236,7 @@ public record RaftStore(String persistenceId, String journalPluginId) {
       persistAll(
           events,
           event -> { // Pekko calls this once for each event, after all of them are written.
+            retained.apply(lastSequenceNr(), event);
             if (--unconfirmedEvents == 0) {
               onStored(write);
             }
@@ -181,14 +260,40 @@ public record RaftStore(String persistenceId, String journalPluginId) {
 
     private void onStored(Write write) {
       peer.tell(new Stored(write.lastEventNumber()));
-      var lastUnneeded = lastSequenceNr() - state.neededEvents();
-      if (lastUnneeded > 0
-          && write.events().stream().anyMatch(StoreEvent.Compacted.class::isInstance)) {
+      if (write.events().stream().anyMatch(StoreEvent.Compacted.class::isInstance)) {
+        deleteUnneeded();
+      }
+    }
+
+    private void onRead(Read read) {
+      retained
+          .locate(read.index())
+          .ifPresentOrElse(
+              page ->
+                  replay(
+                      page.firstEvent(),
+                      page.lastEvent(),
+                      new PageReader(read.number(), page, peer)),
+              () -> peer.tell(new EntriesNotRead(read.number())));
+    }
+
+    private void onRetain(Retain retain) {
+      needed = retain;
+      deleteUnneeded();
+    }
+
+    private void deleteUnneeded() {
+      retained.trim(needed);
+      var lastUnneeded =
+          Math.min(lastSequenceNr() - state.neededEvents(), retained.firstEvent() - 1);
+      if (lastUnneeded > deletedThrough) {
+        deletedThrough = lastUnneeded;
         deleteMessages(lastUnneeded);
       }
     }
 
     private void onDeleteFailed(DeleteMessagesFailure failed) {
+      deletedThrough = 0;
       LOG.warn(
           "Could not delete the events of persistence id {} up to sequence number {}. The deletion"
               + " is retried after the next snapshot. If this warning repeats, check the journal's"

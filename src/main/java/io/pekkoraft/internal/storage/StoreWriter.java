@@ -14,7 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * an acknowledgement, must wait until the corresponding event is durable.
  */
 public final class StoreWriter {
-  private final ActorRef<RaftStore.Write> store;
+  private final ActorRef<RaftStore.Command> store;
   private final long maxWriteBytes;
   private final StagedEvents staged = new StagedEvents();
   private final LongSupplier nanoTime;
@@ -34,6 +34,7 @@ public final class StoreWriter {
   private LogIndex lastSentIndex;
 
   private LogIndex lastDurableIndex;
+  private RaftStore.Retain retention = RaftStore.Retain.ALL;
 
   /**
    * @param maxWriteBytes the maximum size of the entries in one write; a larger batch is written
@@ -42,7 +43,7 @@ public final class StoreWriter {
    * @param nanoTime a monotonic clock, in nanoseconds
    */
   public StoreWriter(
-      ActorRef<RaftStore.Write> store,
+      ActorRef<RaftStore.Command> store,
       long maxWriteBytes,
       LogIndex recoveredIndex,
       LongSupplier nanoTime) {
@@ -90,6 +91,18 @@ public final class StoreWriter {
    */
   public long heapBytes() {
     return staged.bytes() + 3 * writingBytes;
+  }
+
+  public void read(RaftStore.Read read) {
+    store.tell(read);
+  }
+
+  /** Tells the store which entries to retain, if that has changed. */
+  public void retain(RaftStore.Retain needed) {
+    if (!needed.equals(retention)) {
+      retention = needed;
+      store.tell(needed);
+    }
   }
 
   /** Whether a write is in progress. */

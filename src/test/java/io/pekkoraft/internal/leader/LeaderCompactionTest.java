@@ -12,6 +12,7 @@ import static io.pekkoraft.internal.role.SampleGroup.P2;
 import static io.pekkoraft.internal.role.SampleGroup.P3;
 import static io.pekkoraft.internal.role.SampleGroup.append;
 import static io.pekkoraft.internal.role.SampleGroup.at;
+import static io.pekkoraft.internal.role.SampleGroup.incarnationOf;
 import static io.pekkoraft.internal.role.SampleGroup.index;
 import static io.pekkoraft.internal.role.SampleGroup.term;
 import static io.pekkoraft.internal.role.SnapshotDsl.snapshot;
@@ -19,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
-import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.protocol.PeerMessage.SnapshotRequest;
 import io.pekkoraft.internal.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.role.PeerUnderTest;
@@ -27,87 +28,70 @@ import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.storage.SnapshotReader.KeepOpen;
 import io.pekkoraft.internal.storage.SnapshotWriter.Retain;
 import io.pekkoraft.internal.storage.SnapshotWriter.Take;
-import io.pekkoraft.internal.storage.StoreEvent.Compacted;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
  * When a leader discards log entries and snapshot files (§7). The tests start from {@link
- * LeaderWithSnapshot}. During a snapshot transfer, a follower counts as silent after two heartbeats
- * without a reply.
+ * LeaderWithSnapshot}.
  */
 class LeaderCompactionTest {
   @Nested
   @DisplayName("Sending a snapshot")
   class SendingSnapshot {
     @Test
-    @DisplayName("while a snapshot is being sent, the leader keeps the entries that follow it")
-    void keepsEntriesDuringTheTransfer() {
+    @DisplayName(
+        "the entries after a snapshot that is sent stay in the journal until the follower has them")
+    void pinsEntries() {
       var leader = leaderWithEmptyFollower();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
+      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
+      assertThat(leader.retention().pinnedAfter()).contains(index(5));
 
-      leader.clearOutput();
-      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED), accepted(P2, 5));
-      assertThat(leader.sentTo(P2, InstallSnapshot.class)).isEmpty();
+      leader.journalRetainsEntries();
+      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED), accepted(P2, 7));
+      leader.heartbeats();
+      assertThat(leader.retention().pinnedAfter()).contains(index(7));
 
-      // Once the follower has the entries, the next snapshot discards them.
       leader.receives(accepted(P2, 9));
-      commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(13));
-    }
-
-    @Test
-    @DisplayName(
-        "after a follower has installed a snapshot, the leader keeps the later entries until the"
-            + " follower has them")
-    void keepsEntriesAfterTheTransfer() {
-      var leader = leaderWithEmptyFollower();
-      commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
-      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
-      commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(term(2), index(12)), "even more")));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
-      assertThat(leader.status().followers().get(P2).state()).isNotEqualTo(State.SNAPSHOT);
-
-      leader.receives(accepted(P2, 11));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
-
-      leader.clearOutput();
-      leader.receives(accepted(P2, 12));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(13));
-      assertThat(leader.written()).singleElement().isInstanceOf(Compacted.class);
-    }
-
-    @Test
-    @DisplayName(
-        "the leader keeps no entries for a follower that falls silent after installing a snapshot")
-    void followerSilentAfterTheTransfer() {
-      var leader = leaderWithEmptyFollower();
-      leader.receives(reply(SNAPSHOT_LENGTH, Decision.INSTALLED));
-      leader.heartbeatsFor(Duration.ofSeconds(1), accepted(P3, 6));
-      commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
-    }
-
-    @Test
-    @DisplayName(
-        "the leader keeps no entries for a follower that falls silent while receiving a snapshot")
-    void followerSilentDuringTheTransfer() {
-      var leader = leaderWithEmptyFollower();
       leader.heartbeats();
+      assertThat(leader.retention().pinnedAfter()).isEmpty();
+    }
+
+    @Test
+    @DisplayName(
+        "a transfer survives a pause of the follower, and is given up after 5 minutes of silence")
+    void silentFollower() {
+      var leader = leaderWithEmptyFollower();
+      leader.heartbeatsFor(Duration.ofSeconds(299), accepted(P3, 6));
+      assertThat(leader.retention().pinnedAfter()).contains(index(5));
+
+      leader.heartbeatsFor(Duration.ofSeconds(2), accepted(P3, 6));
+      assertThat(leader.retention().pinnedAfter()).isEmpty();
+      assertThat(leader.status().followers().get(P2).state()).isEqualTo(State.PROBE);
+    }
+
+    @Test
+    @DisplayName(
+        "entries are also pinned for a follower that has the log, but has lost its snapshot")
+    void pinsForRepair() {
+      var leader = leader(SETTINGS);
+      leader.receives(
+          accepted(P2, 6), new SnapshotRequest(P2, term(2), index(5), incarnationOf(P2)));
       leader.heartbeats();
-      commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
+      assertThat(leader.retention().pinnedAfter()).contains(index(6));
+    }
+
+    @Test
+    @DisplayName("a leader that steps down no longer pins entries")
+    void unpinsWhenSteppingDown() {
+      var leader = leaderWithEmptyFollower();
+      leader.receives(append(3, P3, at(term(1), index(5))));
+      assertThat(leader.retention().pinnedAfter()).isEmpty();
     }
 
     @Test
@@ -149,7 +133,7 @@ class LeaderCompactionTest {
     private PeerUnderTest leaderWithFullLog() {
       var leader =
           leader(
-              "snapshots { min-entries = 1000, max-entries = 1000, keep-entries = 1000,"
+              "snapshots { min-entries = 1000, max-entries = 1000, keep-size = 1000 KiB,"
                   + " max-size = 60, max-log-size = 60, retry-after = 5 s }");
       leader.receivesProposal("x".repeat(60));
       leader.receives(accepted(P3, 7));
@@ -172,7 +156,7 @@ class LeaderCompactionTest {
       var leader =
           leader(
               "snapshots { min-entries = 2, max-entries = 99, max-size = 60, max-log-size = 60,"
-                  + " keep-entries = 0 }");
+                  + " keep-size = 0 }");
       var first = leader.receivesProposal("x".repeat(60));
       assertThat(first.hasMessages()).isFalse();
 
@@ -217,20 +201,6 @@ class LeaderCompactionTest {
       leader.receives(accepted(P3, last));
       leader.receives(new Taken(snapshot(at(term(2), index(last)), "more")));
       assertThat(leader.status().firstIndex()).isEqualTo(index(last + 1));
-    }
-
-    @Test
-    @DisplayName("entries that were kept for a follower are discarded when the log is full")
-    void fullAfterTheSnapshot() {
-      var leader =
-          leaderWithEmptyFollower(SETTINGS + ", snapshots { max-size = 100, max-log-size = 100 }");
-      commitsThreeCommands(leader);
-      leader.receives(new Taken(snapshot(at(term(2), index(9)), "more")));
-      assertThat(leader.status().firstIndex()).isEqualTo(index(6));
-      var replies =
-          Stream.generate(() -> leader.receivesProposal("long enough")).limit(20).toList();
-      assertThat(leader.status().firstIndex()).isEqualTo(index(10));
-      assertThat(replies.get(4).hasMessages()).isFalse();
     }
   }
 }

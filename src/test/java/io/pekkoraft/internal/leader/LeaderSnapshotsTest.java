@@ -48,6 +48,7 @@ import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.storage.SnapshotReader.Read;
 import io.pekkoraft.internal.storage.SnapshotWriter.Take;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
@@ -266,17 +267,15 @@ class LeaderSnapshotsTest {
 
     @Test
     @DisplayName(
-        "a follower that answers again is sent the newest snapshot if the log no longer has the"
-            + " entries after the old one")
+        "a follower that answers after its transfer was given up is sent the newest snapshot")
     void newestAfterASilence() {
       var leader = leaderWithEmptyFollower();
-      leader.heartbeats();
-      leader.heartbeats();
+      leader.heartbeatsFor(Duration.ofSeconds(301), accepted(P3, 6));
       commitsThreeCommands(leader);
       var newest = snapshot(at(term(2), index(9)), "more");
       leader.receives(new Taken(newest));
       leader.clearOutput();
-      leader.receives(reply(0, Decision.ACCEPTED));
+      leader.receives(reply(0, Decision.ACCEPTED), rejected(P2, 9, at(term(0), index(0))));
       assertThat(leader.drainSnapshotReads(Read.class)).isEmpty();
       assertThat(chunksSentToP2(leader))
           .singleElement()
@@ -306,10 +305,10 @@ class LeaderSnapshotsTest {
               .leader();
       commitsThreeCommands(leader);
       leader.receives(new Taken(snapshot(at(term(2), index(9)), "more", known)));
-      leader.heartbeats();
+      leader.receives(rejected(P4, 9, at(term(0), index(0))));
       leader.receives(
           new InstallSnapshotReply(
-              P4, Term.of(2), ack(transfer(2), 4, Decision.INSTALLED), incarnationOf(P4)));
+              P4, Term.of(2), ack(transfer(1), 4, Decision.INSTALLED), incarnationOf(P4)));
       assertThat(leader.status().followers().get(P4).matchIndex()).isEqualTo(index(9));
 
       leader.receives(

@@ -35,7 +35,7 @@ final class LeaderWithSnapshot {
   static final int SNAPSHOT_LENGTH = 9;
 
   static final String SETTINGS =
-      "snapshots { min-entries = 3, max-entries = 3, keep-entries = 0, chunk-size = 4,"
+      "snapshots { min-entries = 3, max-entries = 3, keep-size = 0, chunk-size = 4,"
           + " window-size = 8, resend-after-heartbeats = 2 }";
 
   private LeaderWithSnapshot() {}

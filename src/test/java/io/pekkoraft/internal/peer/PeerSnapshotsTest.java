@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 /** The snapshots that a peer takes (§7). The peer is a follower of p2 in term 1. */
 class PeerSnapshotsTest {
   private static final String FREQUENT_SNAPSHOTS =
-      "snapshots { min-entries = 3, max-entries = 3, keep-entries = 0 }";
+      "snapshots { min-entries = 3, max-entries = 3, keep-size = 0 }";
 
   private static PeerUnderTest follower(String settings) {
     return given().inTerm(1).withSettings(settings).follower();
@@ -135,23 +135,10 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    @DisplayName("the configured number of entries before the snapshot is kept for followers")
-    void keepsEntriesForFollowers() {
-      var peer = follower("snapshots { min-entries = 3, max-entries = 3, keep-entries = 2 }");
-      commitsThrough(peer, 3);
-      peer.receives(new Taken(snapshot(at(term(1), index(3)), "c1,c2,c3")));
-      assertThat(peer.status().firstIndex()).isEqualTo(index(2));
-      assertThat(peer.written(Compacted.class))
-          .extracting(Compacted::base)
-          .containsExactly(at(term(1), index(1)));
-    }
-
-    @Test
     @DisplayName("a snapshot is due before max-entries if the entries exceed max-size")
     void dueBySize() {
       var peer =
-          follower(
-              "snapshots { min-entries = 2, max-entries = 999, max-size = 1, keep-entries = 0 }");
+          follower("snapshots { min-entries = 2, max-entries = 999, max-size = 1, keep-size = 0 }");
       commitsThrough(peer, 1);
       assertThat(peer.drainSnapshotWrites()).isEmpty();
       commitsThrough(peer, 2);

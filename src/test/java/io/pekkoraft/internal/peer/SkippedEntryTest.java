@@ -30,7 +30,7 @@ class SkippedEntryTest {
   private final PeerUnderTest follower =
       given()
           .inTerm(1)
-          .withSettings("snapshots { min-entries = 2, max-entries = 2, keep-entries = 0 }")
+          .withSettings("snapshots { min-entries = 2, max-entries = 2, keep-size = 0 }")
           .follower();
 
   @Test

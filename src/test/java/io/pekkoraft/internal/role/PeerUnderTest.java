@@ -29,6 +29,7 @@ import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.protocol.PeerNetwork;
 import io.pekkoraft.internal.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.protocol.SelfMessage.EntriesNotRead;
 import io.pekkoraft.internal.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
@@ -70,6 +71,9 @@ public final class PeerUnderTest {
   private final BehaviorTestKit<RaftMessage> kit;
   private final List<RaftStore.Write> pendingWrites = new ArrayList<>();
   private Runnable onUnregister = () -> {};
+  private final List<RaftStore.Read> journalReads = new ArrayList<>();
+  private RaftStore.Retain retention;
+  private boolean retainsEntries;
   private boolean diskStalled;
   private long nowNanos = 1_000_000_000L;
 
@@ -145,7 +149,7 @@ public final class PeerUnderTest {
    */
   private void settle() {
     while (true) {
-      pendingWrites.addAll(store().getAllReceived());
+      store().getAllReceived().forEach(this::storeReceives);
       if (!diskStalled && !pendingWrites.isEmpty()) {
         finishOneWrite();
       } else if (kit.selfInbox().hasMessages()) {
@@ -156,13 +160,41 @@ public final class PeerUnderTest {
     }
   }
 
+  private void storeReceives(RaftStore.Command command) {
+    if (command instanceof RaftStore.Write write) {
+      pendingWrites.add(write);
+    } else if (command instanceof RaftStore.Retain retain) {
+      retention = retain;
+    } else if (command instanceof RaftStore.Read read) {
+      if (retainsEntries) {
+        journalReads.add(read);
+      } else {
+        kit.getRef().tell(new EntriesNotRead(read.number()));
+      }
+    }
+  }
+
+  /** Lets the test answer the reads from the journal. Otherwise they find nothing. */
+  public void journalRetainsEntries() {
+    retainsEntries = true;
+  }
+
+  public List<RaftStore.Read> journalReads() {
+    return journalReads;
+  }
+
+  /** What the peer has last told its store to retain; null if nothing. */
+  public RaftStore.Retain retention() {
+    return retention;
+  }
+
   private void finishOneWrite() {
     var write = pendingWrites.remove(0);
     written.addAll(write.events());
     kit.run(new Stored(write.lastEventNumber()));
   }
 
-  private TestInbox<RaftStore.Write> store() {
+  private TestInbox<RaftStore.Command> store() {
     return kit.childInbox("store");
   }
 

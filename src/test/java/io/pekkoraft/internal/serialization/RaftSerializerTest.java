@@ -125,6 +125,7 @@ class RaftSerializerTest {
         new PeerMessage.RepairRequest(P1, TERM, 300, INCARNATION),
         new PeerMessage.RepairReply(P1, TERM, 300, LogIndex.of(7)),
         new PeerMessage.SnapshotRequest(P1, TERM, LogIndex.of(7), INCARNATION),
+        new PeerMessage.ReleaseLog(P1, TERM, LogIndex.of(70_002)),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),

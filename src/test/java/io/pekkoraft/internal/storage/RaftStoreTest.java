@@ -16,6 +16,7 @@ import io.pekkoraft.internal.log.EntryBatch;
 import io.pekkoraft.internal.log.EntryList;
 import io.pekkoraft.internal.membership.PeerIdentity;
 import io.pekkoraft.internal.protocol.SelfMessage;
+import io.pekkoraft.internal.protocol.SelfMessage.EntriesRead;
 import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
 import io.pekkoraft.internal.protocol.SelfMessage.Stored;
@@ -24,6 +25,7 @@ import io.pekkoraft.internal.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.storage.StoreEvent.Compacted;
 import io.pekkoraft.internal.storage.StoreEvent.Completeness;
 import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
+import io.pekkoraft.internal.storage.StoreEvent.GroupForced;
 import io.pekkoraft.internal.storage.StoreEvent.LogTruncated;
 import io.pekkoraft.internal.storage.StoreEvent.TermStarted;
 import io.pekkoraft.internal.storage.StoreEvent.VoteCast;
@@ -55,8 +57,9 @@ class RaftStoreTest {
           PersistenceTestKitPlugin.getInstance().config().withFallback(ConfigFactory.load()));
   private final PersistenceTestKit journal = PersistenceTestKit.create(kit.system());
   private String persistenceId;
+  private long keepBytes;
   private TestProbe<SelfMessage> peer;
-  private ActorRef<RaftStore.Write> store;
+  private ActorRef<RaftStore.Command> store;
   private ActorRef<Void> parent;
 
   @AfterAll
@@ -66,6 +69,7 @@ class RaftStoreTest {
 
   @BeforeEach
   void open() {
+    keepBytes = 0;
     persistenceId = "store-" + STORE_COUNTER.incrementAndGet();
     peer = kit.createTestProbe();
     start();
@@ -76,8 +80,8 @@ class RaftStoreTest {
   }
 
   private void start(long journalLoss) {
-    var spawned = new CompletableFuture<ActorRef<RaftStore.Write>>();
-    var raftStore = new RaftStore(persistenceId, "pekko.persistence.testkit.journal");
+    var spawned = new CompletableFuture<ActorRef<RaftStore.Command>>();
+    var raftStore = new RaftStore(persistenceId, "pekko.persistence.testkit.journal", keepBytes);
     parent =
         kit.spawn(
             Behaviors.setup(
@@ -388,5 +392,137 @@ class RaftStoreTest {
 
     assertThat(isCompleteAfterRestart(0, incomplete, compacted)).isFalse();
     assertThat(journal.persistedInStorage(persistenceId)).endsWith(compacted, incomplete);
+  }
+
+  // Entries that are retained for followers.
+
+  private void restartKeeping(long bytes) {
+    keepBytes = bytes;
+    kit.stop(parent);
+    start();
+    expectRecovered();
+  }
+
+  private void writeAndRetain(StoreEvent... events) {
+    expectRecovered();
+    restartKeeping(Long.MAX_VALUE);
+    write(1, events);
+    expectStored(1);
+  }
+
+  /**
+   * The terms of the entries from {@code index} to the end of its page; none if it can't be read.
+   */
+  private List<Long> termsFrom(long index) {
+    store.tell(new RaftStore.Read(7, LogIndex.of(index)));
+    return peer.receiveMessage() instanceof EntriesRead read
+        ? read.entries().stream()
+            .skip(index - read.previous().index().value() - 1)
+            .map(entry -> entry.term().value())
+            .toList()
+        : List.of();
+  }
+
+  @Test
+  @DisplayName(
+      "retained entries are not recovered into memory, and can be read until they are released")
+  void retainsEntries() {
+    writeAndRetain(
+        entries(LogIndex.of(1), 1, 1), entries(LogIndex.of(3), 1), compacted(LogIndex.of(3)));
+    kit.stop(parent);
+    start();
+    assertThat(expectRecovered().entries()).isEmpty();
+    assertThat(termsFrom(1)).hasSize(3);
+
+    store.tell(new RaftStore.Retain(LogIndex.of(3), Optional.empty()));
+    awaitEventsInJournal(1);
+    assertThat(termsFrom(1)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("§5.3 truncated entries are not read")
+  void skipsTruncatedEntries() {
+    writeAndRetain(
+        entries(LogIndex.of(1), 1, 1, 1, 1),
+        new LogTruncated(LogIndex.of(2)),
+        entries(LogIndex.of(2), 2, 2),
+        new LogTruncated(LogIndex.of(3)));
+    assertThat(termsFrom(1)).containsExactly(1L, 2L);
+  }
+
+  @Test
+  @DisplayName("§7 entries that conflict with an installed snapshot are not retained")
+  void conflictingEntries() {
+    writeAndRetain(entries(LogIndex.of(1), 1, 2, 2), compacted(LogIndex.of(3)));
+    assertThat(termsFrom(2)).isEmpty();
+    awaitEventsInJournal(1);
+  }
+
+  @Test
+  @DisplayName("the entries of the group before force-new-group are not retained")
+  void entriesOfFormerGroup() {
+    var compacted = compacted(LogIndex.of(3));
+    writeAndRetain(
+        entries(LogIndex.of(1), 1, 1),
+        new GroupForced(compacted.identity()),
+        entries(LogIndex.of(3), 1),
+        compacted);
+    assertThat(termsFrom(2)).isEmpty();
+    assertThat(termsFrom(3)).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a skipped command is not retained")
+  void skippedCommand() {
+    writeAndRetain(
+        entries(LogIndex.of(1), 1),
+        new EntriesAppended(
+            LogIndex.of(2), EntryBatch.of(LogEntry.skip(Term.of(1), LogIndex.of(1)))),
+        compacted(LogIndex.of(2)));
+    assertThat(termsFrom(1)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("only pinned entries may exceed keep-size")
+  void limitsRetainedEntries() {
+    expectRecovered();
+    restartKeeping(2 * RetainedLog.MIN_EVENT_BYTES);
+    store.tell(new RaftStore.Retain(LogIndex.ZERO, Optional.of(LogIndex.of(1))));
+    for (var index = 1; index <= 6; index++) {
+      write(index, entries(LogIndex.of(index), 1), compacted(LogIndex.of(index)));
+    }
+    expectStored(6);
+    assertThat(termsFrom(1)).isEmpty();
+    assertThat(termsFrom(2)).hasSize(1);
+
+    store.tell(RaftStore.Retain.ALL);
+    assertThat(termsFrom(4)).isEmpty();
+    assertThat(termsFrom(5)).hasSize(1);
+    awaitEventsInJournal(4);
+  }
+
+  @Test
+  @DisplayName("pinned entries exceed keep-size by 1 GiB at most")
+  void limitsPinnedEntries() {
+    var retained = new RetainedLog(0);
+    var mebibyte =
+        EntryBatch.of(
+            LogEntry.command(
+                Term.of(1), Bytes.wrap(new byte[1024 * 1024 - LogEntry.HEADER_BYTES])));
+    for (var index = 1; index <= 1030; index++) {
+      retained.apply(index, new EntriesAppended(LogIndex.of(index), mebibyte));
+    }
+    retained.apply(1031, compacted(LogIndex.of(1030)));
+    retained.trim(new RaftStore.Retain(LogIndex.ZERO, Optional.of(LogIndex.ZERO)));
+    assertThat(retained.firstEvent()).isEqualTo(7);
+  }
+
+  @Test
+  @DisplayName("a failed read of retained entries does not stop the store")
+  void failedRead() {
+    writeAndRetain(entries(LogIndex.of(1), 1), compacted(LogIndex.of(1)));
+    journal.failNextRead(persistenceId);
+    assertThat(termsFrom(1)).isEmpty();
+    assertThat(termsFrom(1)).hasSize(1);
   }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class StoreWriterTest {
   private static final long MAX_WRITE_BYTES = 1000;
 
-  private final TestInbox<RaftStore.Write> store = TestInbox.create();
+  private final TestInbox<RaftStore.Command> store = TestInbox.create();
   private final StoreWriter writer =
       new StoreWriter(store.getRef(), MAX_WRITE_BYTES, LogIndex.of(5), () -> 0);
 

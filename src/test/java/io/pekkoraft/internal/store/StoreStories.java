@@ -23,8 +23,7 @@ import java.util.function.BiConsumer;
 
 /** Simulated groups on the state store. Every view of every replica must match a model. */
 public final class StoreStories {
-  static final String SHORT_LOG =
-      "snapshots { min-entries = 5, max-entries = 20, keep-entries = 0 }";
+  static final String SHORT_LOG = "snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }";
 
   private final Cluster cluster;
   private final SplittableRandom random;

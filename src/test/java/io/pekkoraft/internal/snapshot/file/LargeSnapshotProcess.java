@@ -65,7 +65,7 @@ public final class LargeSnapshotProcess {
                     Map.of(
                         "pekko-raft.journal.dir",
                         directory.resolve("journal").toString(),
-                        "pekko-raft.snapshots.keep-entries",
+                        "pekko-raft.snapshots.keep-size",
                         0))
                 .withFallback(ConfigFactory.parseString(SETTINGS))
                 .withFallback(ConfigFactory.defaultReference()));

@@ -1,0 +1,89 @@
+package io.pekkoraft.internal.leader;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.peer.Outbox;
+import io.pekkoraft.internal.peer.PeerState;
+import io.pekkoraft.internal.protocol.PeerMessage.ReleaseLog;
+import io.pekkoraft.internal.replication.Progress;
+import io.pekkoraft.internal.storage.RaftStore;
+import io.pekkoraft.internal.storage.StoreWriter;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Tells the journals of a group which entries to retain after a snapshot: those that some peer
+ * lacks. The followers retain them too, because one of them may be the leader when that peer
+ * returns.
+ */
+final class LeaderRetention {
+  private final PeerState state;
+  private final StoreWriter store;
+  private final Outbox outbox;
+  private final LeaderSnapshots snapshots;
+  private final SortedMap<PeerId, Progress> followers;
+
+  /**
+   * For each follower that catches up from a snapshot, the index after which it needs the log.
+   * Without these entries it would need another snapshot, and might never catch up.
+   */
+  private final SortedMap<PeerId, LogIndex> pins = new TreeMap<>();
+
+  private LogIndex released = LogIndex.ZERO;
+
+  /**
+   * @param followers a view of the followers' current progress
+   */
+  LeaderRetention(
+      PeerState state,
+      StoreWriter store,
+      Outbox outbox,
+      LeaderSnapshots snapshots,
+      SortedMap<PeerId, Progress> followers) {
+    this.state = state;
+    this.store = store;
+    this.outbox = outbox;
+    this.snapshots = snapshots;
+    this.followers = followers;
+  }
+
+  /**
+   * Pins the entries after the snapshot in effect, until the follower has reached the log in
+   * memory.
+   */
+  void pin(PeerId follower) {
+    pins.put(follower, state.log().base().index());
+    update();
+  }
+
+  void unpin(PeerId follower) {
+    pins.remove(follower);
+  }
+
+  /** Releases the entries that the followers have received since the last call. */
+  void update() {
+    var base = state.log().base().index();
+    pins.replaceAll((follower, index) -> index.max(followers.get(follower).match()));
+    pins.keySet()
+        .removeIf(
+            follower ->
+                !snapshots.isSendingTo(follower)
+                    && followers.get(follower).match().isAtLeast(base));
+    var storedByAll =
+        followers.values().stream()
+            .map(Progress::match)
+            .reduce(store.durableIndex(), LogIndex::min);
+    // The followers get one message for each snapshot, not for each heartbeat.
+    if (storedByAll.min(base).isAfter(released)) {
+      released = storedByAll;
+      var release = new ReleaseLog(state.id(), state.term(), released);
+      followers.keySet().forEach(follower -> outbox.sendNow(follower, release));
+    }
+    store.retain(new RaftStore.Retain(released, pins.values().stream().reduce(LogIndex::min)));
+  }
+
+  void leave() {
+    store.retain(new RaftStore.Retain(released, Optional.empty()));
+  }
+}

@@ -1,0 +1,206 @@
+package io.pekkoraft.internal.storage;
+
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.storage.StoreEvent.Compacted;
+import io.pekkoraft.internal.storage.StoreEvent.EntriesAppended;
+import io.pekkoraft.internal.storage.StoreEvent.GroupForced;
+import io.pekkoraft.internal.storage.StoreEvent.LogTruncated;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Finds the entries that a snapshot includes, but that the journal retains for followers, and
+ * decides when they are deleted. It holds no entries, only one record for each page of events and
+ * one for each term.
+ *
+ * <pre>
+ *            floor                 base                 last
+ *   ───────────┤├───────────────────┤├───────────────────┤
+ *     deleted     in the journal       also in memory
+ * </pre>
+ */
+final class RetainedLog {
+  /** How far the entries for a follower that gets a snapshot may exceed {@code keep-size}. */
+  static final long TRANSFER_RESERVE_BYTES = 1024 * 1024 * 1024;
+
+  /** A page ends with the event with which it reaches this size. */
+  static final int PAGE_BYTES = 256 * 1024;
+
+  /**
+   * An event counts as at least this size, because a journal needs disk and memory for each one.
+   */
+  static final int MIN_EVENT_BYTES = 1024;
+
+  private final long keepBytes;
+
+  /** The pages by their first index. Together they have the entries from the floor to the end. */
+  private final NavigableMap<LogIndex, Page> pages = new TreeMap<>();
+
+  /** The term of the entries from each of these indexes on. */
+  private final NavigableMap<LogIndex, Term> terms =
+      new TreeMap<>(Map.of(LogIndex.ZERO, Term.ZERO));
+
+  /** The entries through this index must not be read. It may be after the base. */
+  private LogIndex released = LogIndex.ZERO;
+
+  private LogIndex base = LogIndex.ZERO;
+  private LogIndex last = LogIndex.ZERO;
+
+  /** The sequence number of the last {@code Compacted}, which ends a page. */
+  private long lastCompaction;
+
+  private record Page(long firstEvent, long lastEvent, LogIndex last, long bytes) {}
+
+  /**
+   * The events with the sequence numbers {@code firstEvent} through {@code lastEvent} contain the
+   * entries after {@code previous} through {@code last}, and possibly others.
+   */
+  record Location(long firstEvent, long lastEvent, LogPosition previous, LogIndex last) {}
+
+  RetainedLog(long keepBytes) {
+    this.keepBytes = keepBytes;
+  }
+
+  static long bytesOf(Object event) {
+    return Math.max(
+        MIN_EVENT_BYTES,
+        event instanceof EntriesAppended appended ? appended.entries().packed().size() : 0);
+  }
+
+  /** Records the next durable event. The first one may be any event of the journal. */
+  void apply(long sequenceNr, StoreEvent event) {
+    if (event instanceof EntriesAppended appended) {
+      append(sequenceNr, appended);
+    } else if (event instanceof LogTruncated truncated && last.isAtLeast(truncated.first())) {
+      truncateFrom(truncated.first());
+    } else if (event instanceof Compacted compacted) {
+      lastCompaction = sequenceNr;
+      compact(compacted.base());
+    } else if (event instanceof GroupForced) {
+      released = released.max(last); // The stored entries have configurations of the former group.
+    }
+  }
+
+  private void append(long sequenceNr, EntriesAppended appended) {
+    var first = appended.first();
+    var entries = appended.entries();
+    if (terms.isEmpty() || !first.equals(last.next())) {
+      // The term of the entry before is not known.
+      restartAt(new LogPosition(entries.term(0), first));
+    }
+    var newestTerm = entries.term(entries.size() - 1);
+    for (var slot = 0; !terms.lastEntry().getValue().equals(newestTerm); slot++) {
+      if (!terms.lastEntry().getValue().equals(entries.term(slot))) {
+        terms.put(first.plus(slot), entries.term(slot));
+      }
+    }
+    // A follower could apply a skipped command long before it receives the entry that skips it.
+    entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
+    last = appended.last();
+    var newest = pages.lastEntry();
+    if (newest != null && isOpen(newest.getValue())) {
+      var page = newest.getValue();
+      pages.put(
+          newest.getKey(),
+          new Page(page.firstEvent(), sequenceNr, last, page.bytes() + bytesOf(appended)));
+    } else {
+      pages.put(first, new Page(sequenceNr, sequenceNr, last, bytesOf(appended)));
+    }
+  }
+
+  private boolean isOpen(Page page) {
+    return page.bytes() < PAGE_BYTES && page.firstEvent() > lastCompaction;
+  }
+
+  private void truncateFrom(LogIndex first) {
+    last = first.previous();
+    released = released.min(last);
+    terms.tailMap(first).clear();
+    pages.tailMap(first).clear();
+    if (!pages.isEmpty()) {
+      pages.compute(
+          pages.lastKey(),
+          (key, page) -> new Page(page.firstEvent(), page.lastEvent(), last, page.bytes()));
+    }
+  }
+
+  private void compact(LogPosition newBase) {
+    base = newBase.index();
+    var term = terms.floorEntry(base);
+    if (base.isAfter(last)
+        || terms.isEmpty()
+        || term != null && !term.getValue().equals(newBase.term())) {
+      // A leader's snapshot has replaced the log, whose entries may never have been committed.
+      restartAt(newBase);
+    } else if (term == null && terms.firstKey().equals(base.next())) {
+      terms.put(base, newBase.term());
+    }
+  }
+
+  private void restartAt(LogPosition position) {
+    pages.clear();
+    terms.clear();
+    terms.put(position.index(), position.term());
+    released = LogIndex.ZERO;
+    last = position.index();
+  }
+
+  /** Gives up the oldest pages while they are not needed, or exceed their limit. */
+  void trim(RaftStore.Retain needed) {
+    var bytes = pages.headMap(base, true).values().stream().mapToLong(Page::bytes).sum();
+    while (!pages.isEmpty() && base.isAtLeast(pages.firstKey())) {
+      var oldest = pages.firstEntry().getValue();
+      var end = oldest.last().min(base);
+      if (end.isAfter(floor()) && mustKeep(end, bytes, needed)) {
+        break;
+      }
+      released = released.max(end);
+      if (oldest.last().isAfter(base)) {
+        break;
+      }
+      bytes -= oldest.bytes();
+      pages.pollFirstEntry();
+    }
+    Optional.ofNullable(terms.floorKey(released.min(base)))
+        .ifPresent(inUse -> terms.headMap(inUse).clear());
+  }
+
+  private boolean mustKeep(LogIndex index, long bytes, RaftStore.Retain needed) {
+    return needed.pinnedAfter().filter(index::isAfter).isPresent()
+        ? bytes - keepBytes <= TRANSFER_RESERVE_BYTES
+        : index.isAfter(needed.after()) && bytes <= keepBytes;
+  }
+
+  /** The index after which entries can be read. A follower also needs the term at this index. */
+  private LogIndex floor() {
+    return terms.isEmpty() ? last : released.max(terms.firstKey());
+  }
+
+  /** The sequence number of the first retained event; {@code Long.MAX_VALUE} if there is none. */
+  long firstEvent() {
+    return base.isAfter(floor()) && !pages.isEmpty()
+        ? pages.firstEntry().getValue().firstEvent()
+        : Long.MAX_VALUE;
+  }
+
+  /** Finds the page with the entry at {@code index}; empty if that entry can't be read. */
+  Optional<Location> locate(LogIndex index) {
+    if (!index.isAfter(floor()) || index.isAfter(last)) {
+      return Optional.empty();
+    }
+    var found = pages.floorEntry(index);
+    var page = found.getValue();
+    var previous = found.getKey().previous().max(floor());
+    return Optional.of(
+        new Location(
+            page.firstEvent(),
+            page.lastEvent(),
+            new LogPosition(terms.floorEntry(previous).getValue(), previous),
+            page.last()));
+  }
+}
