@@ -172,7 +172,7 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- For the plain shows of the ticket office, which the demo compares with replicated ones. -->
+      <!-- Entities use its handlers, effects and adapters. -->
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-persistence-typed_${scala.binary.version}</artifactId>
       <optional>true</optional>

@@ -137,10 +137,10 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       NOT_SERIALIZABLE,
       /**
-       * The entity of the command cannot be loaded. Other entities are not affected. An operator
-       * can repair or delete the entity.
+       * The entity of the command cannot be loaded. Other entities are not affected. Deploy code
+       * that can read its events.
        */
-      SET_ASIDE,
+      RECOVERY_FAILED,
       /** A disk of the event store is nearly full. Reads and deletions are still served. */
       DISK_FULL,
       /** The read requires an index that the group has not reached. */

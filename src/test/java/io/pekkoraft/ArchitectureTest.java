@@ -34,6 +34,7 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.pekkoraft.javadsl.Raft;
+import io.pekkoraft.sharding.EntityContext;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -90,6 +91,7 @@ class ArchitectureTest {
     "io.pekkoraft.demo",
     "io.pekkoraft.health",
     "io.pekkoraft.http",
+    "io.pekkoraft.internal.entity",
     "io.pekkoraft.internal.events.client",
     "io.pekkoraft.internal.files",
     "io.pekkoraft.internal.journal",
@@ -277,6 +279,12 @@ class ArchitectureTest {
             .anyMatch(parent -> parent.equals(call.getTargetOwner()));
   }
 
+  /** The types in which entities are written. They do not access a journal. */
+  private static final DescribedPredicate<JavaClass> PARTS_OF_ENTITIES =
+      resideInAPackage("org.apache.pekko.persistence.typed..")
+          .and(not(nameMatching(".*Behavior.*")))
+          .or(nameMatching(".*\\.(Recovery|SnapshotSelectionCriteria)"));
+
   static final ArchRule ONLY_STORAGE_AND_JOURNAL_USE_PERSISTENCE =
       noClasses()
           .that()
@@ -287,8 +295,8 @@ class ArchitectureTest {
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.demo.PlainTicketOffice")
           .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.apache.pekko.persistence..")
+          .dependOnClassesThat(
+              resideInAPackage("org.apache.pekko.persistence..").and(not(PARTS_OF_ENTITIES)))
           .because(
               "only RaftStore and the journal plugin persist; PlainTicketOffice is the demo's"
                   + " baseline without Raft");
@@ -418,6 +426,7 @@ class ArchitectureTest {
           .resideOutsideOfPackages(
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
+              "io.pekkoraft.internal.entity",
               "io.pekkoraft.internal.sharding..",
               "io.pekkoraft.sharding..")
           .should()
@@ -527,6 +536,11 @@ class ArchitectureTest {
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(IVersionProvider.class)
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotAssignableTo(EntityContext.class) // It has the names of Pekko's methods.
+          .and()
+          .doNotHaveName("getEntityId")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(LengthFieldBasedFrameDecoder.class)

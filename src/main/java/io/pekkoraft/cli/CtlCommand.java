@@ -45,10 +45,6 @@ import picocli.CommandLine.Spec;
       PlacementCommands.Placement.class,
       PlacementCommands.Drain.class,
       PlacementCommands.Undrain.class,
-      EntityCommands.SetAside.class,
-      EntityCommands.Export.class,
-      EntityCommands.Replace.class,
-      EntityCommands.Delete.class,
       KeyValueCommands.Get.class,
       KeyValueCommands.Put.class,
       KeyValueCommands.Delete.class
@@ -87,7 +83,7 @@ final class CtlCommand implements Runnable {
       defaultValue = "${env:PEKKO_RAFT_ADMIN_TOKEN}",
       showDefaultValue = Visibility.NEVER,
       description =
-          "Admin token, for export-entity and all changes except put and delete. Prefer the"
+          "Admin token, for all changes except put and delete. Prefer the"
               + " variable PEKKO_RAFT_ADMIN_TOKEN, because other users can see the command line.")
   private String token;
 

@@ -2,15 +2,15 @@ package io.pekkoraft.demo;
 
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.demo.SeatRules.Decision;
-import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
-import io.pekkoraft.sharding.ReplyEffect;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 
 /**
  * The replicated entity that sells the seats of one show, A1 to J10. A sold seat can be sold again

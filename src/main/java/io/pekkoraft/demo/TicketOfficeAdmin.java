@@ -1,7 +1,6 @@
 package io.pekkoraft.demo;
 
 import io.pekkoraft.dashboard.Dashboard;
-import io.pekkoraft.http.EntitiesRoute;
 import io.pekkoraft.http.PlacementRoute;
 import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.http.RaftRoutes;
@@ -32,7 +31,6 @@ final class TicketOfficeAdmin {
     return Directives.concat(
         RaftRoutes.of(sharding.groups()),
         PlacementRoute.of(sharding),
-        EntitiesRoute.of(sharding, TicketOffice.KEY),
         Dashboard.of(system, groupName, firstGroup, Set.of(), command -> Optional.empty()));
   }
 

@@ -94,11 +94,11 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
       case NO_SUCH_INDEX ->
           Optional.of(of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage()));
       // The message is omitted, because it quotes an exception of the application.
-      case SET_ASIDE ->
+      case RECOVERY_FAILED ->
           Optional.of(
               unavailable(
-                  "The entity can't be loaded until an operator repairs it. The request had no"
-                      + " effect."));
+                  "The entity can't be loaded by this version of the application. The request had"
+                      + " no effect."));
       case NOT_SERIALIZABLE -> Optional.empty();
     };
   }

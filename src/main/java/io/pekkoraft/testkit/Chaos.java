@@ -93,6 +93,11 @@ public final class Chaos {
       return Optional.empty();
     }
 
+    /** Whether members may be added and removed, and disks may be lost or damaged. */
+    default boolean allowsMembershipChanges() {
+      return true;
+    }
+
     /** The number of additional clients with sessions. */
     default int sessionClients() {
       return 0;
@@ -218,8 +223,10 @@ public final class Chaos {
           inject(fault, randomPeer());
         }
       }
-      membershipChurn.inject();
-      diskDamage.inject();
+      if (workload.allowsMembershipChanges()) {
+        membershipChurn.inject();
+        diskDamage.inject();
+      }
       restartSomeStoppedPeers();
     }
     leadersToDisturb = 0;

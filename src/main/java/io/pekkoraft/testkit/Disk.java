@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -36,6 +37,7 @@ public final class Disk {
   private final Deque<Write> cached = new ArrayDeque<>();
   private final Deque<Write> inProgress = new ArrayDeque<>();
   private final SimulatedSnapshots snapshots = new SimulatedSnapshots(this::isFull);
+  private final Map<String, SimulatedSnapshots> siblingSnapshots = new TreeMap<>();
   private Conditions conditions = Conditions.FAST;
   private long busyUntilNanos;
   private long stalledUntilNanos;
@@ -207,6 +209,11 @@ public final class Disk {
     return world.now() < fullUntilNanos;
   }
 
+  /** The snapshots of a {@link SiblingGroup}. */
+  SimulatedSnapshots snapshots(String group) {
+    return siblingSnapshots.computeIfAbsent(group, name -> new SimulatedSnapshots(this::isFull));
+  }
+
   SimulatedSnapshots snapshots() {
     return snapshots;
   }
@@ -312,11 +319,18 @@ public final class Disk {
   }
 
   private void sync(Write write) {
-    oracles.writeSyncing(peer);
+    var isObserved =
+        write.records().stream()
+            .allMatch(record -> record.persistenceId().contains(Processes.GROUP));
+    if (isObserved) {
+      oracles.writeSyncing(peer);
+    }
     history.add(write.records());
     for (var record : write.records()) {
       synced.computeIfAbsent(record.persistenceId(), id -> new ArrayList<>()).add(record);
-      oracles.synced(peer, record.event());
+      if (isObserved) {
+        oracles.synced(peer, record.event());
+      }
     }
   }
 
@@ -373,6 +387,7 @@ public final class Disk {
    */
   int losePower() {
     snapshots.losePower(random);
+    siblingSnapshots.values().forEach(each -> each.losePower(random));
     cached.addAll(inProgress);
     inProgress.clear();
     syncCached(randomPrefixLength(cached));

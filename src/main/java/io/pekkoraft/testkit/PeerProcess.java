@@ -37,6 +37,10 @@ public final class PeerProcess {
     }
   }
 
+  Node node() {
+    return node;
+  }
+
   public PeerId peer() {
     return node.peer();
   }

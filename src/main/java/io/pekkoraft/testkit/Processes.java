@@ -43,7 +43,8 @@ import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
 final class Processes {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
       JacksonObjectMapperProviderSetup.create(new SharedMappers());
-  static final String GROUP = "simulated-0";
+  static final String GROUP_PREFIX = "simulated-";
+  static final String GROUP = GROUP_PREFIX + 0;
 
   private final ClassLoader loader = new NodeClassLoader();
   private final World world;
@@ -163,20 +164,23 @@ final class Processes {
                 ? simulatedFailureDetector.of(node)
                 : PeerFailureDetector.UNKNOWN,
             MemoryBudget.unlimited());
+    return watching(
+        node,
+        PeerFactory.create(
+            GROUP,
+            node.peer(),
+            foundersAt(node.peer()),
+            observedStateMachine,
+            settings,
+            environment,
+            node.disk()::detectedLosses));
+  }
+
+  /** Runs a peer, and ends its process if the peer stops by itself. */
+  Behavior<Void> watching(Node node, Behavior<RaftMessage> peer) {
     return Behaviors.setup(
         context -> {
-          var peer =
-              context.spawn(
-                  PeerFactory.create(
-                      GROUP,
-                      node.peer(),
-                      foundersAt(node.peer()),
-                      observedStateMachine,
-                      settings,
-                      environment,
-                      node.disk()::detectedLosses),
-                  "peer");
-          context.watch(peer);
+          context.watch(context.spawn(peer, "peer"));
           return Behaviors.receive(Void.class)
               .onSignal(
                   Terminated.class,

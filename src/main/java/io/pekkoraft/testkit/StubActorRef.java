@@ -5,6 +5,7 @@ import org.apache.pekko.actor.ChildActorPath;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.FunctionRef;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import scala.runtime.BoxedUnit;
 
@@ -15,9 +16,13 @@ import scala.runtime.BoxedUnit;
 final class StubActorRef {
   private StubActorRef() {}
 
-  @SuppressWarnings("unchecked") // The reference is typed, so every message is a T.
   static <T> ActorRef<T> of(Node node, Consumer<T> listener) {
-    var system = (ExtendedActorSystem) Adapter.toClassic(node.system());
+    return of(node.system(), listener);
+  }
+
+  @SuppressWarnings("unchecked") // The reference is typed, so every message is a T.
+  static <T> ActorRef<T> of(ActorSystem<?> owner, Consumer<T> listener) {
+    var system = (ExtendedActorSystem) Adapter.toClassic(owner);
     var provider = system.provider();
     return Adapter.toTyped(
         new FunctionRef(

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.http.EntitiesRoute;
 import io.pekkoraft.http.PlacementRoute;
 import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.internal.runtime.FaultInjection;
@@ -39,7 +38,6 @@ class AdminTokenTest {
             KeyValueRoute.of(group),
             RaftRoutes.of(group, group.admin()::spawnPeer),
             PlacementRoute.of(null), // The token check precedes any use of the null arguments.
-            EntitiesRoute.of(null, null),
             new NodesRoute(null, null).route(),
             new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
@@ -63,9 +61,6 @@ class AdminTokenTest {
         "/raft/placement/undrain",
         "/raft/placement/pause",
         "/raft/placement/resume",
-        "/raft/entities/export",
-        "/raft/entities/replace",
-        "/raft/entities/delete",
         "/demo/peers/p1/stop",
         "/demo/peers/p1/start",
         "/demo/peers/p1/restart",

@@ -1,12 +1,12 @@
 package io.pekkoraft.guide;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 
 /** An account as a replicated entity, with its types of commands, events and state. */
 public class Account extends RaftEntity<Account.Command, Account.Event, Account.Balance> {

@@ -218,6 +218,13 @@ class GuideTest {
     assertThat(await(EntityExamples.deposit(kit.system()))).isEqualTo(new Account.Balance(100));
   }
 
+  @Test
+  @DisplayName("the guide's tests of an entity pass")
+  void entityTests() {
+    EntityExamples.withTestKit(kit.system());
+    EntityExamples.inSimulator();
+  }
+
   /** A node's configuration as shown in entities.md, but with the given ports. */
   private Config accountNodeConfig(int node, List<Integer> ports) throws IOException {
     var text = codeBlocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);

@@ -19,23 +19,21 @@ final class EntityMutants {
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "a write is applied although the entity no longer has the version that the write is"
-                + " based on",
+            "a read of an entity is answered without confirming that its state is current",
             LINEARIZABLE,
-            Story.ENTITIES,
+            Story.ENTITY_CHAOS,
             edit(
-                "internal/sharding/EntityStateMachine.java",
-                "current.version().equals(change.base())",
-                "true")),
+                "internal/entity/EntityProcessor.java",
+                "if (attempt.number() <= confirmedThrough) {",
+                "if (true) {")),
         mutant(
-            "a read of an entity is answered from events that were never committed",
+            "an entity keeps its state after a command has failed",
             LINEARIZABLE,
-            Story.ENTITIES,
+            Story.ENTITY_CHAOS,
             edit(
-                "internal/sharding/EntityProcessor.java",
-                "isUnconfirmed |= i > lastCommittedWrite && command.outcome != Outcome.DONE; if"
-                    + " (!isUnconfirmed) {",
-                "if (i < lastCommittedWrite || command.outcome == Outcome.DONE) {")),
+                "internal/entity/EntityProcessor.java",
+                "instance = null; finish(failure);",
+                "finish(failure);")),
         mutant(
             "a command to an entity overtakes earlier ones that another node has not answered",
             COMMAND_ORDER,

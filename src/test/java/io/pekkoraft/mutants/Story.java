@@ -1,6 +1,6 @@
 package io.pekkoraft.mutants;
 
-import io.pekkoraft.internal.sharding.SimulatedEntities;
+import io.pekkoraft.internal.sharding.EntityStories;
 import io.pekkoraft.internal.store.StoreStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -90,7 +90,10 @@ enum Story implements LongFunction<String> {
   QUIESCENT_RETURNED_LEADERSHIP(10, QuiescenceStories::returnedLeadership),
   QUIESCENT_SLOW_REPLIES(10, QuiescenceStories::slowReplies),
   QUIESCENT_LOST_MESSAGE(20, QuiescenceStories::lostMessage),
-  ENTITIES(20, SimulatedEntities::transfer);
+  ENTITIES(20, EntityStories::transfer),
+
+  /** Entities under random faults. */
+  ENTITY_CHAOS(100, EntityStories::chaos);
 
   private final int seeds;
   private final LongConsumer story;

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.serialization;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.pekkoraft.internal.pekko.JacksonSerializers;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.pekko.serialization.Serialization;
@@ -10,20 +11,21 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
- * Checks that a serialized value can be read back (deserialized). Not thread-safe.
+ * Checks that a serialized value can be read back (deserialized). Thread-safe.
  *
  * <p>Pekko's Jackson serializers look up the class of each value by its name, which takes longer
  * than parsing a small value. The result of the lookup is the same for all values of a class. So
  * only the first value of a class is deserialized by Pekko; later values are parsed directly with
  * the serializer's {@code ObjectMapper}.
  */
-final class ReadBackCheck {
+public final class ReadBackCheck {
   private final Serialization serialization;
 
   /** A reader for each class of which a Jackson serializer has deserialized a value. */
-  private final Map<Class<?>, ObjectReader> readers = new LinkedHashMap<>();
+  private final Map<Class<?>, ObjectReader> readers =
+      Collections.synchronizedMap(new LinkedHashMap<>());
 
-  ReadBackCheck(Serialization serialization) {
+  public ReadBackCheck(Serialization serialization) {
     this.serialization = serialization;
   }
 
@@ -32,7 +34,7 @@ final class ReadBackCheck {
    *
    * @param bytes the output of {@code serializer} for {@code value}
    */
-  void requireReadable(Object value, Serializer serializer, byte[] bytes) {
+  public void requireReadable(Object value, Serializer serializer, byte[] bytes) {
     if (serializer instanceof ManifestSerializer) {
       return; // Tests already check that each of the library's own types can be deserialized.
     }

@@ -16,8 +16,6 @@ import java.util.function.Supplier;
  * @param deadline when the sender stops waiting, in nanoseconds of that clock
  * @param arrivalNumber the position of the command in the order of arrival at this node's region,
  *     starting with 1; 0 until the region has numbered it, and for a command from another node
- * @param retries how often the command handler had to run again because another writer had changed
- *     the entity
  * @param state the progress of the command; shared by all copies of the delivery
  */
 public record CommandDelivery(
@@ -27,7 +25,6 @@ public record CommandDelivery(
     LongSupplier clock,
     long deadline,
     long arrivalNumber,
-    int retries,
     AtomicReference<DeliveryState> state) {
 
   /** The progress of a command. It shows whether a command that timed out may have taken effect. */
@@ -79,7 +76,7 @@ public record CommandDelivery(
     return of(System::nanoTime, persistenceId, command, listener, timeout);
   }
 
-  static CommandDelivery of(
+  public static CommandDelivery of(
       LongSupplier clock,
       String persistenceId,
       Object command,
@@ -92,22 +89,15 @@ public record CommandDelivery(
         clock,
         clock.getAsLong() + timeout.toNanos(),
         0,
-        0,
         new AtomicReference<>(DeliveryState.WAITS_FOR_LEADER));
   }
 
   CommandDelivery withArrivalNumber(long number) {
-    return new CommandDelivery(
-        persistenceId, command, listener, clock, deadline, number, retries, state);
-  }
-
-  CommandDelivery withRetry() {
-    return new CommandDelivery(
-        persistenceId, command, listener, clock, deadline, arrivalNumber, retries + 1, state);
+    return new CommandDelivery(persistenceId, command, listener, clock, deadline, number, state);
   }
 
   /** The time until the deadline; negative after it. */
-  Duration remaining() {
+  public Duration remaining() {
     return Duration.ofNanos(deadline - clock.getAsLong());
   }
 

@@ -12,4 +12,4 @@ package io.pekkoraft.internal.sharding;
  * @param id the id of the stream, unique among all nodes
  * @param isFirstCommand whether this is the first command of the stream
  */
-record CommandStream(long id, boolean isFirstCommand) {}
+public record CommandStream(long id, boolean isFirstCommand) {}

@@ -1,16 +1,19 @@
 package io.pekkoraft.internal.sharding;
 
 import com.typesafe.config.ConfigValueFactory;
-import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.ReadinessProblem;
-import io.pekkoraft.internal.runtime.GroupPeers;
-import io.pekkoraft.internal.runtime.LeaderRouter;
+import io.pekkoraft.internal.entity.EntityEnvironment;
+import io.pekkoraft.internal.events.EventGroup;
+import io.pekkoraft.internal.events.writer.EventWriters;
 import io.pekkoraft.internal.sharding.placement.ClusterPlacement;
 import io.pekkoraft.internal.sharding.placement.LocalPlacement;
 import io.pekkoraft.internal.sharding.placement.Placement;
 import io.pekkoraft.internal.sharding.placement.StartupRequest;
+import io.pekkoraft.internal.storage.MemoryBudget;
+import io.pekkoraft.internal.store.NodeStore;
+import io.pekkoraft.internal.store.StoreStateMachine;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.MessageBatcher;
@@ -20,6 +23,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -63,16 +68,17 @@ public final class EntityGroups implements Extension {
     var settings = ShardingSettings.create(system);
     var raft = raftSettings(system);
     var setup =
-        new Placement.Setup(settings.groups(), settings.replicas(), EntityStateMachine::new, raft);
+        new Placement.Setup(settings.groups(), settings.replicas(), StoreStateMachine::new, raft);
     this.placement =
         Placement.isClusterNode(system)
             ? new ClusterPlacement(system, setup)
             : new LocalPlacement(system, setup);
-    this.region =
-        spawnRegion(
-            IntStream.range(0, settings.groups())
-                .mapToObj(number -> spawnProcessor(number, settings, raft))
-                .toList());
+    if (hasStore(system)) {
+      NodeStore.get(system).open();
+    }
+    var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
+    var writers = EventWriters.start(system, names, raft, System::currentTimeMillis);
+    this.region = spawnRegion(spawnProcessors(writers, settings));
     this.commands = EntityRegion.batcherFor(region);
     this.toldCommands = new ToldCommands(system);
     this.groups = placement.start();
@@ -100,6 +106,14 @@ public final class EntityGroups implements Extension {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
+  private static boolean hasStore(ActorSystem<?> system) {
+    var config = system.settings().config();
+    var role = config.getString("pekko-raft.sharding.role");
+    return !Placement.isClusterNode(system)
+        || role.isEmpty()
+        || config.getStringList("pekko.cluster.roles").contains(role);
+  }
+
   private static RaftSettings raftSettings(ActorSystem<?> system) {
     var config = system.settings().config().getConfig("pekko-raft");
     var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
@@ -108,20 +122,29 @@ public final class EntityGroups implements Extension {
             "quiescence.after", ConfigValueFactory.fromAnyRef(SettingsReader.text(after))));
   }
 
-  private ActorRef<GroupProcessor.Message> spawnProcessor(
-      int number, ShardingSettings settings, RaftSettings raft) {
-    var name = Placement.groupName(number);
-    var router = new LeaderRouter(new GroupPeers(system, name, PeerId.setOf()), raft);
-    return system.systemActorOf(
-        GroupProcessor.create(
-            router, this::handlersOf, settings, raft.proposals().maxCommandBytes()),
-        "raft-processor-" + name,
-        RaftDispatchers.PEERS);
-  }
-
-  private EntityHandlers<?, ?, ?> handlersOf(String persistenceId) {
-    var type = typeOf(persistenceId);
-    return EntityHandlers.of(types.get(type)).apply(persistenceId.substring(type.length() + 1));
+  private List<ActorRef<GroupProcessor.Message>> spawnProcessors(
+      List<EventGroup> writers, ShardingSettings settings) {
+    var limits = new EntityLimits(settings, MemoryBudget.get(system).max() / 2);
+    // Groups share executors, so that a thread that wakes up finds several tasks.
+    var executors =
+        Stream.generate(() -> RaftDispatchers.newEntityExecutor(system))
+            .limit(Math.max(1, Runtime.getRuntime().availableProcessors() / 2))
+            .toList();
+    var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
+    for (var number = 0; number < writers.size(); number++) {
+      var environment =
+          new EntityEnvironment(
+              system,
+              writers.get(number),
+              executors.get(number % executors.size()),
+              System::nanoTime);
+      processors.add(
+          system.systemActorOf(
+              GroupProcessor.create(id -> types.get(typeOf(id)), environment, limits),
+              "raft-processor-" + Placement.groupName(number),
+              RaftDispatchers.PEERS));
+    }
+    return processors;
   }
 
   /** Returns when the region has subscribed to the events of the peers, which may then start. */
@@ -220,7 +243,8 @@ public final class EntityGroups implements Extension {
     return type + SEPARATOR + entityId;
   }
 
-  private static String typeOf(String persistenceId) {
+  /** The name of the entity type in a persistence id. */
+  public static String typeOf(String persistenceId) {
     return persistenceId.substring(0, Math.max(0, persistenceId.indexOf(SEPARATOR)));
   }
 

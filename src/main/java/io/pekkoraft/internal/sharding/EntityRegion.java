@@ -78,13 +78,13 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   public sealed interface Message {}
 
   /** A command from a sender on this node. */
-  record Route(CommandDelivery delivery) implements Message {}
+  public record Route(CommandDelivery delivery) implements Message {}
 
   /** Several commands from senders on this node. */
   record RouteAll(Batch<CommandDelivery> deliveries) implements Message {}
 
   /** A command from another node, which expects that this node leads the group. */
-  record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
+  public record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
 
   /**
    * This node has lost the leadership of a group, and the group's processor has returned its

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * Runs the callbacks of clients on {@code pekko-raft.client-dispatcher}. One task of the dispatcher
- * runs many callbacks. A separate task for each callback would cost more than most callbacks do.
+ * Runs callbacks of the application on a dispatcher. One task of the dispatcher runs many
+ * callbacks. A separate task for each callback would cost more than most callbacks do.
  *
  * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
  * an additional task runs them. After the actor system has terminated, callbacks run in the common
@@ -23,14 +23,12 @@ import scala.concurrent.ExecutionContextExecutor;
  */
 final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   private static final ExtensionKey<CallbackExecutor> ID =
-      new ExtensionKey<>(CallbackExecutor::new);
-
-  private static final DispatcherSelector CLIENTS =
-      DispatcherSelector.fromConfig("pekko-raft.client-dispatcher");
+      new ExtensionKey<>(system -> new CallbackExecutor(system, "pekko-raft.client-dispatcher"));
 
   private static final Duration MAX_WAIT = Duration.ofMillis(10);
 
   private final ActorSystem<?> system;
+  private final DispatcherSelector selector;
   private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
 
   /** The most recently started task; null once that task has emptied the queue. */
@@ -47,17 +45,19 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
    */
   private volatile boolean hasBacklog;
 
-  private CallbackExecutor(ActorSystem<?> system) {
+  CallbackExecutor(ActorSystem<?> system, String dispatcherId) {
+    this.selector = DispatcherSelector.fromConfig(dispatcherId);
     this.system = system;
     system.getWhenTerminated().thenRun(this::terminated);
   }
 
+  /** The executor for the callbacks of clients. */
   static CallbackExecutor get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
   private ExecutionContextExecutor dispatcher() {
-    return system.dispatchers().lookup(CLIENTS);
+    return system.dispatchers().lookup(selector);
   }
 
   /**

@@ -16,6 +16,9 @@ public enum OptionalDependency {
       "io.netty.handler.ssl.SslHandler",
       "io.netty.channel.MultiThreadIoEventLoopGroup"),
   PEKKO_PKI("org.apache.pekko:pekko-pki_2.13", "org.apache.pekko.pki.pem.PEMDecoder"),
+  PERSISTENCE_TYPED(
+      "org.apache.pekko:pekko-persistence-typed_2.13",
+      "org.apache.pekko.persistence.typed.javadsl.Effect"),
   PROMETHEUS(
       "io.micrometer:micrometer-registry-prometheus",
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry"),

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.util;
 
+import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.concurrent.ExecutionContextExecutor;
@@ -51,5 +52,13 @@ public final class RaftDispatchers {
     return system
         .dispatchers()
         .lookup(DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher"));
+  }
+
+  /**
+   * A new executor for the code of entities, which may block. It uses one thread, and further ones
+   * while tasks have to wait.
+   */
+  public static Executor newEntityExecutor(ActorSystem<?> system) {
+    return new CallbackExecutor(system, "pekko-raft.entity-dispatcher");
   }
 }

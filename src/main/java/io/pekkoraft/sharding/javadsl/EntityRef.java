@@ -31,6 +31,11 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
   /** The id of the entity, unique within its type. */
   String entityId();
 
+  /** The same as {@link #entityId()}, under the name that Pekko's {@code EntityRef} uses. */
+  default String getEntityId() {
+    return entityId();
+  }
+
   /**
    * A reference to the same entity, for callers whose callbacks never block, such as {@code
    * ActorContext.pipeToSelf}. The future of {@link #ask} is completed directly on the thread that

@@ -1,9 +1,6 @@
 package io.pekkoraft.sharding.javadsl;
 
 import io.pekkoraft.internal.sharding.EntityGroups;
-import io.pekkoraft.internal.sharding.EntityHandlers;
-import io.pekkoraft.internal.sharding.EntityRepair;
-import io.pekkoraft.internal.sharding.PayloadCodec;
 import io.pekkoraft.internal.sharding.placement.LocalPlacement;
 import io.pekkoraft.internal.sharding.placement.Placement;
 import io.pekkoraft.internal.util.OptionalDependency;
@@ -12,16 +9,13 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.GroupCountMismatchException;
-import io.pekkoraft.sharding.SerializedEntity;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
-import org.apache.pekko.serialization.SerializationExtension;
 
 /**
  * The entry point for replicated entities. {@link #init} starts a type of entities, {@link
@@ -37,7 +31,7 @@ public class RaftSharding implements Extension {
 
   /**
    * The maximum length of an entity id. It is limited because each write to an entity stores the
-   * id, and the peers of its group keep the id in memory.
+   * id.
    */
   private static final int MAX_ID_LENGTH = 1000;
 
@@ -52,6 +46,7 @@ public class RaftSharding implements Extension {
 
   protected RaftSharding(ActorSystem<?> system) {
     OptionalDependency.CLUSTER_SHARDING.requireFor("Entities");
+    OptionalDependency.PERSISTENCE_TYPED.requireFor("Entities");
     this.system = system;
   }
 
@@ -104,62 +99,6 @@ public class RaftSharding implements Extension {
                     "No entity type has been started on a Pekko Cluster in this actor system."
                         + " Include pekko-raft-cluster in the configuration, and call"
                         + " RaftSharding.init first."));
-  }
-
-  /**
-   * Lists the entities that are set aside: their state or events cannot be loaded, so their
-   * commands are refused.
-   *
-   * @return a map from entity id to the reason why the entity cannot be loaded
-   * @throws IllegalStateException if the type was not started in this actor system
-   */
-  public CompletionStage<SortedMap<String, String>> setAside(EntityTypeKey<?> typeKey) {
-    return repair(typeKey).listSetAside();
-  }
-
-  /**
-   * Exports the serialized content of an entity.
-   *
-   * @return the content; fails with an {@link IllegalArgumentException} if the type has no entity
-   *     with this id
-   * @throws IllegalStateException if the type was not started in this actor system
-   */
-  public CompletionStage<SerializedEntity> serializedEntity(
-      EntityTypeKey<?> typeKey, String entityId) {
-    return repair(typeKey).export(entityId);
-  }
-
-  /**
-   * Replaces the state and the events of an entity, for example to remove an event that cannot be
-   * applied.
-   *
-   * @param replacement the new content, with the version that was exported
-   * @return completes when the entity is replaced; fails with an {@link IllegalStateException} if
-   *     the entity has changed since the export
-   * @throws IllegalArgumentException if the new content cannot be loaded
-   * @throws IllegalStateException if the type was not started in this actor system
-   */
-  public CompletionStage<Done> replaceEntity(
-      EntityTypeKey<?> typeKey, SerializedEntity replacement) {
-    return repair(typeKey).replace(replacement);
-  }
-
-  /**
-   * Deletes an entity. Its next command starts with the empty state.
-   *
-   * @param exported the content that {@link #serializedEntity} returned
-   * @return completes when the entity is deleted; fails with an {@link IllegalStateException} if
-   *     the entity has changed since the export
-   * @throws IllegalStateException if the type was not started in this actor system
-   */
-  public CompletionStage<Done> deleteEntity(EntityTypeKey<?> typeKey, SerializedEntity exported) {
-    return repair(typeKey).delete(exported);
-  }
-
-  private EntityRepair repair(EntityTypeKey<?> typeKey) {
-    var handlers = EntityHandlers.of(typeOf(typeKey));
-    return new EntityRepair(
-        typeKey.name(), groups(), handlers, new PayloadCodec(SerializationExtension.get(system)));
   }
 
   private Entity<?> typeOf(EntityTypeKey<?> typeKey) {

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 
 /**
  * An entity for tests: a bank account whose balance is never negative. Each event contains the

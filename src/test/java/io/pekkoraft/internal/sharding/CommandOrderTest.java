@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Effect;
-import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -20,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,8 +28,7 @@ class CommandOrderTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Sequence");
   private static final List<String> NODE_IDS = List.of("n1", "n2", "n3");
-  private static final String SETTINGS =
-      "pekko-raft.sharding { groups = 1, max-waiting = 100000, max-retries = 1000 }";
+  private static final String SETTINGS = "pekko-raft.sharding { groups = 1, max-waiting = 100000 }";
   private static final int TRANSFERS = 20;
   private static final int MIN_COMMANDS_PER_TRANSFER = 50;
   private static final int MAX_IN_FLIGHT = 100;

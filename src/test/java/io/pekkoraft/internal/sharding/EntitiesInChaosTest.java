@@ -22,7 +22,10 @@ class EntitiesInChaosTest {
       "under random faults, entities are linearizable, handle each sender's commands in order, and"
           + " recover")
   void underFaults() {
-    seeds().forEach(SimulatedEntities::chaos);
+    var seconds = seeds().mapToDouble(seed -> EntityStories.chaos(seed).virtualSeconds()).sum();
+    System.out.printf(
+        "Entity chaos: %d seeds with 10 s of faults each, %.2f virtual hours in all%n",
+        seeds().count(), seconds / 3600);
   }
 
   @Test
@@ -30,6 +33,6 @@ class EntitiesInChaosTest {
       "during leadership transfers, each command gets a reply, and each sender's commands are"
           + " handled in order")
   void duringTransfers() {
-    seeds().forEach(SimulatedEntities::transfer);
+    seeds().forEach(EntityStories::transfer);
   }
 }

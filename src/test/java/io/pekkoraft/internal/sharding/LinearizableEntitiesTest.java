@@ -49,7 +49,8 @@ class LinearizableEntitiesTest {
 
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.sharding { groups = 1, max-active-entities = 1 }")
+          ConfigFactory.parseString(
+                  "pekko-raft.sharding { groups = 1, passivate-idle-after = 1ms }")
               .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
   private final History history = new History();

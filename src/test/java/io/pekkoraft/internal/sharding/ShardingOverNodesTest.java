@@ -34,9 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ShardingOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final List<String> NODE_IDS = List.of("n1", "n2", "n3");
-  private static final String FOUR_GROUPS =
-      "pekko-raft.sharding { groups = 4, max-active-entities = 100, max-in-flight = 32,"
-          + " max-retries = 100 }";
+  private static final String FOUR_GROUPS = "pekko-raft.sharding { groups = 4 }";
 
   @TempDir private Path directory;
 

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -36,8 +35,7 @@ class RaftShardingTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString(
-                  "pekko-raft.sharding { groups = 1, max-in-flight = 32, max-active-entities = 5 }")
+          ConfigFactory.parseString("pekko-raft.sharding { groups = 1 }")
               .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
 
@@ -95,12 +93,12 @@ class RaftShardingTest {
 
   @Test
   @DisplayName(
-      "callbacks run on the client dispatcher, and direct callbacks on the peers' dispatcher")
+      "callbacks run on the client dispatcher, and direct callbacks on the entity dispatcher")
   void directCallbacks() throws Exception {
     var account = sharding.entityRefFor(start("Direct"), "a");
     assertThat(callbackThread(() -> deposit(account, 1))).contains("pekko-raft.client-dispatcher");
     assertThat(callbackThread(() -> deposit(account.withDirectCallbacks(), 1)))
-        .contains("pekko-raft.dispatcher");
+        .contains("pekko-raft.entity-dispatcher");
   }
 
   @Test
@@ -186,46 +184,6 @@ class RaftShardingTest {
     for (var i = 0; i < 500; i++) {
       assertThat(await(replies.get(i))).isEqualTo(new Balance(i + 1, i + 1));
     }
-  }
-
-  @Test
-  @DisplayName("entities beyond max-active-entities are passivated and keep their state")
-  void passivates() throws Exception {
-    var key = start("Many");
-    for (var round = 1; round <= 3; round++) {
-      var replies = new ArrayList<CompletionStage<Balance>>();
-      for (var i = 0; i < 50; i++) {
-        replies.add(deposit(sharding.entityRefFor(key, "e" + i), i));
-      }
-      for (var i = 0; i < 50; i++) {
-        assertThat(await(replies.get(i))).isEqualTo(new Balance((long) i * round, round));
-      }
-    }
-  }
-
-  @Test
-  @DisplayName("an entity in constant use stays active while others are passivated")
-  void passivatesUnusedEntitiesFirst() throws Exception {
-    var key = EntityTypeKey.create(Account.Command.class, "SecondChance");
-    var activations = new CopyOnWriteArrayList<String>();
-    var entity =
-        Entity.of(
-            key,
-            context -> {
-              activations.add(context.entityId());
-              return new Account();
-            });
-    await(sharding.init(entity));
-
-    for (var i = 0; i < 30; i++) {
-      await(deposit(sharding.entityRefFor(key, "e" + i), 1));
-      if (i >= 5) {
-        await(deposit(sharding.entityRefFor(key, "popular"), 1));
-      }
-    }
-    await(deposit(sharding.entityRefFor(key, "e20"), 1));
-
-    assertThat(activations).containsOnlyOnce("popular").endsWith("e29", "e20");
   }
 
   @Test

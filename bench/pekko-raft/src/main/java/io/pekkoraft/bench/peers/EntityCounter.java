@@ -1,11 +1,11 @@
 package io.pekkoraft.bench.peers;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.CommandHandlerWithReply;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.EventHandler;
 import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 
 /**
  * An entity that counts its {@link Add} commands. Each command yields an event with its bytes. The

@@ -1,0 +1,68 @@
+package io.pekkoraft.internal.entity;
+
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.events.EventGroup;
+import io.pekkoraft.internal.events.EventRequest;
+import io.pekkoraft.sharding.Entity;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the entities of one group share.
+ *
+ * @param executor runs the application's code, which may block
+ * @param nanoTime a monotonic clock, in nanoseconds
+ */
+public record EntityEnvironment(
+    ActorSystem<?> system,
+    EventGroup events,
+    Executor executor,
+    LongSupplier nanoTime,
+    PayloadCodec codec,
+    EntityLog log) {
+
+  public EntityEnvironment(
+      ActorSystem<?> system, EventGroup events, Executor executor, LongSupplier nanoTime) {
+    this(system, events, executor, nanoTime, new PayloadCodec(system), EntityLog.get(system));
+  }
+
+  /** Submits a request, and continues on the {@link #executor} with its result or its failure. */
+  <R> void submit(EventRequest<R> request, Consumer<R> onResult, Consumer<Throwable> onFailure) {
+    events.submit(
+        request,
+        (result, failure) ->
+            executor.execute(
+                () -> {
+                  if (failure == null) {
+                    onResult.accept(result);
+                  } else {
+                    onFailure.accept(failure);
+                  }
+                }));
+  }
+
+  /** Like {@link #submit}, for a request that changes nothing and so has no unknown outcome. */
+  <R> void read(EventRequest<R> request, Consumer<R> onResult, Consumer<Throwable> onFailure) {
+    submit(
+        request,
+        onResult,
+        failure ->
+            onFailure.accept(
+                failure instanceof OutcomeUnknown
+                    ? new NotLeader(
+                        "Nothing was changed: the entity could not be read. Send the command again"
+                            + " later.",
+                        Optional.empty())
+                    : failure));
+  }
+
+  void report(
+      Entity<?> type, EntityLog.Problem problem, String message, @Nullable Throwable cause) {
+    log.report(type.typeKey().name(), problem, nanoTime.getAsLong(), message, cause);
+  }
+}

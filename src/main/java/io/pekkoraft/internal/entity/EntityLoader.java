@@ -1,0 +1,138 @@
+package io.pekkoraft.internal.entity;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.events.EventPage;
+import io.pekkoraft.internal.events.EventRequest.Load;
+import io.pekkoraft.internal.events.EventRequest.Replay;
+import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.events.SnapshotCriteria;
+import io.pekkoraft.internal.events.SnapshotRecord;
+import io.pekkoraft.internal.util.ApplicationCode;
+import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.sharding.Entity;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Loads an entity once: creates an {@link EntityInstance}, and gives it the snapshot and the later
+ * events, one page at a time. A load is complete or it fails.
+ */
+final class EntityLoader {
+  private static final Duration SLOW_LOAD = Duration.ofMillis(500);
+
+  /** With fewer events, a load is slow for a reason that snapshots do not remove. */
+  private static final int MIN_EVENTS_FOR_ADVICE = 100;
+
+  private final Entity<?> type;
+  private final String id;
+  private final EntityEnvironment environment;
+  private final Consumer<EntityInstance<?, ?, ?>> onLoaded;
+  private final Consumer<Throwable> onFailure;
+  private EntityInstance<?, ?, ?> instance;
+  private long replayStartNanos;
+  private long replayedEvents;
+
+  EntityLoader(
+      Entity<?> type,
+      String persistenceId,
+      EntityEnvironment environment,
+      Consumer<EntityInstance<?, ?, ?>> onLoaded,
+      Consumer<Throwable> onFailure) {
+    this.type = type;
+    this.id = persistenceId;
+    this.environment = environment;
+    this.onLoaded = onLoaded;
+    this.onFailure = onFailure;
+  }
+
+  void start() {
+    SnapshotCriteria criteria;
+    try {
+      instance = ApplicationCode.call(() -> EntityInstance.create(type, id, environment));
+      criteria = ApplicationCode.call(instance::snapshotCriteria);
+    } catch (ApplicationFailure e) {
+      fail(
+          new CommandFailed("Entity " + id + " can't be created: " + e.getMessage(), e.getCause()));
+      return;
+    }
+    environment.read(
+        new Load(id, criteria),
+        loaded -> {
+          replayStartNanos = environment.nanoTime().getAsLong();
+          replay(loaded.snapshot(), loaded.page());
+        },
+        onFailure);
+  }
+
+  private void replay(Optional<SnapshotRecord> snapshot, EventPage page) {
+    try {
+      ApplicationCode.call(
+          () -> {
+            snapshot.ifPresent(instance::restore);
+            instance.replay(page);
+            return null;
+          });
+    } catch (ApplicationFailure e) {
+      fail(
+          new CommandRefused(
+              CommandRefused.Reason.RECOVERY_FAILED,
+              "Entity "
+                  + id
+                  + " can't be loaded at sequence number "
+                  + instance.sequenceNr()
+                  + ", so its commands are refused. No data is lost. Deploy code that can read and"
+                  + " apply its events and its snapshot, for example with an event adapter: "
+                  + e.getMessage(),
+              e.getCause()));
+      return;
+    }
+    replayedEvents += page.events().size();
+    if (page.hasMore()) {
+      readPage(page.nextSequenceNr());
+    } else {
+      reportIfSlow();
+      onLoaded.accept(instance);
+    }
+  }
+
+  private void readPage(long from) {
+    environment.read(
+        new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE),
+        page -> {
+          if (page.deletedTo() >= from || page.highestSequenceNr() < from) {
+            onFailure.accept(
+                new SequenceConflict("Events of " + id + " were deleted during its replay."));
+          } else {
+            replay(Optional.empty(), page);
+          }
+        },
+        onFailure);
+  }
+
+  private void reportIfSlow() {
+    var took = Duration.ofNanos(environment.nanoTime().getAsLong() - replayStartNanos);
+    if (replayedEvents >= MIN_EVENTS_FOR_ADVICE && took.compareTo(SLOW_LOAD) >= 0) {
+      environment.report(
+          type,
+          EntityLog.Problem.SLOW_LOAD,
+          "Loading entity "
+              + id
+              + " took "
+              + took.toMillis()
+              + " ms, because "
+              + replayedEvents
+              + " events were replayed. To save snapshots, override retentionCriteria(), for"
+              + " example with RetentionCriteria.snapshotEvery(100, 2).",
+          null);
+    }
+  }
+
+  private void fail(RaftException failure) {
+    environment.report(
+        type, EntityLog.Problem.LOAD_FAILED, failure.getMessage(), failure.getCause());
+    onFailure.accept(failure);
+  }
+}

@@ -1,0 +1,93 @@
+package io.pekkoraft.internal.entity;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.digest.ReadBackComparison;
+import io.pekkoraft.internal.events.Payload;
+import io.pekkoraft.internal.serialization.ReadBackCheck;
+import io.pekkoraft.internal.util.ApplicationCode;
+import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.DisabledJavaSerializer;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.serialization.Serializers;
+
+/** Serializes events and states, which may contain {@code ActorRef}s. Thread-safe. */
+public final class PayloadCodec {
+  private final Serialization serialization;
+  private final ReadBackCheck readBackCheck;
+  private final Set<Class<?>> unmeasurable = ConcurrentHashMap.newKeySet();
+
+  public PayloadCodec(ActorSystem<?> system) {
+    this.serialization = SerializationExtension.get(system);
+    this.readBackCheck = new ReadBackCheck(serialization);
+  }
+
+  /**
+   * Serializes a value and checks that it can be read back, because the payload becomes its only
+   * copy.
+   *
+   * @throws CommandRefused if either fails
+   */
+  public Payload encode(Object value) {
+    try {
+      return ApplicationCode.call(
+          () ->
+              Serialization$.MODULE$.withTransportInformation(
+                  serialization.system(), () -> write(value)));
+    } catch (ApplicationFailure e) {
+      throw new CommandRefused(
+          CommandRefused.Reason.NOT_SERIALIZABLE,
+          value.getClass().getName()
+              + " can't be serialized and read back ("
+              + e.getMessage()
+              + "). Make it a record that implements CborSerializable, or bind a serializer to its"
+              + " class.",
+          e.getCause());
+    }
+  }
+
+  private Payload write(Object value) {
+    var serializer = serialization.findSerializerFor(value);
+    var bytes = serializer.toBinary(value);
+    readBackCheck.requireReadable(value, serializer, bytes);
+    return new Payload(
+        serializer.identifier(), Serializers.manifestFor(serializer, value), Bytes.wrap(bytes));
+  }
+
+  /** Describes how a value comes back from its payload, if it differs in a way that can be seen. */
+  public Optional<String> difference(Object value, Payload payload) {
+    return ReadBackComparison.difference(
+        serialization.findSerializerFor(value), value, decode(payload));
+  }
+
+  /** Deserializes a value, or throws the exception of its serializer. */
+  public Object decode(Payload payload) {
+    var bytes = new byte[payload.bytes().size()];
+    payload.bytes().buffer().get(bytes);
+    return serialization.deserialize(bytes, payload.serializerId(), payload.manifest()).get();
+  }
+
+  /** The serialized size of a value, in bytes; empty if its class can't be serialized. */
+  OptionalInt sizeOf(Object value) {
+    if (unmeasurable.contains(value.getClass())) {
+      return OptionalInt.empty();
+    }
+    try {
+      return ApplicationCode.call(
+          () ->
+              serialization.findSerializerFor(value) instanceof DisabledJavaSerializer
+                  ? OptionalInt.empty() // This serializer would log a security warning.
+                  : OptionalInt.of(serialization.serialize(value).get().length));
+    } catch (ApplicationFailure e) {
+      unmeasurable.add(value.getClass());
+      return OptionalInt.empty();
+    }
+  }
+}

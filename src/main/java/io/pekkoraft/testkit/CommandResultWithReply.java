@@ -1,0 +1,30 @@
+package io.pekkoraft.testkit;
+
+import java.util.Queue;
+
+/** The result of a command with a {@code replyTo}. */
+public final class CommandResultWithReply<Command, Event, State, Reply>
+    extends CommandResult<Command, Event, State> {
+  private final Queue<Reply> replies;
+
+  CommandResultWithReply(CommandResult<Command, Event, State> result, Queue<Reply> replies) {
+    super(result.command(), result.events(), result.state());
+    this.replies = replies;
+  }
+
+  /** The first reply. This method does not wait for a reply from another actor. */
+  public Reply reply() {
+    if (hasNoReply()) {
+      throw new AssertionError(command() + " has got no reply.");
+    }
+    return replies.element();
+  }
+
+  public <R extends Reply> R replyOfType(Class<R> type) {
+    return requireType(type, reply());
+  }
+
+  public boolean hasNoReply() {
+    return replies.isEmpty();
+  }
+}
