@@ -79,7 +79,7 @@ final class JournalPages {
         return;
       }
     }
-    var read = new RaftStore.Read(context.nextNumber(), next);
+    var read = new RaftStore.Read(context.nextNumber(), next, pageBytes());
     reads.put(follower, read);
     store.read(read);
   }
@@ -100,6 +100,16 @@ final class JournalPages {
           }
         });
     return request;
+  }
+
+  /**
+   * Two pages fill the in-flight window, unless the pages of all groups would exceed a quarter of
+   * the memory budget.
+   */
+  private long pageBytes() {
+    return Math.min(
+        context.settings().limits().replication().maxInFlightBytes() / 2,
+        context.sharedMemory().sharePerPeer() / 4);
   }
 
   void forget(PeerId follower) {

@@ -83,6 +83,11 @@ public final class MemoryBudget implements Extension {
     return max;
   }
 
+  /** The budget divided by the number of peers, in bytes. */
+  public synchronized long sharePerPeer() {
+    return max / Math.max(1, accounts.size());
+  }
+
   /** The used part of the budget in bytes. */
   public long used() {
     return used;

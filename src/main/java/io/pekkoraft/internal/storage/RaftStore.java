@@ -70,10 +70,10 @@ public record RaftStore(String persistenceId, String journalPluginId, long keepB
   public record Write(long lastEventNumber, List<StoreEvent> events) implements Command {}
 
   /**
-   * Reads the durable entry at {@code index}. The reply is a {@link SelfMessage.JournalRead} with
-   * the same {@code number}.
+   * Reads the durable entry at {@code index}, and its neighbors up to about {@code maxBytes}. The
+   * reply is a {@link SelfMessage.JournalRead} with the same {@code number}.
    */
-  public record Read(long number, LogIndex index) implements Command {}
+  public record Read(long number, LogIndex index, long maxBytes) implements Command {}
 
   /**
    * Sets which entries the journal retains although a snapshot includes them.
@@ -267,7 +267,7 @@ public record RaftStore(String persistenceId, String journalPluginId, long keepB
 
     private void onRead(Read read) {
       retained
-          .locate(read.index())
+          .locate(read.index(), read.maxBytes())
           .ifPresentOrElse(
               page ->
                   replay(

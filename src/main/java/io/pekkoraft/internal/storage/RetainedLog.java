@@ -15,7 +15,7 @@ import java.util.TreeMap;
 
 /**
  * Finds the entries that a snapshot includes, but that the journal retains for followers, and
- * decides when they are deleted. It holds no entries, only one record for each page of events and
+ * decides when they are deleted. It holds no entries, only one record for each block of events and
  * one for each term.
  *
  * <pre>
@@ -28,8 +28,8 @@ final class RetainedLog {
   /** How far the entries for a follower that gets a snapshot may exceed {@code keep-size}. */
   static final long TRANSFER_RESERVE_BYTES = 1024 * 1024 * 1024;
 
-  /** A page ends with the event with which it reaches this size. */
-  static final int PAGE_BYTES = 256 * 1024;
+  /** A block ends with the event with which it reaches this size. */
+  private static final int BLOCK_BYTES = 64 * 1024;
 
   /**
    * An event counts as at least this size, because a journal needs disk and memory for each one.
@@ -38,8 +38,8 @@ final class RetainedLog {
 
   private final long keepBytes;
 
-  /** The pages by their first index. Together they have the entries from the floor to the end. */
-  private final NavigableMap<LogIndex, Page> pages = new TreeMap<>();
+  /** The blocks by their first index. Together they have the entries from the floor to the end. */
+  private final NavigableMap<LogIndex, Block> blocks = new TreeMap<>();
 
   /** The term of the entries from each of these indexes on. */
   private final NavigableMap<LogIndex, Term> terms =
@@ -51,10 +51,10 @@ final class RetainedLog {
   private LogIndex base = LogIndex.ZERO;
   private LogIndex last = LogIndex.ZERO;
 
-  /** The sequence number of the last {@code Compacted}, which ends a page. */
+  /** The sequence number of the last {@code Compacted}, which ends a block. */
   private long lastCompaction;
 
-  private record Page(long firstEvent, long lastEvent, LogIndex last, long bytes) {}
+  private record Block(long firstEvent, long lastEvent, LogIndex last, long bytes) {}
 
   /**
    * The events with the sequence numbers {@code firstEvent} through {@code lastEvent} contain the
@@ -102,30 +102,30 @@ final class RetainedLog {
     // A follower could apply a skipped command long before it receives the entry that skips it.
     entries.forEach(LogEntry.Kind.SKIP, (skip, slot) -> released = released.max(first.plus(slot)));
     last = appended.last();
-    var newest = pages.lastEntry();
+    var newest = blocks.lastEntry();
     if (newest != null && isOpen(newest.getValue())) {
-      var page = newest.getValue();
-      pages.put(
+      var block = newest.getValue();
+      blocks.put(
           newest.getKey(),
-          new Page(page.firstEvent(), sequenceNr, last, page.bytes() + bytesOf(appended)));
+          new Block(block.firstEvent(), sequenceNr, last, block.bytes() + bytesOf(appended)));
     } else {
-      pages.put(first, new Page(sequenceNr, sequenceNr, last, bytesOf(appended)));
+      blocks.put(first, new Block(sequenceNr, sequenceNr, last, bytesOf(appended)));
     }
   }
 
-  private boolean isOpen(Page page) {
-    return page.bytes() < PAGE_BYTES && page.firstEvent() > lastCompaction;
+  private boolean isOpen(Block block) {
+    return block.bytes() < BLOCK_BYTES && block.firstEvent() > lastCompaction;
   }
 
   private void truncateFrom(LogIndex first) {
     last = first.previous();
     released = released.min(last);
     terms.tailMap(first).clear();
-    pages.tailMap(first).clear();
-    if (!pages.isEmpty()) {
-      pages.compute(
-          pages.lastKey(),
-          (key, page) -> new Page(page.firstEvent(), page.lastEvent(), last, page.bytes()));
+    blocks.tailMap(first).clear();
+    if (!blocks.isEmpty()) {
+      blocks.compute(
+          blocks.lastKey(),
+          (key, block) -> new Block(block.firstEvent(), block.lastEvent(), last, block.bytes()));
     }
   }
 
@@ -143,18 +143,18 @@ final class RetainedLog {
   }
 
   private void restartAt(LogPosition position) {
-    pages.clear();
+    blocks.clear();
     terms.clear();
     terms.put(position.index(), position.term());
     released = LogIndex.ZERO;
     last = position.index();
   }
 
-  /** Gives up the oldest pages while they are not needed, or exceed their limit. */
+  /** Gives up the oldest blocks while they are not needed, or exceed their limit. */
   void trim(RaftStore.Retain needed) {
-    var bytes = pages.headMap(base, true).values().stream().mapToLong(Page::bytes).sum();
-    while (!pages.isEmpty() && base.isAtLeast(pages.firstKey())) {
-      var oldest = pages.firstEntry().getValue();
+    var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();
+    while (!blocks.isEmpty() && base.isAtLeast(blocks.firstKey())) {
+      var oldest = blocks.firstEntry().getValue();
       var end = oldest.last().min(base);
       if (end.isAfter(floor()) && mustKeep(end, bytes, needed)) {
         break;
@@ -164,7 +164,7 @@ final class RetainedLog {
         break;
       }
       bytes -= oldest.bytes();
-      pages.pollFirstEntry();
+      blocks.pollFirstEntry();
     }
     Optional.ofNullable(terms.floorKey(released.min(base)))
         .ifPresent(inUse -> terms.headMap(inUse).clear());
@@ -183,24 +183,36 @@ final class RetainedLog {
 
   /** The sequence number of the first retained event; {@code Long.MAX_VALUE} if there is none. */
   long firstEvent() {
-    return base.isAfter(floor()) && !pages.isEmpty()
-        ? pages.firstEntry().getValue().firstEvent()
+    return base.isAfter(floor()) && !blocks.isEmpty()
+        ? blocks.firstEntry().getValue().firstEvent()
         : Long.MAX_VALUE;
   }
 
-  /** Finds the page with the entry at {@code index}; empty if that entry can't be read. */
-  Optional<Location> locate(LogIndex index) {
+  /**
+   * Finds a page: the block with the entry at {@code index}, and as many further blocks as fit in
+   * {@code maxBytes}. Empty if that entry can't be read.
+   */
+  Optional<Location> locate(LogIndex index, long maxBytes) {
     if (!index.isAfter(floor()) || index.isAfter(last)) {
       return Optional.empty();
     }
-    var found = pages.floorEntry(index);
-    var page = found.getValue();
+    var found = blocks.floorEntry(index);
+    var first = found.getValue();
+    var end = first;
+    var bytes = first.bytes();
+    for (var next : blocks.tailMap(index, false).values()) {
+      bytes += next.bytes();
+      if (bytes > maxBytes) {
+        break;
+      }
+      end = next;
+    }
     var previous = found.getKey().previous().max(floor());
     return Optional.of(
         new Location(
-            page.firstEvent(),
-            page.lastEvent(),
+            first.firstEvent(),
+            end.lastEvent(),
             new LogPosition(terms.floorEntry(previous).getValue(), previous),
-            page.last()));
+            end.last()));
   }
 }

@@ -414,7 +414,7 @@ class RaftStoreTest {
    * The terms of the entries from {@code index} to the end of its page; none if it can't be read.
    */
   private List<Long> termsFrom(long index) {
-    store.tell(new RaftStore.Read(7, LogIndex.of(index)));
+    store.tell(new RaftStore.Read(7, LogIndex.of(index), 3 * RetainedLog.MIN_EVENT_BYTES));
     return peer.receiveMessage() instanceof EntriesRead read
         ? read.entries().stream()
             .skip(index - read.previous().index().value() - 1)
@@ -493,11 +493,11 @@ class RaftStoreTest {
     }
     expectStored(6);
     assertThat(termsFrom(1)).isEmpty();
-    assertThat(termsFrom(2)).hasSize(1);
+    assertThat(termsFrom(2)).as("a page that spans several snapshots").hasSize(3);
 
     store.tell(RaftStore.Retain.ALL);
     assertThat(termsFrom(4)).isEmpty();
-    assertThat(termsFrom(5)).hasSize(1);
+    assertThat(termsFrom(5)).hasSize(2);
     awaitEventsInJournal(4);
   }
 
