@@ -135,6 +135,11 @@ final class PaperStories {
     cluster.awaitLeader();
     // The follower receives nothing from the leader, but the follower's messages still arrive.
     cluster.network().cut(leader, follower);
+    // With a stalled disk on another peer, only the late acknowledgement could complete a quorum.
+    runForMillis(cluster, 5);
+    cluster
+        .disk(others(cluster, leader, follower, secondLeader).get(0))
+        .stall(Duration.ofSeconds(2));
     propose(cluster, leader, 30);
     runForMillis(cluster, 2_000);
   }
